@@ -72,7 +72,7 @@ import Testing
     @Test(arguments: [FakeAnswer.Manner.silent, .dripping, .closed])
     func `a service that does not answer in time is an error that names it`(manner: FakeAnswer.Manner) async throws {
         let fake = try await FakeService { _ in FakeAnswer(200, manner: manner) }
-        let service = MetadataService(Self.endpoint(.gcp, fake), patience: .milliseconds(300))
+        let service = MetadataService(Self.endpoint(.gcp, fake), timeout: .milliseconds(300))
         let error = await #expect(throws: MetadataError.self) { try await service.ask(.preempted) }
         #expect(error?.text.hasPrefix("\(fake.endpoint)/computeMetadata/v1/instance/preempted: ") == true)
     }
@@ -108,7 +108,7 @@ import Testing
         metadata.fail(FakeAnswer(503))
         let (changes, continuation) = AsyncStream.makeStream(of: NoticeChange.self)
         let watch = NoticeWatch(
-            Self.endpoint(.ec2, fake), interval: .milliseconds(10), patience: .seconds(20), seed: 1)
+            Self.endpoint(.ec2, fake), interval: .milliseconds(10), timeout: .seconds(20), seed: 1)
         let running = Task { await watch.run { continuation.yield($0) } }
         var iterator = changes.makeAsyncIterator()
         let first = await iterator.next()

@@ -284,23 +284,23 @@ extension [NoticeChange] {
     }
 }
 
-@Suite(.computes) struct PaceTests {
+@Suite(.computes) struct PollScheduleTests {
     @Test func `looks are as far apart as configured, and after failures up to 30 s, not all at the same moment`() {
-        var pace = PollPace(interval: .seconds(5), seed: 1)
-        #expect(pace.wait(afterFailure: false) == .seconds(5))
+        var schedule = PollSchedule(interval: .seconds(5), seed: 1)
+        #expect(schedule.wait(afterFailure: false) == .seconds(5))
         var waits: [Duration] = []
-        for _ in 0..<20 { waits.append(pace.wait(afterFailure: true)) }
+        for _ in 0..<20 { waits.append(schedule.wait(afterFailure: true)) }
         #expect(waits[0] >= .seconds(5) && waits[0] <= .seconds(10))
         #expect(waits.allSatisfy { $0 <= .seconds(30) })
         #expect(waits.suffix(10).allSatisfy { $0 >= .seconds(15) })
         #expect(Set(waits).count > 15)
-        var other = PollPace(interval: .seconds(5), seed: 2)
+        var other = PollSchedule(interval: .seconds(5), seed: 2)
         #expect(other.wait(afterFailure: true) != waits[0])
-        #expect(pace.wait(afterFailure: false) == .seconds(5))
+        #expect(schedule.wait(afterFailure: false) == .seconds(5))
     }
 
     @Test func `an interval above 30 s is kept`() {
-        var pace = PollPace(interval: .seconds(60), seed: 1)
-        for _ in 0..<5 { #expect(pace.wait(afterFailure: true) <= .seconds(60)) }
+        var schedule = PollSchedule(interval: .seconds(60), seed: 1)
+        for _ in 0..<5 { #expect(schedule.wait(afterFailure: true) <= .seconds(60)) }
     }
 }

@@ -49,14 +49,14 @@ struct ChaosScale {
     /// CPU seconds of the dearest page.
     var pageSeconds: Double
     /// For what is left when all faults are over.
-    var patience: Int
+    var timeout: Int
 
     static let short = ChaosScale(
         killInterval: 9, partition: 10, stop: 8, fullDisk: 6, pause: 2, batches: 3, copies: 3, pageSeconds: 0.5,
-        patience: 180)
+        timeout: 180)
     static let long = ChaosScale(
         killInterval: 20, partition: 60, stop: 30, fullDisk: 30, pause: 8, batches: 4, copies: 1, pageSeconds: 99,
-        patience: 1_800)
+        timeout: 1_800)
 }
 
 /// The faults of a run of five nodes in the order of their times, in seconds from its beginning.

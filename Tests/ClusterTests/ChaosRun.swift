@@ -53,7 +53,7 @@ final class ChaosRun {
             try await attend()
             try await Task.sleep(for: .milliseconds(50))
         }
-        let deadline = ContinuousClock.now + .seconds(scale.patience)
+        let deadline = ContinuousClock.now + .seconds(scale.timeout)
         while drain != nil || !restarts.isEmpty || !submissions.isEmpty {
             guard ContinuousClock.now < deadline else {
                 let left = "\(drain?.attempts ?? []), \(submissions.count) submissions"

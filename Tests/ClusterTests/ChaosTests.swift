@@ -44,7 +44,7 @@ struct ChaosTests {
             try await chaos.run()
             let calm = ContinuousClock.now
             let first = try cluster[chaos.remaining[0]]
-            try await work.wait(at: first, seconds: scale.patience)
+            try await work.wait(at: first, seconds: scale.timeout)
             let seconds = (ContinuousClock.now - calm) / .seconds(1)
             let observers = Tier.isLong ? chaos.remaining : Array(chaos.remaining.suffix(1))
             for observer in observers {

@@ -138,10 +138,10 @@ import Testing
     }
 
     @Test func `the jobs of a place that is gone for good are failed after a while, and others not`() throws {
-        let patience = Duration.seconds(7_200)
+        let timeout = Duration.seconds(7_200)
         var world = try World {
             $0.fetchCount = 8
-            $0.sourcePatience = patience
+            $0.sourcePatience = timeout
         }
         try world.open()
         let gone = (0..<5).map { Self.submission($0, "http://gone/\($0)") }
@@ -152,7 +152,7 @@ import Testing
                 try world.step(.fetched(next, Failure(.sourceUnreachable, "no such host")))
             }
         }
-        while world.now - .origin < patience {
+        while world.now - .origin < timeout {
             try fetchInVain()
             #expect(try world.counts().failed == 0)
             let waits = world.coordinator.snapshot.waits

@@ -26,7 +26,7 @@ import Testing
         router.get("/") { _, context in
             let maker = Maker { end.finish() }
             let download = Download(pieces: AsyncThrowingStream { maker.piece() })
-            let delivery = Delivery(connection: context.connection, patience: .milliseconds(100))
+            let delivery = Delivery(connection: context.connection, timeout: .milliseconds(100))
             return Response(status: .ok, body: delivery.body(of: download))
         }
         try await Application(router: router).test(.live) { client in

@@ -216,13 +216,13 @@ struct SearchTests {
     }
 
     @Test("gives a search up that takes too long, and answers the next one")
-    func patience() throws {
+    func timeout() throws {
         let ledger = try SQLiteLedger(directory: directory.path)
         for number in 1...100 { try store(ledger, 0, number, "alpha \(number)") }
         let index = try open(ledger)
         try catchUp(index)
         let error = try #require(throws: LedgerError.self) {
-            try index.search("a*", batch: nil, limit: 10, patience: .zero)
+            try index.search("a*", batch: nil, limit: 10, timeout: .zero)
         }
         #expect(error.kind == .invalid && error.hint.contains("*"))
         #expect(try index.search("a*", batch: nil, limit: 10).hits.count == 10)

@@ -10,7 +10,7 @@ import Testing
     /// Two nodes that each hold only their own half.
     private func halves(_ names: [String]) throws -> RunningCluster {
         let cluster = try RunningCluster()
-        let configuration = "[cluster]\nreplicas = 1\n" + RunningCluster.patience
+        let configuration = "[cluster]\nreplicas = 1\n" + RunningCluster.timeout
         for name in names { try cluster.add(name, configuration: configuration) }
         for node in cluster.nodes {
             try node.wait("both are alive") { RunningCluster.states(node).values.count { $0 == "alive" } == 2 }

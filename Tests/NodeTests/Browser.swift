@@ -25,7 +25,7 @@ final class Browser {
     private var received: [UInt8] = []
 
     /// For an answer, however busy the machine is.
-    private static let patienceMilliseconds: CInt = 120_000
+    private static let timeoutMilliseconds: CInt = 120_000
 
     /// Throws where there is no Chromium: pages that nobody has opened are not tested.
     init() throws {
@@ -196,7 +196,7 @@ final class Browser {
                 return try JSONSerialization.jsonObject(with: Data(received[..<end])) as? [String: Any] ?? [:]
             }
             var waiting = pollfd(fd: answers, events: Int16(POLLIN), revents: 0)
-            let count = poll(&waiting, 1, Self.patienceMilliseconds) > 0 ? read(answers, &piece, piece.count) : 0
+            let count = poll(&waiting, 1, Self.timeoutMilliseconds) > 0 ? read(answers, &piece, piece.count) : 0
             guard count > 0 else { throw BrowserFailure(description: "\(method): no response from Chromium\n\(log)") }
             received += piece[..<count]
         }

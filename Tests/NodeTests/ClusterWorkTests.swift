@@ -147,7 +147,7 @@ struct ClusterWorkTests {
     func `a drain that cannot end in time says what is left, goes on, and ends when it can`() throws {
         let cluster = try RunningCluster()
         for name in ["a", "b"] {
-            try cluster.add(name, configuration: "[cluster]\nreplicas = 1\n" + RunningCluster.patience)
+            try cluster.add(name, configuration: "[cluster]\nreplicas = 1\n" + RunningCluster.timeout)
         }
         let (a, b) = (cluster.nodes[0], cluster.nodes[1])
         try a.wait("both are alive") { RunningCluster.states(a) == ["a": "alive", "b": "alive"] }

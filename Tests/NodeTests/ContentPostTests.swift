@@ -48,7 +48,7 @@ import Wire
 
     @Test func `notes go with the next question, or soon without one, and are answered`() async throws {
         let peer = Peer()
-        let post = ContentPost(patience: .seconds(60)) { letter, _ in peer.answer(letter) }
+        let post = ContentPost(timeout: .seconds(60)) { letter, _ in peer.answer(letter) }
         for number: UInt64 in 1...3 { post.note(Self.note(number), to: Self.peer) }
         #expect(try await Self.ask(2, post) == Self.note(2).job)
         #expect(try await Self.ask(9, post) == nil)
@@ -61,7 +61,7 @@ import Wire
     @Test func `a peer that does not answer is not asked again for a while`() async throws {
         let peer = Peer()
         peer.isSilent.withLock { $0 = true }
-        let post = ContentPost(patience: .seconds(600), quiet: .seconds(3_600)) { letter, _ in peer.answer(letter) }
+        let post = ContentPost(timeout: .seconds(600), quiet: .seconds(3_600)) { letter, _ in peer.answer(letter) }
         #expect(try await Self.ask(1, post) == nil)
         #expect(try await Self.ask(2, post) == nil)
         #expect(peer.letters.withLock { $0.map(\.wanted) } == [[Self.content(1)]])
@@ -70,7 +70,7 @@ import Wire
     @Test func `a peer that answers too late is not asked again for a while, one that knows nothing is`() async throws {
         let letters = Mutex<[ContentLetter]>([])
         let held = Mutex<CheckedContinuation<Void, Never>?>(nil)
-        let slow = ContentPost(patience: .milliseconds(20), quiet: .seconds(3_600)) { letter, _ in
+        let slow = ContentPost(timeout: .milliseconds(20), quiet: .seconds(3_600)) { letter, _ in
             letters.withLock { $0.append(letter) }
             guard !letter.wanted.isEmpty else { return [] }
             await withCheckedContinuation { continuation in held.withLock { $0 = continuation } }
@@ -87,7 +87,7 @@ import Wire
         }
         #expect(!letters.withLock { $0.contains { $0.wanted.contains(Self.content(2)) } })
         let asked = Mutex<[ContentKey]>([])
-        let prompt = ContentPost(patience: .seconds(600), quiet: .seconds(3_600)) { letter, _ in
+        let prompt = ContentPost(timeout: .seconds(600), quiet: .seconds(3_600)) { letter, _ in
             asked.withLock { $0 += letter.wanted }
             return []
         }
@@ -99,7 +99,7 @@ import Wire
     @Test func `a cancelled question ends at once`() async throws {
         let cancellation = SourceCancellation()
         cancellation.cancel()
-        let post = ContentPost(patience: .seconds(600)) { _, _ in
+        let post = ContentPost(timeout: .seconds(600)) { _, _ in
             await withCheckedContinuation { $0.resume() }
             return []
         }

@@ -60,7 +60,7 @@ import Wire
         }
         let state = Mutex(State())
 
-        func deduplicator(patience: Duration = .seconds(60)) -> Deduplicator {
+        func deduplicator(timeout: Duration = .seconds(60)) -> Deduplicator {
             Deduplicator(
                 DeduplicationDependencies(
                     node: DeduplicatorTests.node, engine: "engine", models: { _, _ in "eng:1" }, learn: { _, _, _ in },
@@ -75,7 +75,7 @@ import Wire
                     own: { job in self.state.withLock { $0.own[job] } },
                     others: { job, _ in self.state.withLock { $0.others[job] } },
                     onRefusal: { job in self.state.withLock { $0.refused.append(job) } }),
-                patience: patience)
+                timeout: timeout)
         }
     }
 
@@ -180,7 +180,7 @@ import Wire
         let second = try #require(followers[1 - first].get())
         #expect(try Self.decoded(second)?.reused == Self.key(UInt64(2 + first)))
 
-        let hasty = World().deduplicator(patience: .milliseconds(1))
+        let hasty = World().deduplicator(timeout: .milliseconds(1))
         #expect(Self.take(1, 7, hasty) == .recognise)
         #expect(Self.take(2, 7, hasty) == .recognise)
     }

@@ -12,7 +12,7 @@ struct LeavingTests {
     private func cluster(_ names: [String]) throws -> RunningCluster {
         let cluster = try RunningCluster()
         for name in names {
-            try cluster.add(name, configuration: "[cluster]\nreplicas = 1\n" + RunningCluster.patience)
+            try cluster.add(name, configuration: "[cluster]\nreplicas = 1\n" + RunningCluster.timeout)
         }
         for node in cluster.nodes {
             try node.wait("all are alive, and agree") {

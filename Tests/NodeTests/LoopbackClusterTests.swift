@@ -24,7 +24,7 @@ final class RunningCluster {
     var key: String { directory + "/cluster.key" }
 
     /// For nodes of which one will stand still: nobody takes it for dead, and what falls to it goes to no other.
-    static let patience = "[membership]\nsuspicion_min_factor = 100\n"
+    static let timeout = "[membership]\nsuspicion_min_factor = 100\n"
 
     /// A folder of copies of a blank page: "page-00.tif" and so on. Called once.
     func blankPages(_ count: Int) throws -> String {

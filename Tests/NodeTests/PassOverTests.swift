@@ -10,11 +10,11 @@ struct PassOverTests {
     func `a node that cannot be called is passed over and named, and the others do all the work`() async throws {
         let cluster = try RunningCluster()
         let port = try LoopbackPort.free()
-        let asked = try cluster.add("a", configuration: RunningCluster.patience, flags: ["--http", "\(port)"])
-        try cluster.add("b", configuration: RunningCluster.patience)
+        let asked = try cluster.add("a", configuration: RunningCluster.timeout, flags: ["--http", "\(port)"])
+        try cluster.add("b", configuration: RunningCluster.timeout)
         // Like a stateful firewall: only answers to its own datagrams reach it.
         let sick = try cluster.add(
-            "c", configuration: RunningCluster.patience, flags: ["--advertise", "127.0.0.1:\(try LoopbackPort.free())"])
+            "c", configuration: RunningCluster.timeout, flags: ["--advertise", "127.0.0.1:\(try LoopbackPort.free())"])
         try asked.wait("c is passed over") {
             let member = RunningCluster.members(asked).first { $0["name"] as? String == "c" }
             let health = member?["health"] as? [String: Any]

@@ -136,7 +136,7 @@ struct PreemptionTests {
     {
         let cluster = try RunningCluster()
         let announcer = try await Announcer(.ec2)
-        let one = "[cluster]\nreplicas = 1\n" + RunningCluster.patience
+        let one = "[cluster]\nreplicas = 1\n" + RunningCluster.timeout
         try cluster.add("a", configuration: one)
         try cluster.add("b", configuration: one + announcer.configuration)
         try cluster.add("c", configuration: one)

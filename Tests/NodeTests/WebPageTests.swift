@@ -17,8 +17,8 @@ struct WebPageTests {
     ) async throws -> (status: Int, body: [UInt8]) {
         // The threads of these tests may all wait for programs, and a node closes connections that ask nothing.
         try await Task { () async throws -> (status: Int, body: [UInt8]) in
-            let patience = TestClient.Configuration(timeout: .seconds(300))
-            return try await TestClient.withClient(host: "127.0.0.1", port: Int(port), configuration: patience) {
+            let timeout = TestClient.Configuration(timeout: .seconds(300))
+            return try await TestClient.withClient(host: "127.0.0.1", port: Int(port), configuration: timeout) {
                 client in
                 let response = try await client.execute(
                     TestClient.Request(

@@ -139,7 +139,7 @@ struct WindDownTests {
     func `a node that reaches its deadline with unreplicated jobs exits with status 2`() throws {
         let cluster = try cluster { _ in
             Array(
-                repeating: "[cluster]\nreplicas = 1\n[work]\nstop_deadline = \"2s\"\n" + RunningCluster.patience,
+                repeating: "[cluster]\nreplicas = 1\n[work]\nstop_deadline = \"2s\"\n" + RunningCluster.timeout,
                 count: 2)
         }
         let (a, b) = (cluster.nodes[0], cluster.nodes[1])

@@ -13,7 +13,7 @@ import Testing
     private func next(_ socket: DatagramSocket, capacity: Int = 2_048) -> (bytes: [UInt8], count: Int, from: Endpoint)?
     {
         var bytes = [UInt8](repeating: 0, count: capacity)
-        let end = ContinuousClock.now + Loopback.patience
+        let end = ContinuousClock.now + Loopback.timeout
         while ContinuousClock.now < end {
             if let received = bytes.withUnsafeMutableBytes({ socket.receive(into: $0) }) {
                 return (Array(bytes.prefix(received.count)), received.count, received.from)

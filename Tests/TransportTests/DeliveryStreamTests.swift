@@ -25,7 +25,7 @@ import Wire
             request.messages = Array(repeating: Ocr_V1_CoordinationEnvelope(), count: count)
             return await clients.deliver(
                 request, estimatedByteCount: byteCount, mayStream: mayStream, at: endpoint, member: node(1),
-                timeout: Loopback.patience
+                timeout: Loopback.timeout
             ).failureKind
         }
 

@@ -48,9 +48,11 @@ extension EchoHandler {
         answers.answer(PeerMethod.Contents.self) { try await self.contents($0, peer: $1) }
         answers.answer(PeerMethod.Pause.self) { try await self.pause($0, peer: $1) }
         answers.stream(PeerMethod.ReadSource.self) { try await self.readSource($0, peer: $1, send: $2) }
-        answers.stream(PeerMethod.ListJobs.self, pace: { _ in 64 }) { try await self.listJobs($0, peer: $1, send: $2) }
+        answers.stream(PeerMethod.ListJobs.self, window: { _ in 64 }) {
+            try await self.listJobs($0, peer: $1, send: $2)
+        }
         answers.stream(PeerMethod.ExportShards.self) { try await self.exportShards($0, peer: $1, send: $2) }
-        answers.stream(PeerMethod.SearchShards.self, pace: { _ in 64 }) {
+        answers.stream(PeerMethod.SearchShards.self, window: { _ in 64 }) {
             try await self.searchShards($0, peer: $1, send: $2)
         }
         answers.stream(PeerMethod.Recognise.self) { try await self.recognise($0, peer: $1, send: $2) }

@@ -41,8 +41,8 @@ import Testing
         let unknown = await (try HostAddress("no-such-host.invalid")).resolve()
         let failure = #expect(throws: TransportFailure.self) { try unknown.get() }
         #expect(failure?.message.contains("no-such-host.invalid") == true)
-        let impatient = await (try HostAddress("no-such-host.invalid")).resolve(timeout: .zero)
-        #expect(throws: TransportFailure.self) { try impatient.get() }
+        let immediate = await (try HostAddress("no-such-host.invalid")).resolve(timeout: .zero)
+        #expect(throws: TransportFailure.self) { try immediate.get() }
     }
 
     @Test func `the address toward loopback is loopback`() {

@@ -60,7 +60,7 @@ import Wire
                         while !tally.isOver {
                             let answer = await peers[from].clients.ask(
                                 PeerMethod.Exchange.self, exchange(), at: endpoints[to], member: peers[to].id,
-                                timeout: Loopback.patience)
+                                timeout: Loopback.timeout)
                             tally.count(answer, from)
                         }
                     }
@@ -107,12 +107,12 @@ import Wire
         try await withServer(keyring: Keyring(old)) { server, endpoint, _ in
             try await withClients(keyring: Keyring(old)) { clients in
                 let before = await clients.ask(
-                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: node(1), timeout: Loopback.patience)
+                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: node(1), timeout: Loopback.timeout)
                 #expect(before.failureKind == nil, "\(before.failureText)")
                 try server.replace(keyring: Keyring(new))
                 #expect(await eventually { server.statistics.openCount == 0 })
                 let after = await clients.ask(
-                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: node(1), timeout: Loopback.patience)
+                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: node(1), timeout: Loopback.timeout)
                 #expect(after.failureKind == .wrongKey, "\(after.failureText)")
             }
         }
@@ -123,7 +123,7 @@ import Wire
             try await withClients(keyring: Keyring(old)) { clients in
                 handler.hold()
                 async let running = clients.ask(
-                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: nil, timeout: Loopback.patience)
+                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: nil, timeout: Loopback.timeout)
                 #expect(await eventually { handler.callCount == 1 })
                 try server.replace(keyring: Keyring(new))
                 handler.release()
@@ -145,7 +145,7 @@ import Wire
                 try server.replace(keyring: presenting)
                 handler.hold()
                 async let running = clients.ask(
-                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: nil, timeout: Loopback.patience)
+                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: nil, timeout: Loopback.timeout)
                 #expect(await eventually { handler.callCount == 1 })
                 // Ends the connection after the grace period, and takes the key back at once.
                 try server.replace(keyring: Keyring(new))
@@ -166,7 +166,7 @@ import Wire
         try await withClients(keyring: Keyring(old)) { clients in
             handler.hold()
             async let running = clients.ask(
-                PeerMethod.Exchange.self, exchange(), at: endpoint, member: nil, timeout: Loopback.patience)
+                PeerMethod.Exchange.self, exchange(), at: endpoint, member: nil, timeout: Loopback.timeout)
             #expect(await eventually { handler.callCount == 1 })
             async let stopped: Void = server.stop(within: .seconds(60))
             handler.release()
@@ -174,11 +174,11 @@ import Wire
             #expect(answer.failureKind == nil, "\(answer.failureText)")
             await stopped
             // A child that another test is forking has the socket until it runs its own program, and then resets.
-            let end = ContinuousClock.now + Loopback.patience
+            let end = ContinuousClock.now + Loopback.timeout
             var later = answer
             repeat {
                 later = await clients.ask(
-                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: nil, timeout: Loopback.patience)
+                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: nil, timeout: Loopback.timeout)
             } while later.failureKind == .closed && .now < end
             #expect(later.failureKind == .refused, "\(later.failureText)")
         }
@@ -219,7 +219,7 @@ import Wire
             for _ in 0..<2 {
                 location = try await withServerAgain(at: location, keyring: Keyring(old)) { _, endpoint, _ in
                     let answer = await clients.ask(
-                        PeerMethod.Exchange.self, exchange(), at: endpoint, member: nil, timeout: Loopback.patience)
+                        PeerMethod.Exchange.self, exchange(), at: endpoint, member: nil, timeout: Loopback.timeout)
                     #expect(answer.failureKind == nil, "\(answer.failureText)")
                     return endpoint
                 }
@@ -235,7 +235,7 @@ import Wire
                 for member in [node(1), nil, node(1), nil] {
                     let answer = await clients.ask(
                         PeerMethod.Probe.self, Ocr_V1_ProbeRequest(), at: endpoint, member: member,
-                        timeout: Loopback.patience)
+                        timeout: Loopback.timeout)
                     #expect(answer.failureKind == nil, "\(answer.failureText)")
                 }
                 #expect(clients.keptConnectionCount == kept)
@@ -251,12 +251,12 @@ import Wire
                 for member in [node(1), nil, node(1)] {
                     let answer = await clients.ask(
                         PeerMethod.Probe.self, Ocr_V1_ProbeRequest(), at: endpoint, member: member,
-                        timeout: Loopback.patience)
+                        timeout: Loopback.timeout)
                     #expect(answer.failureKind == nil, "\(answer.failureText)")
                 }
                 let third = await clients.ask(
                     PeerMethod.Probe.self, Ocr_V1_ProbeRequest(), at: endpoint, member: node(9),
-                    timeout: Loopback.patience)
+                    timeout: Loopback.timeout)
                 #expect(third.failureKind == .wrongNode)
                 #expect(clients.keptConnectionCount <= 2)
                 #expect(await eventually { clients.openConnectionCount == 0 && server.statistics.openCount == 0 })

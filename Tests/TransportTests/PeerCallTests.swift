@@ -15,13 +15,13 @@ import Wire
         try await withServer(keyring: ring) { server, endpoint, _ in
             try await withClients(keyring: ring) { clients in
                 let answer = try await clients.ask(
-                    PeerMethod.Exchange.self, exchange(9), at: endpoint, member: node(1), timeout: Loopback.patience
+                    PeerMethod.Exchange.self, exchange(9), at: endpoint, member: node(1), timeout: Loopback.timeout
                 ).get()
                 #expect(answer.state.digest == 9)
                 #expect(answer.state.cluster.name == "\(node(2))")
                 let unnamed = try await clients.ask(
                     PeerMethod.Keyring.self, Ocr_V1_KeyringRequest(), at: endpoint, member: nil,
-                    timeout: Loopback.patience
+                    timeout: Loopback.timeout
                 ).get()
                 #expect(unnamed.keys == ["\(node(2))"])
                 #expect(server.statistics.acceptedCount == 2)
@@ -34,7 +34,7 @@ import Wire
         try await withServer(at: Loopback.ipv6, keyring: ring) { _, endpoint, _ in
             try await withClients(keyring: ring) { clients in
                 let answer = await clients.ask(
-                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: node(1), timeout: Loopback.patience)
+                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: node(1), timeout: Loopback.timeout)
                 #expect(answer.failureKind == nil, "\(answer.failureText)")
             }
         }
@@ -44,7 +44,7 @@ import Wire
                 for address in [Loopback.ipv4, Loopback.ipv6] {
                     let answer = await clients.ask(
                         PeerMethod.Exchange.self, exchange(), at: address.with(port: endpoint.port), member: node(1),
-                        timeout: Loopback.patience)
+                        timeout: Loopback.timeout)
                     #expect(answer.failureKind == nil, "\(answer.failureText)")
                 }
             }
@@ -55,7 +55,7 @@ import Wire
         try await withServer(keyring: ring) { server, endpoint, handler in
             try await withClients(keyring: Keyring(.random())) { clients in
                 let answer = await clients.ask(
-                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: nil, timeout: Loopback.patience)
+                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: nil, timeout: Loopback.timeout)
                 #expect(answer.failureKind == .wrongKey, "\(answer.failureText)")
                 #expect(answer.failureText.contains("wrong cluster key"))
                 #expect(handler.callCount == 0)
@@ -72,7 +72,7 @@ import Wire
         try await withServer(keyring: ring) { _, endpoint, handler in
             try await withClients(keyring: both) { clients in
                 let answer = await clients.ask(
-                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: nil, timeout: Loopback.patience)
+                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: nil, timeout: Loopback.timeout)
                 #expect(answer.failureKind == nil, "\(answer.failureText)")
                 #expect(handler.callCount == 1)
             }
@@ -81,7 +81,7 @@ import Wire
         try await withServer(keyring: both) { _, endpoint, handler in
             try await withClients(keyring: ring) { clients in
                 let answer = await clients.ask(
-                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: nil, timeout: Loopback.patience)
+                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: nil, timeout: Loopback.timeout)
                 #expect(answer.failureKind == nil, "\(answer.failureText)")
             }
         }
@@ -91,7 +91,7 @@ import Wire
         try await withServer(keyring: ring) { _, endpoint, handler in
             try await withClients(keyring: ring) { clients in
                 let answer = await clients.ask(
-                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: node(3), timeout: Loopback.patience)
+                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: node(3), timeout: Loopback.timeout)
                 #expect(answer.failureKind == .wrongNode)
                 #expect(answer.failureText.contains("\(node(1))") && answer.failureText.contains("\(node(3))"))
                 #expect(handler.callCount == 0)
@@ -117,7 +117,7 @@ import Wire
         try await withClients(keyring: ring) { clients in
             let answer = await clients.ask(
                 PeerMethod.Probe.self, Ocr_V1_ProbeRequest(), at: listener.localEndpoint, member: nil,
-                timeout: Loopback.patience)
+                timeout: Loopback.timeout)
             #expect(answer.failureKind == .refused)
             #expect(answer.failureText.contains("connection refused"))
         }
@@ -154,11 +154,11 @@ import Wire
             try await withClients(keyring: ring) { clients in
                 handler.hold()
                 async let slow = clients.ask(
-                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: node(1), timeout: Loopback.patience)
+                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: node(1), timeout: Loopback.timeout)
                 #expect(await eventually { handler.callCount == 1 })
                 let probe = await clients.ask(
                     PeerMethod.Probe.self, Ocr_V1_ProbeRequest(), at: endpoint, member: node(1),
-                    timeout: Loopback.patience)
+                    timeout: Loopback.timeout)
                 #expect(probe.failureKind == nil, "\(probe.failureText)")
                 let late = await clients.ask(
                     PeerMethod.Exchange.self, exchange(), at: endpoint, member: node(1), timeout: .milliseconds(200))
@@ -189,7 +189,7 @@ import Wire
                     let answer = await call.value
                     #expect(answer.failureKind == .cancelled)
                 }
-                #expect(ContinuousClock.now - start < Loopback.patience)
+                #expect(ContinuousClock.now - start < Loopback.timeout)
             }
         }
     }
@@ -220,17 +220,17 @@ import Wire
         try await withServer(keyring: ring) { _, endpoint, handler in
             try await withClients(keyring: ring) { clients in
                 let unsent = await clients.ask(
-                    PeerMethod.Exchange.self, request, at: endpoint, member: node(1), timeout: Loopback.patience)
+                    PeerMethod.Exchange.self, request, at: endpoint, member: node(1), timeout: Loopback.timeout)
                 #expect(unsent.failureKind == .tooLarge, "\(unsent)")
             }
             // A client that does not keep to the limit: the server does.
             try await withClients(keyring: ring, requestByteLimit: .max) { clients in
                 let refused = await clients.ask(
-                    PeerMethod.Exchange.self, request, at: endpoint, member: node(1), timeout: Loopback.patience)
+                    PeerMethod.Exchange.self, request, at: endpoint, member: node(1), timeout: Loopback.timeout)
                 #expect(refused.failureKind == .closed, "\(refused)")
                 #expect(handler.callCount == 0)
                 let next = await clients.ask(
-                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: node(1), timeout: Loopback.patience)
+                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: node(1), timeout: Loopback.timeout)
                 #expect(next.failureKind == nil, "\(next.failureText)")
             }
         }
@@ -241,7 +241,7 @@ import Wire
             try await withClients(keyring: ring) { clients in
                 let answer = await clients.ask(
                     PeerMethod.Report.self, Ocr_V1_ReportRequest(), at: endpoint, member: nil,
-                    timeout: Loopback.patience)
+                    timeout: Loopback.timeout)
                 #expect(answer.failureKind == .failed)
                 #expect(answer.failureText.contains("the ledger is closed"))
             }

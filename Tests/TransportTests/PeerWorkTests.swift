@@ -25,7 +25,7 @@ import Wire
             try await withClients(keyring: ring) { clients in
                 let probe = await clients.ask(
                     PeerMethod.Probe.self, Ocr_V1_ProbeRequest(), at: endpoint, member: node(1),
-                    timeout: Loopback.patience)
+                    timeout: Loopback.timeout)
                 #expect(probe.failureKind == nil, "\(probe.failureText)")
                 try await body(clients, endpoint, handler)
             }
@@ -48,14 +48,14 @@ import Wire
             let taken = await clients.ask(
                 PeerMethod.Deliver.self, delivery(resultByteCount: Limits.resultByteCount), at: endpoint,
                 member: node(1),
-                timeout: Loopback.patience)
+                timeout: Loopback.timeout)
             #expect(taken.failureKind == nil, "\(taken.failureText)")
             #expect(handler.work.withLock { $0.messageByteCounts } == [Limits.resultByteCount])
             #expect(handler.work.withLock { $0.callers } == [node(2)])
             let unsent = await clients.ask(
                 PeerMethod.Deliver.self, delivery(resultByteCount: TransportLimits.requestByteCount), at: endpoint,
                 member: node(1),
-                timeout: Loopback.patience)
+                timeout: Loopback.timeout)
             #expect(unsent.failureKind == .tooLarge)
         }
     }
@@ -70,18 +70,18 @@ import Wire
                 let calls = (0..<TransportLimits.deliverCallCount).map { _ in
                     Task {
                         await clients.ask(
-                            PeerMethod.Deliver.self, request, at: endpoint, member: node(1), timeout: Loopback.patience)
+                            PeerMethod.Deliver.self, request, at: endpoint, member: node(1), timeout: Loopback.timeout)
                     }
                 }
                 #expect(await eventually { handler.callCount == TransportLimits.deliverCallCount })
                 let refused = try await clients.ask(
-                    PeerMethod.Deliver.self, request, at: endpoint, member: node(1), timeout: Loopback.patience
+                    PeerMethod.Deliver.self, request, at: endpoint, member: node(1), timeout: Loopback.timeout
                 ).get()
                 #expect(refused.busy)
                 #expect(handler.callCount == TransportLimits.deliverCallCount)
                 try await withClients(node: node(3), keyring: ring) { others in
                     async let other = others.ask(
-                        PeerMethod.Deliver.self, request, at: endpoint, member: node(1), timeout: Loopback.patience)
+                        PeerMethod.Deliver.self, request, at: endpoint, member: node(1), timeout: Loopback.timeout)
                     #expect(await eventually { handler.callCount == TransportLimits.deliverCallCount + 1 })
                     handler.release()
                     let answer = await other
@@ -92,7 +92,7 @@ import Wire
                     #expect((try? answer.get())?.busy == false, "\(answer.failureText)")
                 }
                 let next = try await clients.ask(
-                    PeerMethod.Deliver.self, request, at: endpoint, member: node(1), timeout: Loopback.patience
+                    PeerMethod.Deliver.self, request, at: endpoint, member: node(1), timeout: Loopback.timeout
                 ).get()
                 #expect(!next.busy)
             }
@@ -123,7 +123,7 @@ import Wire
             let received = Mutex((header: UInt64(0), hash: SHA256()))
             let end = await clients.follow(
                 PeerMethod.ReadSource.self, Ocr_V1_ReadSourceRequest(), at: endpoint, member: node(1),
-                silence: Loopback.patience
+                silence: Loopback.timeout
             ) { chunk in
                 received.withLock { received in
                     if case .header(let header) = chunk.kind { received.header = header.byteCount }
@@ -142,14 +142,14 @@ import Wire
             let isFirst = Atomic(true)
             let end = await clients.follow(
                 PeerMethod.ReadSource.self, Ocr_V1_ReadSourceRequest(), at: endpoint, member: node(1),
-                silence: Loopback.patience
+                silence: Loopback.timeout
             ) { _ in
                 guard isFirst.exchange(false, ordering: .relaxed) else { return }
                 #expect(await eventually { handler.work.withLock { $0.sentCount } > 2 })
                 for _ in 0..<30 {
                     let probe = await clients.ask(
                         PeerMethod.Probe.self, Ocr_V1_ProbeRequest(), at: endpoint, member: node(1),
-                        timeout: Loopback.patience)
+                        timeout: Loopback.timeout)
                     #expect(probe.failureKind == nil, "\(probe.failureText)")
                 }
                 // 40 MiB are to be sent; windows and buffers have a few.
@@ -166,7 +166,7 @@ import Wire
                 $0.update(data: EchoHandler.chunk($1, byteCount: TransportLimits.chunkByteCount))
             }
             let receipt = try await clients.send(
-                PeerMethod.WriteSpool.self, to: endpoint, member: node(1), silence: Loopback.patience
+                PeerMethod.WriteSpool.self, to: endpoint, member: node(1), silence: Loopback.timeout
             ) {
                 send in
                 var header = Ocr_V1_SpoolChunk()
@@ -191,7 +191,7 @@ import Wire
             list.batch = "b"
             list.limit = 1_000
             let listed = await clients.follow(
-                PeerMethod.ListJobs.self, list, at: endpoint, member: node(1), silence: Loopback.patience
+                PeerMethod.ListJobs.self, list, at: endpoint, member: node(1), silence: Loopback.timeout
             ) { line in batches.withLock { $0.append(line.batch) } }
             #expect(listed.failureKind == nil, "\(listed.failureText)")
             #expect(batches.withLock { $0 } == Array(repeating: "b", count: 1_000))
@@ -199,7 +199,7 @@ import Wire
             let byteCount = Mutex(0)
             let exported = await clients.follow(
                 PeerMethod.ExportShards.self, Ocr_V1_PeerExportRequest(), at: endpoint, member: node(1),
-                silence: Loopback.patience
+                silence: Loopback.timeout
             ) { message in byteCount.withLock { $0 += message.row.result.count } }
             #expect(exported.failureKind == nil, "\(exported.failureText)")
             #expect(byteCount.withLock { $0 } == Limits.resultByteCount)
@@ -208,13 +208,13 @@ import Wire
             var search = Ocr_V1_PeerSearchRequest()
             search.query = "Ähre"
             let found = await clients.follow(
-                PeerMethod.SearchShards.self, search, at: endpoint, member: node(1), silence: Loopback.patience
+                PeerMethod.SearchShards.self, search, at: endpoint, member: node(1), silence: Loopback.timeout
             ) { hit in texts.withLock { $0.append(hit.snippet) } }
             #expect(found.failureKind == nil, "\(found.failureText)")
             var drain = Ocr_V1_DrainRequest()
             drain.reason = "spot"
             let drained = await clients.follow(
-                PeerMethod.Drain.self, drain, at: endpoint, member: node(1), silence: Loopback.patience
+                PeerMethod.Drain.self, drain, at: endpoint, member: node(1), silence: Loopback.timeout
             ) { progress in texts.withLock { $0.append(progress.message) } }
             #expect(drained.failureKind == nil, "\(drained.failureText)")
             #expect(texts.withLock { $0 } == ["Ähre", "spot"])
@@ -222,20 +222,20 @@ import Wire
             var keys = Ocr_V1_PeerLookUpRequest()
             keys.keys = [Data(count: 16), Data(count: 16)]
             let jobs = try await clients.ask(
-                PeerMethod.LookUp.self, keys, at: endpoint, member: node(1), timeout: Loopback.patience
+                PeerMethod.LookUp.self, keys, at: endpoint, member: node(1), timeout: Loopback.timeout
             ).get()
             #expect(jobs.jobs.count == 2)
             var sample = Ocr_V1_PeerSampleRequest()
             sample.limit = 3
             let sampled = try await clients.ask(
-                PeerMethod.SampleShards.self, sample, at: endpoint, member: node(1), timeout: Loopback.patience
+                PeerMethod.SampleShards.self, sample, at: endpoint, member: node(1), timeout: Loopback.timeout
             ).get()
             #expect(sampled.jobs.count == 3)
             var again = Ocr_V1_RecogniseRequest()
             again.knownDigest = Data(count: 16)
             let digests = Mutex<[Data]>([])
             try await clients.follow(
-                PeerMethod.Recognise.self, again, at: endpoint, member: node(1), silence: Loopback.patience
+                PeerMethod.Recognise.self, again, at: endpoint, member: node(1), silence: Loopback.timeout
             ) { answer in
                 digests.withLock { $0.append(answer.recognised.digest) }
             }.get()
@@ -243,17 +243,17 @@ import Wire
             var contents = Ocr_V1_ContentsRequest()
             contents.notes = [Ocr_V1_ContentNote(), Ocr_V1_ContentNote()]
             let echoed = try await clients.ask(
-                PeerMethod.Contents.self, contents, at: endpoint, member: node(1), timeout: Loopback.patience
+                PeerMethod.Contents.self, contents, at: endpoint, member: node(1), timeout: Loopback.timeout
             ).get()
             #expect(echoed.found.count == 2)
             let paused = try await clients.ask(
-                PeerMethod.Pause.self, Ocr_V1_PauseRequest(), at: endpoint, member: node(1), timeout: Loopback.patience
+                PeerMethod.Pause.self, Ocr_V1_PauseRequest(), at: endpoint, member: node(1), timeout: Loopback.timeout
             ).get()
             #expect(paused.paused)
             var offer = Ocr_V1_SpoolOffer()
             offer.entries = [Ocr_V1_SpoolEntry(), Ocr_V1_SpoolEntry()]
             let answer = try await clients.ask(
-                PeerMethod.OfferSpool.self, offer, at: endpoint, member: node(1), timeout: Loopback.patience
+                PeerMethod.OfferSpool.self, offer, at: endpoint, member: node(1), timeout: Loopback.timeout
             ).get()
             #expect(answer.wanted == [0, 1])
             #expect(handler.work.withLock { $0.callers } == Array(repeating: node(2), count: 10))
@@ -277,13 +277,13 @@ import Wire
             handler.work.withLock { $0.error = refusal }
             let unary = await clients.ask(
                 PeerMethod.OfferSpool.self, Ocr_V1_SpoolOffer(), at: endpoint, member: node(1),
-                timeout: Loopback.patience)
+                timeout: Loopback.timeout)
             #expect(unary.failureKind == .failed)
             #expect(unary.failureAnswer == refusal)
             #expect(unary.failureText.contains(refusal.message))
             let stream = await clients.follow(
                 PeerMethod.ListJobs.self, Ocr_V1_PeerListRequest(), at: endpoint, member: node(1),
-                silence: Loopback.patience
+                silence: Loopback.timeout
             ) { _ in }
             #expect(stream.failureAnswer == refusal, "\(stream.failureText)")
             #expect(handler.work.withLock { $0.callers.count } == 2)
@@ -294,7 +294,7 @@ import Wire
             let count = Atomic(0)
             let midway = await clients.follow(
                 PeerMethod.ReadSource.self, Ocr_V1_ReadSourceRequest(), at: endpoint, member: node(1),
-                silence: Loopback.patience
+                silence: Loopback.timeout
             ) { _ in count.add(1, ordering: .relaxed) }
             #expect(midway.failureAnswer == refusal, "\(midway.failureText)")
             #expect(count.load(ordering: .relaxed) == 3)
@@ -310,7 +310,7 @@ import Wire
             }
             let hasEnded = Atomic(false)
             let end = await clients.send(
-                PeerMethod.WriteSpool.self, to: endpoint, member: node(1), silence: Loopback.patience
+                PeerMethod.WriteSpool.self, to: endpoint, member: node(1), silence: Loopback.timeout
             ) { send in
                 defer { hasEnded.store(true, ordering: .relaxed) }
                 // Without an end: only the node's answer stops it.
@@ -332,7 +332,7 @@ import Wire
             handler.work.withLock { $0.chunkCount = 4_000 }
             let read = await clients.follow(
                 PeerMethod.ReadSource.self, Ocr_V1_ReadSourceRequest(), at: endpoint, member: node(1),
-                silence: Loopback.patience
+                silence: Loopback.timeout
             ) { _ in throw NoRoom() }
             #expect(read.failureKind == .stopped)
             #expect(read.failureText.contains("NoRoom"))
@@ -340,7 +340,7 @@ import Wire
             #expect(await eventually { handler.work.withLock { $0.endedCount } == 1 })
             #expect(handler.work.withLock { $0.sentCount } < 4_000)
             let written = await clients.send(
-                PeerMethod.WriteSpool.self, to: endpoint, member: node(1), silence: Loopback.patience
+                PeerMethod.WriteSpool.self, to: endpoint, member: node(1), silence: Loopback.timeout
             ) {
                 _ in throw NoRoom()
             }
@@ -357,11 +357,11 @@ import Wire
             }
             let read = await clients.follow(
                 PeerMethod.ReadSource.self, Ocr_V1_ReadSourceRequest(), at: endpoint, member: node(1),
-                silence: Loopback.patience
+                silence: Loopback.timeout
             ) { _ in }
             #expect(read.failureKind == .tooLarge, "\(read.failureText)")
             let written = await clients.send(
-                PeerMethod.WriteSpool.self, to: endpoint, member: node(1), silence: Loopback.patience
+                PeerMethod.WriteSpool.self, to: endpoint, member: node(1), silence: Loopback.timeout
             ) {
                 send in
                 var chunk = Ocr_V1_SpoolChunk()
@@ -413,7 +413,7 @@ import Wire
     @Test func `a node gives up a sender that says nothing and a reader that takes nothing`() async throws {
         try await with(streamSilence: .milliseconds(300)) { clients, endpoint, handler in
             let written = await clients.send(
-                PeerMethod.WriteSpool.self, to: endpoint, member: node(1), silence: Loopback.patience
+                PeerMethod.WriteSpool.self, to: endpoint, member: node(1), silence: Loopback.timeout
             ) {
                 send in
                 try await send(Ocr_V1_SpoolChunk())
@@ -424,7 +424,7 @@ import Wire
             let isFirst = Atomic(true)
             let read = await clients.follow(
                 PeerMethod.ReadSource.self, Ocr_V1_ReadSourceRequest(), at: endpoint, member: node(1),
-                silence: Loopback.patience
+                silence: Loopback.timeout
             ) { _ in
                 guard isFirst.exchange(false, ordering: .relaxed) else { return }
                 #expect(await eventually { handler.work.withLock { $0.ends.count } == 2 })
@@ -461,7 +461,7 @@ import Wire
                     location = bound
                     let count = Atomic(0)
                     let end = await clients.follow(
-                        PeerMethod.ListJobs.self, list, at: bound, member: node(1), silence: Loopback.patience
+                        PeerMethod.ListJobs.self, list, at: bound, member: node(1), silence: Loopback.timeout
                     ) { _ in count.add(1, ordering: .relaxed) }
                     #expect(end.failureKind == nil, "\(end.failureText)")
                     #expect(count.load(ordering: .relaxed) == 3)

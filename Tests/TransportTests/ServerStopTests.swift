@@ -33,7 +33,7 @@ import Wire
                         group.addTask {
                             while case .success = await clients.ask(
                                 PeerMethod.Exchange.self, exchange(), at: endpoint, member: node(1),
-                                timeout: Loopback.patience)
+                                timeout: Loopback.timeout)
                             {}
                         }
                     }

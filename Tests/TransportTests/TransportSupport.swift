@@ -17,7 +17,7 @@ enum Loopback {
 
     static var hasIPv6: Bool { (try? DatagramSocket(endpoint: ipv6)) != nil }
     /// More than any call needs; the test fails by its own expectation before.
-    static let patience = Duration.seconds(20)
+    static let timeout = Duration.seconds(20)
 }
 
 func node(_ number: UInt64) -> NodeID { NodeID(Bits128(high: 0xAB, low: number)) }
@@ -107,7 +107,7 @@ func withServer<Value>(
 func withServerAgain<Value>(
     at endpoint: Endpoint, keyring: Keyring, _ body: (PeerServer, Endpoint, EchoHandler) async throws -> Value
 ) async throws -> Value {
-    let end = ContinuousClock.now + Loopback.patience
+    let end = ContinuousClock.now + Loopback.timeout
     while true {
         do {
             return try await withServer(at: endpoint, keyring: keyring, body)
@@ -136,7 +136,7 @@ func withClients<Value>(
 
 /// Yields until the condition holds; false when it does not within the patience.
 func eventually(_ condition: () -> Bool) async -> Bool {
-    let end = ContinuousClock.now + Loopback.patience
+    let end = ContinuousClock.now + Loopback.timeout
     while !condition() {
         if ContinuousClock.now > end { return false }
         // Not `yield`: those who wait would take the processor from what they wait for.

@@ -144,11 +144,11 @@ extension Coordinator {
 
     /// Fails the jobs in the lane of a place that has brought nothing for longer than anybody wants to wait.
     private mutating func giveUpIfGone(_ origin: SourceOrigin, in step: inout Step<some Ledger>) throws(LedgerError) {
-        guard let patience = configuration.sourcePatience, let state = fetches.origins[origin],
+        guard let timeout = configuration.sourcePatience, let state = fetches.origins[origin],
             let since = state.failingSince, let reason = state.failure
         else { return }
         // Whoever tries it once more finds out whether it has come back.
-        let limit = state.isGivenUp ? min(patience, Self.secondChance) : patience
+        let limit = state.isGivenUp ? min(timeout, Self.secondChance) : timeout
         guard step.now - since >= limit else { return }
         let failure = Failure(
             .sourceUnreachable,

@@ -7,7 +7,7 @@ extension Coordinator {
     private static let handOverInterval = Duration.seconds(1)
     private static let drainInterval = Duration.milliseconds(200)
     /// How long a drain waits for the first replica of a shard before it gives the records to all of them.
-    private static let firstReplicaPatience = Duration.seconds(8)
+    private static let firstReplicaTimeout = Duration.seconds(8)
 
     private var offerInterval: Duration { drain == nil ? Self.handOverInterval : Self.drainInterval }
 
@@ -17,7 +17,7 @@ extension Coordinator {
         timers[.handOver] = step.now + offerInterval
         try findStrays(in: &step)
         guard !handOver.shards.isEmpty else {
-            if drain == nil { timers[.handOver] = step.now + timing.strayPatience }
+            if drain == nil { timers[.handOver] = step.now + timing.strayTimeout }
             return
         }
         if !awaitsSinks(at: step.now) { try offerStrays(in: &step) }
@@ -40,7 +40,7 @@ extension Coordinator {
 
     /// Whether a shard's records are here for another reason than that a thief's results are on their way to its replicas.
     private func isHandedOver(_ shard: ShardIndex, _ state: HandOver.Shard, at now: Instant) -> Bool {
-        drain != nil || handOver.moved.contains(shard) || now - state.since >= timing.strayPatience
+        drain != nil || handOver.moved.contains(shard) || now - state.since >= timing.strayTimeout
     }
 
     /// Replicas of a shard that are there, in their order; its keeper if there are none.
@@ -94,7 +94,7 @@ extension Coordinator {
     ) throws(LedgerError) -> Bool {
         guard drain != nil, handOver.hasUnproven, let state = handOver.shards[shard] else { return true }
         if try isProven(shard, ledger: step.ledger) { return false }
-        if step.now - state.since >= Self.firstReplicaPatience { return true }
+        if step.now - state.since >= Self.firstReplicaTimeout { return true }
         let receivers = receivers(of: shard)
         return receivers.first == peer && receivers.allSatisfy { state.answered.contains($0) }
     }

@@ -37,7 +37,7 @@ extension Coordinator {
             specification: specification, result: result)
         improvements.byNumber[request.number] = Improvement(
             slot: slot, assignment: assignment, request: request,
-            patience: step.now + timing.copies + timing.resend * 3,
+            timeout: step.now + timing.copies + timing.resend * 3,
             nextCheck: step.now)
         if let record = try step.ledger.record(assignment.key), record.outcome == .pending,
             record.epoch == assignment.epoch, record.attempts == assignment.attempt, isSuspect(record)
@@ -61,7 +61,7 @@ extension Coordinator {
 
     private mutating func findFirstResult(_ number: UInt64, in step: inout Step<some Ledger>) throws(LedgerError) {
         guard let improvement = improvements.byNumber[number] else { return }
-        guard step.now < improvement.patience else {
+        guard step.now < improvement.timeout else {
             return try putOff(number, "the first result is not available yet", in: &step)
         }
         let request = improvement.request

@@ -5,7 +5,7 @@ import ClusterModel
 
 extension Coordinator {
     /// How much longer a submission waits when a primary has stopped answering: enough for it to be passed over.
-    private static let passOverPatience: Duration = .seconds(30)
+    private static let passOverTimeout: Duration = .seconds(30)
 
     // MARK: Watching links
 
@@ -35,7 +35,7 @@ extension Coordinator {
         for peer in links.runRound(among: members.alivePeers.filter(isWatched), at: step.now, using: &generator) {
             send(.linkProbe(.request), to: peer, in: &step)
         }
-        submissions.extendDeadlines(by: Self.passOverPatience) { [links] in links.isUnresponsive($0) }
+        submissions.extendDeadlines(by: Self.passOverTimeout) { [links] in links.isUnresponsive($0) }
     }
 
     // MARK: Nodes that are passed over

@@ -80,8 +80,8 @@ extension Coordinator {
     /// then travels without its text.
     func awaitsSinks(at now: Instant) -> Bool {
         guard let drain, undelivered.count > 0, !configuration.isReadOnly else { return false }
-        let patience = min(timing.sinkFlush, drain.directive.deadline / 4)
-        return now < drain.deadline - drain.directive.deadline + patience
+        let timeout = min(timing.sinkFlush, drain.directive.deadline / 4)
+        return now < drain.deadline - drain.directive.deadline + timeout
     }
 
     /// Another node's answer, or its news.

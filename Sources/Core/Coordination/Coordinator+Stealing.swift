@@ -74,8 +74,8 @@ extension Coordinator {
             workMilliseconds: UInt64(max(0, waitingWork / 1_000_000)), workers: UInt32(clamping: slots.count),
             idle: UInt32(clamping: slots.idleCount), languages: loadedLanguages,
             lacked: try lackedNeeds(in: &step))
-        thief.asked = Thief.Asked(number: request.number, victim: victim, until: step.now + timing.stealPatience)
-        timers[.stealing] = step.now + timing.stealPatience
+        thief.asked = Thief.Asked(number: request.number, victim: victim, until: step.now + timing.stealTimeout)
+        timers[.stealing] = step.now + timing.stealTimeout
         send(.steal(request), to: victim, in: &step)
     }
 

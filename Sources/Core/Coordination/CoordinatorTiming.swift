@@ -31,7 +31,7 @@ package struct CoordinatorTiming: Hashable, Sendable {
     /// The least time from a refusal to the next request.
     package var stealPause: Duration = .zero
     /// How long a thief waits for an answer.
-    package var stealPatience = Duration.seconds(2)
+    package var stealTimeout = Duration.seconds(2)
     /// How long a victim that has to take a job back from a slot first holds a thief's request.
     package var stealParking = Duration.milliseconds(300)
     /// The most work that a thief wants to have waiting, and the most that it gets at once, per slot.
@@ -40,7 +40,7 @@ package struct CoordinatorTiming: Hashable, Sendable {
     /// The least age of a job that is run a second time.
     package var speculationFloor = Duration.seconds(10)
     /// How long records of a shard that is not this node's may wait for their receipts before they are handed over.
-    package var strayPatience = Duration.seconds(10)
+    package var strayTimeout = Duration.seconds(10)
     /// How often the primaries are asked whether they have written what a replica takes for unsunk.
     package var sinkQuestion = Duration.seconds(10)
     /// How long a drain waits for the sinks to take this node's results before it hands them over with their texts.
@@ -52,7 +52,7 @@ package struct CoordinatorTiming: Hashable, Sendable {
     /// How soon a changed inventory is spread, and how soon an announcement is repeated, in a small cluster.
     package var inventorySpread: Duration = .seconds(1)
     package var announcementResend: Duration = .milliseconds(500)
-    /// What a peer's answer may take beyond `LinkWatch.patience` before the link is probed.
+    /// What a peer's answer may take beyond `LinkWatch.timeout` before the link is probed.
     package var linkAllowance: Duration = .zero
 
     private static let starvedBatchingFactor: Int = 10
@@ -70,10 +70,10 @@ package struct CoordinatorTiming: Hashable, Sendable {
         times.copies *= factor
         times.inventorySpread *= factor
         times.announcementResend *= factor
-        times.linkAllowance += LinkWatch.patience * (factor - 1)
+        times.linkAllowance += LinkWatch.timeout * (factor - 1)
         // A starved node finishes few jobs per second. Results that it collects for longer are no strays.
         times.batching *= Self.starvedBatchingFactor
-        times.strayPatience += times.batching * 2
+        times.strayTimeout += times.batching * 2
         // The receiver may not be starved, and would send its copies again.
         times.receiptBatching = .zero
         // Most requests in a large cluster cost two handshakes, so at the usual pace the idle nodes of an overloaded machine

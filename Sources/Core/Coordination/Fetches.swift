@@ -55,9 +55,9 @@ struct Fetches: Sendable {
 
     /// Places that are remembered; those of which nothing is under way go first.
     private static let originCount = 1_024
-    /// Without a file for so long, and for `patienceFactor` times what one takes, a place is quiet.
-    private static let patience = Duration.seconds(5)
-    private static let patienceFactor = 3
+    /// Without a file for so long, and for `timeoutFactor` times what one takes, a place is quiet.
+    private static let timeout = Duration.seconds(5)
+    private static let timeoutFactor = 3
     /// The part of all connections that one quiet place has, and that all of them have together.
     private static let quietShare = 8
     private static let allQuietShare = 2
@@ -97,14 +97,14 @@ struct Fetches: Sendable {
         guard let state = origins[origin] else { return false }
         if state.failure != nil { return true }
         guard state.underWay > 0 else { return false }
-        return now - state.quietSince >= max(Self.patience, (state.typical ?? .zero) * Self.patienceFactor)
+        return now - state.quietSince >= max(Self.timeout, (state.typical ?? .zero) * Self.timeoutFactor)
     }
 
     /// When the next place becomes quiet if nothing comes from it, or may be tried again.
     func nextChange(after now: Instant) -> Instant? {
         var next: Instant?
         for state in origins.values {
-            let quiet = state.quietSince + max(Self.patience, (state.typical ?? .zero) * Self.patienceFactor)
+            let quiet = state.quietSince + max(Self.timeout, (state.typical ?? .zero) * Self.timeoutFactor)
             let change = state.failure == nil ? (state.underWay > 0 ? quiet : nil) : state.retryAt
             if let change, change > now { next = min(next ?? change, change) }
         }

@@ -8,7 +8,7 @@ struct Improvement: Sendable {
     let assignment: Assignment
     let request: ImproveRequest
     /// Until then somebody is asked; a slot has better things to do than to wait longer.
-    let patience: Instant
+    let timeout: Instant
     /// When the primary of then is asked again.
     var nextCheck: Instant
     /// This node was the primary, and has decided.

@@ -34,7 +34,7 @@ package struct LinkReport: Hashable, Sendable {
 /// The state of this node's links.
 struct LinkWatch: Sendable {
     /// How long a request may stay unanswered before its receiver is probed.
-    static let patience: Duration = .seconds(3)
+    static let timeout: Duration = .seconds(3)
     static let roundInterval: Duration = .seconds(2)
     /// An answer over a new connection waits for the CPU about this many times, each as long as a round's timer does.
     private static let waitsPerAnswer: Int = 50
@@ -95,7 +95,7 @@ struct LinkWatch: Sendable {
     mutating func noteRequest(_ exchange: LinkExchange, to peer: NodeID, at now: Instant) {
         guard links[peer]?.requests.count ?? 0 < Self.requestLimit else { return }
         links[peer, default: Link()].requests.append((exchange, now))
-        nextRound = nextRound ?? now + Self.patience
+        nextRound = nextRound ?? now + Self.timeout
     }
 
     mutating func noteAnswer(_ exchange: LinkExchange, from peer: NodeID) {
@@ -131,7 +131,7 @@ struct LinkWatch: Sendable {
         let eligible = Set(peers)
         links = links.filter { eligible.contains($0.key) }
         for (peer, link) in links {
-            let isOverdue = link.requests.first.map { now - $0.sentAt >= Self.patience } ?? false
+            let isOverdue = link.requests.first.map { now - $0.sentAt >= Self.timeout } ?? false
             links[peer]?.missedRounds = link.missedRounds.map { $0 + 1 } ?? (isOverdue ? 0 : nil)
         }
         let unresponsive = links.keys.filter(isUnresponsive).sorted()
@@ -148,7 +148,7 @@ struct LinkWatch: Sendable {
         updateReport()
         let probed = links.filter { $0.value.missedRounds != nil }.keys.sorted()
         let oldest = links.values.compactMap { $0.requests.first?.sentAt }.min()
-        nextRound = probed.isEmpty && !isOnTrial ? oldest.map { $0 + Self.patience } : now + interval
+        nextRound = probed.isEmpty && !isOnTrial ? oldest.map { $0 + Self.timeout } : now + interval
         return probed
     }
 

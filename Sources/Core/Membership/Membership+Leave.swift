@@ -136,7 +136,7 @@ extension Membership {
     /// Lateness that is nothing to speak of.
     private static let latenessTolerance = Duration.milliseconds(200)
     /// How long a node that can ask nobody holds its judgement back after a pause.
-    private static let refreshPatience = Duration.seconds(15)
+    private static let refreshTimeout = Duration.seconds(15)
     private static let refreshPartners = 3
 
     /// Compares the time with that at which this core wanted to run: what was missed counts for nobody.
@@ -158,7 +158,7 @@ extension Membership {
         let ownID = identity.id
         let partners = randomMembers(Self.refreshPartners) { $0.status.isPresent && $0.id != ownID }
         guard !partners.isEmpty else { return }
-        refreshUntil = now + Self.refreshPatience
+        refreshUntil = now + Self.refreshTimeout
         for id in table.suspects { _ = table.update(id) { $0.suspicion?.restart(at: now) } }
         for partner in partners {
             beginExchange(

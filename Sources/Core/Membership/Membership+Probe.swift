@@ -171,10 +171,10 @@ extension Membership {
     ) {
         guard relays.count < Limits.relayCount else { return }
         let own = takeSequence()
-        let patience = configuration.probeInterval - configuration.probeTimeout
+        let timeout = configuration.probeInterval - configuration.probeTimeout
         relays.append(
             Relay(
-                sequence: own, asker: asker, askerSequence: sequence, nackAt: now + patience.scaled(by: 0.6),
+                sequence: own, asker: asker, askerSequence: sequence, nackAt: now + timeout.scaled(by: 0.6),
                 endsAt: now + configuration.probeInterval * max(configuration.localHealthMaximum + 1, stretch)))
         let packet = packet(.ping(sequence: own, target: target), to: table[target], at: now)
         effects.append(.send(packet, to: endpoint))

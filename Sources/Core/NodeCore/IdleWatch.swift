@@ -149,7 +149,7 @@ package struct IdleWatch: Sendable {
 
     /// The nodes that exit after so much time without work.
     private func due(_ nodes: [FleetState.Node], after time: Duration) -> [FleetState.Node] {
-        nodes.filter { candidate in patience(of: candidate).map { $0 <= time } ?? false }
+        nodes.filter { candidate in timeout(of: candidate).map { $0 <= time } ?? false }
     }
 
     /// Those of the due nodes that may leave if so many of the serving ones must stay.
@@ -159,7 +159,7 @@ package struct IdleWatch: Sendable {
     }
 
     /// How long the cluster must be idle before a node exits; nil if it does not.
-    private func patience(of candidate: FleetState.Node) -> Duration? {
+    private func timeout(of candidate: FleetState.Node) -> Duration? {
         hasSeenWork ? candidate.policy?.idleTime : candidate.policy?.firstWorkTime
     }
 }

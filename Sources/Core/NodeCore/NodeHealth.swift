@@ -64,7 +64,7 @@ package struct NodeHealth: Sendable {
     /// Peers that each miss more nodes than this are probably overloaded themselves, whatever they say about this node.
     private static let crowdedCount: UInt16 = 4
     /// After this long a symptom is no longer taken for overload of the whole cluster.
-    private static let overloadPatience: Duration = .seconds(60)
+    private static let overloadTimeout: Duration = .seconds(60)
     /// The time without any fault before a return. It doubles with each relapse within `probation` of a return.
     private static let shortestCleanPeriod: Duration = .seconds(20)
     private static let longestCleanPeriod: Duration = .seconds(600)
@@ -123,7 +123,7 @@ package struct NodeHealth: Sendable {
         let duration = clock - (symptomSince ?? clock)
         guard duration >= Self.symptomHold, !peers.sound.isEmpty else { return }
         let ahead = peers.symptomatic.count { $0 > node }
-        if ahead < peers.vacancies || duration >= Self.overloadPatience { stepAside() }
+        if ahead < peers.vacancies || duration >= Self.overloadTimeout { stepAside() }
     }
 
     /// Steps aside if this node is the worse end of every link that both ends report. Repeated by all nodes, this is the
@@ -144,7 +144,7 @@ package struct NodeHealth: Sendable {
         // Gossip may have missed this node with a rival's latest report: more nodes then name the rival than it admits to.
         let isOutdated = rivals.contains { 1 + peers.reportCount(about: $0.id) > $0.silentCount }
         let isCrowded = rivals.allSatisfy { $0.silentCount > Self.crowdedCount }
-        let hold = isOutdated || isCrowded ? Self.overloadPatience : Self.linkHold
+        let hold = isOutdated || isCrowded ? Self.overloadTimeout : Self.linkHold
         guard let since = worseEndSince, clock - since >= hold,
             rivals.contains(where: { links.broken.contains($0.id) })
         else { return }

@@ -13,7 +13,7 @@ extension AdminAnswers {
         async throws(OperationError) -> Download
     {
         if !isPartial, !format.listsFailures {
-            let state: BatchState = try await Self.asking { try await context.state(ofBatch: batch, patience: .zero) }
+            let state: BatchState = try await Self.asking { try await context.state(ofBatch: batch, timeout: .zero) }
             guard state.files.hasAllText else {
                 throw OperationError(
                     "some jobs have no text or lack pages, and \(format.rawValue) would omit that: \(state.summary)",

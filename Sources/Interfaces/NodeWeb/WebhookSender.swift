@@ -25,7 +25,7 @@ struct WebhookSender: Sendable {
     /// The least that Standard Webhooks recommends: a slow receiver holds up a whole round.
     private static let timeout: Duration = .seconds(15)
     /// How long one node repeats a failing delivery before it gives up for all.
-    private static let patience: Duration = .seconds(86_400)
+    private static let retryPeriod: Duration = .seconds(86_400)
     /// Batches whose state one node checks, or whose webhooks it sends, at the same time.
     private static let concurrency: Int = 16
 
@@ -73,7 +73,7 @@ struct WebhookSender: Sendable {
 
     /// Nil while the batch is running, or cannot be asked for.
     private func finalState(of hook: DueWebhook) async -> BatchState? {
-        guard let ended = try? await context.state(ofBatch: hook.batch.selector, patience: .zero),
+        guard let ended = try? await context.state(ofBatch: hook.batch.selector, timeout: .zero),
             ended.verdict != .running
         else { return nil }
         var state: BatchState = await context.countingFiles(of: ended)
@@ -86,7 +86,7 @@ struct WebhookSender: Sendable {
         do throws(StoreError) {
             try await send(hook, state, age: age)
         } catch {
-            let isLast: Bool = age >= Self.patience || error.kind == .missing
+            let isLast: Bool = age >= Self.retryPeriod || error.kind == .missing
             logger.warning(
                 "the webhook of batch \(hook.batch) failed\(isLast ? " permanently" : " and will be retried"): \(error)"
             )

@@ -32,7 +32,7 @@ extension OperationContext {
         while await AdminProbe.processID(dataDirectory: dataDirectory) != UInt32(process.id) {
             if Task.isCancelled {
                 // In a task that nobody has cancelled.
-                await Task { await process.end(within: SpawnedProcess.endPatience) }.value
+                await Task { await process.end(within: SpawnedProcess.endTimeout) }.value
                 throw CancellationError()
             }
             if let code = try? await process.exitStatus(within: .milliseconds(20)) {

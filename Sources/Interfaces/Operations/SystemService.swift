@@ -21,7 +21,7 @@ package struct SystemService: Sendable {
     package static let configurationDirectory: String = "/etc/ocr-cluster"
     private static let unitDirectories: [String] = ["/etc", "/usr/local/lib", "/usr/lib", "/lib"]
     /// Above the unit's time limits for a stop and a start.
-    private static let restartPatience: Duration = .seconds(240)
+    private static let restartTimeout: Duration = .seconds(240)
 
     package let user: UInt32
     package let group: UInt32
@@ -96,7 +96,7 @@ package struct SystemService: Sendable {
     package func restart() async throws {
         let process = try? SpawnedProcess(
             "/bin/systemctl", arguments: ["systemctl", "restart", "ocr-node"], output: nil, errors: nil)
-        guard try await process?.exitStatus(within: Self.restartPatience) == 0 else {
+        guard try await process?.exitStatus(within: Self.restartTimeout) == 0 else {
             throw OperationError(
                 "the service could not be restarted", hint: "see `journalctl -u ocr-node`", kind: .unavailable)
         }

@@ -14,7 +14,7 @@ struct IdleCommand: Sendable {
     private static let attemptCount = 3
     private static let retryPauseSeconds = 2.0...10.0
     /// How long one attempt may take.
-    private static let patience = Duration.seconds(300)
+    private static let timeout = Duration.seconds(300)
 
     private let path: String
     private let arguments: [String]
@@ -59,9 +59,9 @@ struct IdleCommand: Sendable {
         } catch {
             return "could not be started: \(error)"
         }
-        guard let code = try await process.exitStatus(within: Self.patience) else {
+        guard let code = try await process.exitStatus(within: Self.timeout) else {
             await process.end(within: .seconds(1))
-            return "did not finish within \(Self.patience)"
+            return "did not finish within \(Self.timeout)"
         }
         return code == 0 ? nil : "exited with status \(code)"
     }

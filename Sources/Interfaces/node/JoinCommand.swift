@@ -37,11 +37,11 @@ package struct JoinCommand: AsyncParsableCommand {
     package var json = false
 
     /// Wait for a running node when no --timeout is given.
-    private static let patience = Duration.seconds(60)
+    private static let defaultTimeout = Duration.seconds(60)
     /// What the answer may take on top of the time that the node itself was given.
     private static let answerMargin = Duration.seconds(5)
     /// Time for a node that gave up to close its ledger.
-    private static let endPatience = Duration.seconds(10)
+    private static let endTimeout = Duration.seconds(10)
 
     package init() {}
 
@@ -125,13 +125,13 @@ package struct JoinCommand: AsyncParsableCommand {
 
     /// Asks the node of the data directory to join.
     private func tell(_ directory: String) async throws -> Ocr_V1_JoinResponse {
-        let patience = timeout?.duration ?? Self.patience
+        let joinTimeout = timeout?.duration ?? Self.defaultTimeout
         var request = Ocr_V1_JoinRequest()
         request.seeds = seeds
         // 0 would be the node's own default.
-        request.timeoutSeconds = max(0.001, patience.inSeconds)
+        request.timeoutSeconds = max(0.001, joinTimeout.inSeconds)
         var options = CallOptions.defaults
-        options.timeout = patience + Self.answerMargin
+        options.timeout = joinTimeout + Self.answerMargin
         let (wanted, callOptions) = (request, options)
         return try await NodeClient.with(dataDirectory: Array(directory.utf8)) { admin in
             try await admin.join(wanted, options: callOptions)
@@ -150,7 +150,7 @@ package struct JoinCommand: AsyncParsableCommand {
         } catch {
             let failure = OperationError(from: error)
             // With a timeout the node itself gives up too, at about the same time.
-            let end = timeout == nil ? Duration.zero : Self.endPatience
+            let end = timeout == nil ? Duration.zero : Self.endTimeout
             if let code = try await process.exitStatus(within: end) {
                 throw OperationError(
                     "the node exited before joining (exit \(code)): \(failure.message)", hint: "see \(log)",

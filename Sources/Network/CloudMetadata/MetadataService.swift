@@ -41,10 +41,10 @@ package final class MetadataService: Sendable {
     private static let tokenHeader = "X-aws-ec2-metadata-token"
     private static let lifetimeHeader = "X-aws-ec2-metadata-token-ttl-seconds"
 
-    /// - Parameter patience: longest time for one request.
-    package init(_ metadata: MetadataEndpoint, patience: Duration = .seconds(2)) {
+    /// - Parameter timeout: longest time for one request.
+    package init(_ metadata: MetadataEndpoint, timeout: Duration = .seconds(2)) {
         self.metadata = metadata
-        exchange = SmallExchange(patience: patience)
+        exchange = SmallExchange(timeout: timeout)
     }
 
     private var now: Instant { Instant(nanoseconds: (ContinuousClock.now - epoch).nanoseconds) }

@@ -4,7 +4,7 @@ internal import ClusterModel
 import FoundationEssentials
 
 /// When to look next: at intervals, further apart while the service does not answer, never all machines at once.
-package struct PollPace: Sendable {
+package struct PollSchedule: Sendable {
     /// No further apart than this: a notice may give 30 s.
     private static let longest = Duration.seconds(30)
     private static let longestDoublings = 5
@@ -35,10 +35,10 @@ package struct NoticeWatch: Sendable {
 
     /// - Parameters:
     ///   - interval: time between two looks.
-    ///   - patience: longest time for one request.
+    ///   - timeout: longest time for one request.
     ///   - seed: spreads the retries of machines that start together.
-    package init(_ metadata: MetadataEndpoint, interval: Duration, patience: Duration = .seconds(2), seed: UInt64) {
-        service = MetadataService(metadata, patience: patience)
+    package init(_ metadata: MetadataEndpoint, interval: Duration, timeout: Duration = .seconds(2), seed: UInt64) {
+        service = MetadataService(metadata, timeout: timeout)
         self.interval = interval
         self.seed = seed
     }
@@ -52,12 +52,12 @@ package struct NoticeWatch: Sendable {
         onChange: @Sendable (NoticeChange) async -> Void
     ) async {
         var reader = NoticeReader(cloud: service.metadata.cloud, interval: interval)
-        var pace = PollPace(interval: interval, seed: seed)
+        var schedule = PollSchedule(interval: interval, seed: seed)
         while !Task.isCancelled {
             let (changes, isFailure) = await Self.round(&reader, service, now)
             guard !Task.isCancelled else { return }
             for change in changes { await onChange(change) }
-            do { try await Task.sleep(for: pace.wait(afterFailure: isFailure)) } catch { return }
+            do { try await Task.sleep(for: schedule.wait(afterFailure: isFailure)) } catch { return }
         }
     }
 

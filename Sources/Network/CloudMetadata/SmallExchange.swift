@@ -40,19 +40,19 @@ package final class SmallExchange: Sendable {
     }
 
     private let client: HTTPClient
-    private let patience: Duration
+    private let timeout: Duration
 
     /// - Parameters:
-    ///   - patience: longest time for one request, answer included.
+    ///   - timeout: longest time for one request, answer included.
     ///   - proxy: for a service that is elsewhere. A metadata service answers the machine itself: whatever proxy the environment
     ///     names must not see the question.
     ///   - configure: sets what HTTPS needs.
     package init(
-        patience: Duration = .seconds(2), proxy: Proxy? = nil,
+        timeout: Duration = .seconds(2), proxy: Proxy? = nil,
         configure: (inout HTTPClient.Configuration) -> Void = { _ in }
     ) {
-        self.patience = patience
-        let time = TimeAmount.nanoseconds(patience.nanoseconds)
+        self.timeout = timeout
+        let time = TimeAmount.nanoseconds(timeout.nanoseconds)
         var configuration = HTTPClient.Configuration(
             redirectConfiguration: .disallow, timeout: .init(connect: time, read: time))
         configuration.proxy = proxy.map { proxy in
@@ -74,10 +74,10 @@ package final class SmallExchange: Sendable {
         let location = request.url.prefix { $0 != "?" }
         do {
             let answer = try await WholeExchange.answer(
-                to: Self.message(request), by: client, within: patience, byteLimit: MetadataLimits.answerByteCount)
+                to: Self.message(request), by: client, within: timeout, byteLimit: MetadataLimits.answerByteCount)
             return MetadataAnswer(status: Int(answer.head.status.code), body: answer.body)
         } catch let error as HTTPClientError where error == .deadlineExceeded {
-            throw MetadataError("\(location): no answer within \(patience)")
+            throw MetadataError("\(location): no answer within \(timeout)")
         } catch is NIOTooManyBytesError {
             throw MetadataError("\(location): an answer of more than \(MetadataLimits.answerByteCount) bytes")
         } catch let error as HTTPClientError {

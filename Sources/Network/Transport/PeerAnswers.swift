@@ -46,17 +46,19 @@ package struct PeerAnswers: Sendable {
 
     /// A call that is answered with a stream.
     ///
-    /// - Parameter pace: messages that may be written before the connection has looked at them; more than one where they
+    /// - Parameter window: messages that may be written before the connection has looked at them; more than one where they
     ///   are small.
     package mutating func stream<Call: PeerCall>(
-        _ call: Call.Type, pace: @escaping @Sendable (Call.Input) -> Int = { _ in 1 },
+        _ call: Call.Type, window: @escaping @Sendable (Call.Input) -> Int = { _ in 1 },
         _ handler: @escaping @Sendable (Call.Input, NodeID, @escaping Send<Call.Output>) async throws -> Void
     ) {
         entries.append(
             Entry<Call> { path, request, context in
                 let message = try await ServerRequest(stream: request).message
                 return StreamingServerResponse { writer in
-                    try await path.stream(writer, context, pace: pace(message)) { try await handler(message, $0, $1) }
+                    try await path.stream(writer, context, window: window(message)) {
+                        try await handler(message, $0, $1)
+                    }
                     return [:]
                 }
             })
@@ -164,11 +166,11 @@ struct AnswerPath: Sendable {
     }
 
     func stream<Message: Sendable>(
-        _ response: RPCWriter<Message>, _ context: ServerContext, pace: Int,
+        _ response: RPCWriter<Message>, _ context: ServerContext, window: Int,
         _ body: @escaping @Sendable (NodeID, @escaping PeerAnswers.Send<Message>) async throws -> Void
     ) async throws {
         let watch = SilenceWatch(limit: streamSilence)
-        let pacer = Pacer(registry.eventLoop(ofConnection: context.remotePeer, context.localPeer), every: pace)
+        let pacer = Pacer(registry.eventLoop(ofConnection: context.remotePeer, context.localPeer), every: window)
         try await answer(context) { peer in
             try await run(watch) {
                 try await body(peer) { message in

@@ -86,7 +86,7 @@ package final class PeerClients: Sendable {
     // MARK: Attempts
 
     /// What bounds a call in time.
-    enum Patience {
+    enum CallTimeout {
         /// Everything, connecting included.
         case total(Duration)
         /// Connecting, and then each wait for the other side.
@@ -111,11 +111,11 @@ package final class PeerClients: Sendable {
     ///   - canRepeat: whether the call may be made once more when its connection broke.
     ///   - body: makes the call; gets the connection's thread too.
     func attempt<Response: Sendable>(
-        _ endpoint: Endpoint, _ member: NodeID?, _ patience: Patience,
+        _ endpoint: Endpoint, _ member: NodeID?, _ limit: CallTimeout,
         canRepeat: @Sendable () -> Bool = { true },
         _ body: @Sendable (PeerClient, CallOptions, any EventLoop) async throws -> Response
     ) async -> Result<Response, PeerFailure> {
-        let timeout = patience.duration
+        let timeout = limit.duration
         var deadline = NIODeadline.now() + TimeAmount(timeout)
         var failure = PeerFailure.cancelled(endpoint)
         for attempt in 1...Self.attemptCount {
@@ -123,7 +123,7 @@ package final class PeerClients: Sendable {
                 return .failure(.cancelled(endpoint))
             }
             defer { connection.end() }
-            if case .silence = patience { deadline = .now() + TimeAmount(timeout) }
+            if case .silence = limit { deadline = .now() + TimeAmount(timeout) }
             let client: PeerClient
             do {
                 client = try await connection.client(until: deadline, timeout: timeout)
@@ -135,7 +135,7 @@ package final class PeerClients: Sendable {
             }
             let start = NIODeadline.now()
             var options = CallOptions.defaults
-            if case .total = patience { options.timeout = .nanoseconds(max(0, (deadline - start).nanoseconds)) }
+            if case .total = limit { options.timeout = .nanoseconds(max(0, (deadline - start).nanoseconds)) }
             // The wrapped channel of gRPC takes the limit of requests for the one of responses; requests are bounded by
             // the server.
             options.maxRequestMessageBytes = TransportLimits.responseByteCount

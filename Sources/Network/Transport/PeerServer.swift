@@ -97,21 +97,21 @@ package final class PeerServer: Sendable {
         let eventLoop = bound.futureResult.eventLoop
         let ended = eventLoop.makePromise(of: Void.self)
         let registry = registry
-        let patience = eventLoop.scheduleTask(in: TimeAmount(grace)) {
+        let timeout = eventLoop.scheduleTask(in: TimeAmount(grace)) {
             task.cancel()
             registry.closeAll()
-            eventLoop.scheduleTask(in: TimeAmount(Self.cancellationPatience)) { ended.succeed(()) }
+            eventLoop.scheduleTask(in: TimeAmount(Self.cancellationTimeout)) { ended.succeed(()) }
         }
         Task {
             await task.value
             ended.succeed(())
         }
         try? await ended.futureResult.get()
-        patience.cancel()
+        timeout.cancel()
     }
 
     /// What handlers get to end after their calls were cancelled.
-    private static let cancellationPatience = Duration.milliseconds(500)
+    private static let cancellationTimeout = Duration.milliseconds(500)
 }
 
 /// Breaks the circle of a server whose parts need the server.

@@ -19,7 +19,7 @@ package enum CloudZone {
     ) async -> NodeOptions {
         guard options.zone.isEmpty, let metadata = options.cloud?.metadata else { return options }
         var options = options
-        switch await ask(MetadataService(metadata, patience: requestTimeout)) {
+        switch await ask(MetadataService(metadata, timeout: requestTimeout)) {
         case .success(let zone):
             options.zone = zone ?? ""
             if let zone { logger.info("zone \(zone), from the \(metadata.cloud.title) metadata service") }

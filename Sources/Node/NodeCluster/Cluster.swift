@@ -148,7 +148,7 @@ package final class Cluster: Sendable {
                     if case .joined(let endpoint, _) = event {
                         feed.open()
                         Task {
-                            let problem = await seedCheck.problem(of: endpoint, until: .now + SeedCheck.patience)
+                            let problem = await seedCheck.problem(of: endpoint, until: .now + SeedCheck.timeout)
                             if let problem { logger.error("\(problem). Restart it with --advertise \(endpoint)") }
                         }
                         calls.dropSeeds()
@@ -332,7 +332,7 @@ package final class Cluster: Sendable {
                 code: "address")
         }
         let seedCheck = SeedCheck(clients: clients, cluster: clusterIdentity, identity: identity, feed: feed)
-        if let problem = await seedCheck.problem(of: joined.through, until: min(deadline, .now + SeedCheck.patience)) {
+        if let problem = await seedCheck.problem(of: joined.through, until: min(deadline, .now + SeedCheck.timeout)) {
             throw OperationError(
                 "joined through \(joined.through), but \(problem)",
                 hint: "restart that node with --advertise \(joined.through)", kind: .incomplete, code: "address")

@@ -19,7 +19,7 @@ struct FormerSelf: Sendable {
 
     private static let callTime = Duration.seconds(2)
     /// A node that has just ended is taken for alive for some seconds.
-    private static let patience = Duration.seconds(20)
+    private static let timeout = Duration.seconds(20)
     private static let pause = Duration.milliseconds(500)
     private static let askedCount = 8
 
@@ -44,7 +44,7 @@ struct FormerSelf: Sendable {
 
     /// Looks for it through these addresses, its own former one among them.
     func find(through endpoints: [Endpoint]) async -> Answer {
-        let end = ContinuousClock.now + Self.patience
+        let end = ContinuousClock.now + Self.timeout
         var answer = Answer.isUnknown
         while true {
             let (found, hasAnswer) = await probe(endpoints)

@@ -12,7 +12,7 @@ struct SeedCheck: Sendable {
     let feed: MemberFeed
 
     /// Time for the seed to find a better address by its own call-backs.
-    static let patience: Duration = .seconds(15)
+    static let timeout: Duration = .seconds(15)
     private static let pause = Duration.milliseconds(500)
 
     /// Returns why this node cannot use the address that the seed advertises; nil when it can, or when that is unknown.

@@ -15,7 +15,7 @@ final class SearchIndexer: Service {
     /// Between two looks at an index that was complete. A commit costs as much as indexing many results.
     private static let interval = Duration.seconds(5)
     /// After an error, such as a full disk.
-    private static let patience = Duration.seconds(60)
+    private static let timeout = Duration.seconds(60)
 
     private let name: String
     private let isStopping: Mutex<Bool> = Mutex(false)
@@ -63,7 +63,7 @@ final class SearchIndexer: Service {
             } catch {
                 if !hasFailed { warn("new results are not in the \(name) index: \(error.message)") }
                 hasFailed = true
-                pause(for: Self.patience)
+                pause(for: Self.timeout)
             }
         }
     }

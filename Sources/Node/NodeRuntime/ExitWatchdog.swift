@@ -19,7 +19,7 @@ final class ExitWatchdog: @unchecked Sendable {
     /// What a shutdown may take beyond its deadline: the last write to the sinks, closing the ledger, and the good-bye.
     static let grace: Duration = .seconds(10)
     /// How long an abandoned node tries to tell its peers and whoever follows its drain.
-    private static let farewellPatience = Duration.seconds(4)
+    private static let farewellTimeout = Duration.seconds(4)
     /// Time for the last message to a follower to leave the process.
     private static let sendingTime = Duration.milliseconds(200)
 
@@ -91,12 +91,12 @@ final class ExitWatchdog: @unchecked Sendable {
         departure.abandon(failure)
         Task { [self] in
             await gossip.leave(comesBack: comesBack)
-            await departure.followersAreTold(within: Self.farewellPatience)
+            await departure.followersAreTold(within: Self.farewellTimeout)
             change { hasSaidFarewell = true }
         }
         condition.lock()
-        let patience = ContinuousClock.now + Self.farewellPatience
-        while !hasSaidFarewell, condition.wait(until: patience) {}
+        let timeout = ContinuousClock.now + Self.farewellTimeout
+        while !hasSaidFarewell, condition.wait(until: timeout) {}
         let sent = ContinuousClock.now + Self.sendingTime
         while condition.wait(until: sent) {}
         condition.unlock()

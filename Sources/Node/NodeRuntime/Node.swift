@@ -30,7 +30,7 @@ package struct Node: Sendable {
     /// Longest path of a Unix socket (sun_path, with its final zero).
     private static let socketPathByteCount = 108
     /// How long streams that follow something may stay open at the end.
-    private static let streamPatience = Duration.seconds(3)
+    private static let streamTimeout = Duration.seconds(3)
 
     /// - Parameter makeExecutor: makes what runs the jobs instead of worker processes; for measurements.
     package init(
@@ -118,12 +118,12 @@ package struct Node: Sendable {
             // Those who follow the stop, here or at another node, hear of its end before anything closes.
             watchdog.settle(within: parts.drainControl.relayTime) { conclusion(verdict, parts) }
             departure.advance(to: .left)
-            await departure.followersAreTold(within: max(Self.streamPatience, parts.drainControl.relayTime))
+            await departure.followersAreTold(within: max(Self.streamTimeout, parts.drainControl.relayTime))
             await parts.site?.stop()
             await parts.cluster.close()
             server.beginGracefulShutdown()
             // Streams that follow something (wait, status) do not end by themselves.
-            group.addTask { try await Task.sleep(for: Self.streamPatience) }
+            group.addTask { try await Task.sleep(for: Self.streamTimeout) }
             try await group.next()
             group.cancelAll()
             return verdict

@@ -57,7 +57,7 @@ package final class PeerReception: Sendable {
     }
 
     /// Messages of a stream that are small, and may be written before the connection has looked at them.
-    private static let linePace = 64
+    private static let lineWindow = 64
 
     /// All handlers.
     package var answers: PeerAnswers {
@@ -158,13 +158,13 @@ package final class PeerReception: Sendable {
             return try await own.ownReport(request.shards.isEmpty ? none : try own.shards(request.shards))
         }
         // Printed lines come thousands in a message.
-        answers.stream(PeerMethod.ListJobs.self, pace: { $0.form == .fields ? Self.linePace : 1 }) {
+        answers.stream(PeerMethod.ListJobs.self, window: { $0.form == .fields ? Self.lineWindow : 1 }) {
             [self] request, _, send in try await service.own.listHere(request, send)
         }
         answers.stream(PeerMethod.ExportShards.self) { [self] request, _, send in
             try await service.own.exportHere(request, send)
         }
-        answers.stream(PeerMethod.SearchShards.self, pace: { _ in Self.linePace }) { [self] request, _, send in
+        answers.stream(PeerMethod.SearchShards.self, window: { _ in Self.lineWindow }) { [self] request, _, send in
             try await service.own.searchHere(request, send)
         }
         answers.answer(PeerMethod.LookUp.self) { [self] request, _ in

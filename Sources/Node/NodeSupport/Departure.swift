@@ -301,8 +301,8 @@ package final class Departure: Sendable {
     }
 
     /// Returns when everybody who follows has been told of the end, or after that time.
-    package func followersAreTold(within patience: Duration) async {
-        await wait(within: patience) { $0.followers == 0 }
+    package func followersAreTold(within timeout: Duration) async {
+        await wait(within: timeout) { $0.followers == 0 }
     }
 
     // MARK: Changes
@@ -311,17 +311,17 @@ package final class Departure: Sendable {
     package var version: UInt64 { state.withLock { $0.version } }
 
     /// Returns when something has changed since a version, or after that time.
-    package func change(since version: UInt64, within patience: Duration) async {
-        await wait(within: patience) { $0.version != version }
+    package func change(since version: UInt64, within timeout: Duration) async {
+        await wait(within: timeout) { $0.version != version }
     }
 
-    /// - Parameter patience: nil: for as long as it takes.
+    /// - Parameter timeout: nil: for as long as it takes.
     private func wait(
-        within patience: Duration? = nil, until condition: @escaping @Sendable (State) -> Bool
+        within timeout: Duration? = nil, until condition: @escaping @Sendable (State) -> Bool
     ) async {
         let isLate = Mutex(false)
-        if let patience {
-            let time = DispatchTime.now() + .nanoseconds(Int(clamping: patience.nanoseconds))
+        if let timeout {
+            let time = DispatchTime.now() + .nanoseconds(Int(clamping: timeout.nanoseconds))
             DispatchQueue.global().asyncAfter(deadline: time) { [self] in
                 isLate.withLock { $0 = true }
                 wake()

@@ -13,7 +13,7 @@ package final class SpawnedProcess: Sendable {
 
     private static let pollInterval: Duration = .milliseconds(20)
     /// For a process that was asked to end a second time, or was killed.
-    package static let endPatience: Duration = .seconds(5)
+    package static let endTimeout: Duration = .seconds(5)
 
     /// Starts a program. The caller closes the descriptors.
     ///
@@ -75,8 +75,8 @@ package final class SpawnedProcess: Sendable {
     }
 
     /// Waits for the end; nil if the program still runs after that time.
-    package func exitStatus(within patience: Duration) async throws -> Int32? {
-        let end: ContinuousClock.Instant = .now + patience
+    package func exitStatus(within timeout: Duration) async throws -> Int32? {
+        let end: ContinuousClock.Instant = .now + timeout
         // Polled, because `waitid` has no timeout and cannot be cancelled.
         while exitStatus == nil, .now < end { try await Task.sleep(for: Self.pollInterval) }
         return exitStatus
@@ -93,11 +93,11 @@ package final class SpawnedProcess: Sendable {
 
     /// Asks the program twice to end, and then kills it.
     ///
-    /// - Parameter patience: after the first time.
-    package func end(within patience: Duration) async {
-        for (signal, patience) in [(SIGTERM, patience), (SIGTERM, Self.endPatience), (SIGKILL, Self.endPatience)] {
+    /// - Parameter timeout: after the first time.
+    package func end(within timeout: Duration) async {
+        for (signal, timeout) in [(SIGTERM, timeout), (SIGTERM, Self.endTimeout), (SIGKILL, Self.endTimeout)] {
             status.withLock { if $0 == nil { kill(id, signal) } }
-            if (try? await exitStatus(within: patience)) != nil { break }
+            if (try? await exitStatus(within: timeout)) != nil { break }
         }
     }
 }

@@ -187,9 +187,9 @@ final class ReaderPool: @unchecked Sendable {
     private func ask(
         _ process: ReaderProcess, _ page: ReaderPage, for readRequest: ReadRequest
     ) throws(ReaderFailure) -> ReaderProcess.Answer {
-        let patience = process.hasAnswered ? pageTimeout : pageTimeout + Self.startTime
+        let timeout = process.hasAnswered ? pageTimeout : pageTimeout + Self.startTime
         let answer = try process.ask(
-            page, by: (MonotonicClock.now + patience).nanoseconds, wake: readRequest.wake,
+            page, by: (MonotonicClock.now + timeout).nanoseconds, wake: readRequest.wake,
             isCancelled: { locked { readRequest.isCancelled } })
         if case .line = answer { process.hasAnswered = true }
         return answer
@@ -223,7 +223,7 @@ final class ReaderPool: @unchecked Sendable {
         case .ended:
             return ReaderFailure(
                 .crashed,
-                "the fallback engine exited while processing the page (\(process.bury(patience: .seconds(2))))")
+                "the fallback engine exited while processing the page (\(process.bury(timeout: .seconds(2))))")
         }
     }
 

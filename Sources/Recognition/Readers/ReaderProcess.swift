@@ -146,8 +146,8 @@ final class ReaderProcess {
                 pollfd(fd: errorsAreOpen ? errors : -1, events: Int16(POLLIN), revents: 0),
                 pollfd(fd: wake, events: Int16(POLLIN), revents: 0),
             ]
-            let patience = min(deadline - now, Self.pollInterval.nanoseconds)
-            guard poll(&waits, 3, CInt(clamping: patience / 1_000_000 + 1)) > 0 else { continue }
+            let timeout = min(deadline - now, Self.pollInterval.nanoseconds)
+            guard poll(&waits, 3, CInt(clamping: timeout / 1_000_000 + 1)) > 0 else { continue }
             if waits[1].revents != 0 { readErrors() }
             if waits[2].revents != 0 {
                 var count: UInt64 = 0
@@ -179,10 +179,10 @@ final class ReaderProcess {
 
     /// Ends the process, and those that it has started, if they still live. Gives what was last heard of it: "exit status 1:
     /// ModuleNotFoundError: …".
-    func bury(patience: Duration = .zero) -> String {
+    func bury(timeout: Duration = .zero) -> String {
         var (signalled, code): (CInt, CInt) = (0, 0)
         var seconds = 0.0
-        let end = MonotonicClock.now.nanoseconds + patience.nanoseconds
+        let end = MonotonicClock.now.nanoseconds + timeout.nanoseconds
         var found = worker_wait(pid, WNOHANG, &signalled, &code, &seconds)
         while found == 0, MonotonicClock.now.nanoseconds < end {
             // It has closed its end and is about to go: its status tells why.

@@ -65,7 +65,7 @@ package final class AssemblyProcess {
         case .timeout, .woken: throw Failure(.timeout, "the worker for the PDF has stalled")
         case .ended:
             isBuried = true
-            throw worker.bury(patience: .seconds(2)).failure(insideFrame: false)
+            throw worker.bury(timeout: .seconds(2)).failure(insideFrame: false)
         }
     }
 }

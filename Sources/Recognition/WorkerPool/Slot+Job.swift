@@ -45,7 +45,7 @@ extension Slot {
                 .job(request), descriptor: descriptor, by: MonotonicClock.deadline(after: configuration.hardDeadline))
         }
         guard isSent else {
-            let death = bury(worker, patience: .seconds(2))
+            let death = bury(worker, timeout: .seconds(2))
             callbacks.onEvent(
                 .died(slot: index, pid: worker.pid, job: nil, failure: death.failure(insideFrame: false)))
             putBack(assignment)
@@ -130,7 +130,7 @@ extension Slot {
             case .ended:
                 let insideFrame = worker.isInsideFrame
                 return .died(
-                    bury(worker, patience: .seconds(2)).failure(insideFrame: insideFrame), page: self.page(page))
+                    bury(worker, timeout: .seconds(2)).failure(insideFrame: insideFrame), page: self.page(page))
             case .timeout:
                 if let stop, MonotonicClock.nanoseconds() >= stop {
                     _ = bury(worker)

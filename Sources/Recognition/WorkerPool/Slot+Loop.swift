@@ -98,7 +98,7 @@ extension Slot {
             return true
         case .timeout: return true
         case .ended:
-            let death = bury(worker, patience: .seconds(2))
+            let death = bury(worker, timeout: .seconds(2))
             callbacks.onEvent(
                 .died(slot: index, pid: worker.pid, job: nil, failure: death.failure(insideFrame: false)))
         case .frame, .broken:
@@ -180,7 +180,7 @@ extension Slot {
                     return .failure(Failure(.interrupted, "the node stops"))
                 }
             case .ended:
-                let death = bury(worker, patience: .seconds(2))
+                let death = bury(worker, timeout: .seconds(2))
                 return .failure(death.failure(insideFrame: worker.isInsideFrame))
             case .timeout:
                 let death = bury(worker)
@@ -228,13 +228,13 @@ extension Slot {
     /// Ends an idle worker: it has nothing to lose, so that SIGKILL is the quickest clean end.
     private func retire(_ worker: WorkerChild) { _ = bury(worker) }
 
-    func bury(_ worker: WorkerChild, patience: Duration = .zero) -> WorkerDeath {
+    func bury(_ worker: WorkerChild, timeout: Duration = .zero) -> WorkerDeath {
         shared.withLock { shared in
             // The processor time of a dead child would be missing between here and its reaping: that is a moment.
             shared.statistics.pid = nil
             shared.statistics.languages = []
         }
-        let death = worker.bury(patience: patience)
+        let death = worker.bury(timeout: timeout)
         shared.withLock { shared in
             shared.reapedCPUSeconds += death.cpuSeconds
         }

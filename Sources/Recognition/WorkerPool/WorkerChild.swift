@@ -177,14 +177,14 @@ final class WorkerChild {
 
     /// Ends the process if it still lives, and reaps it.
     ///
-    /// - Parameter patience: time to end by itself before SIGKILL: the status of one that is dying anyway tells why.
-    func bury(patience: Duration = .zero) -> WorkerDeath {
+    /// - Parameter timeout: time to end by itself before SIGKILL: the status of one that is dying anyway tells why.
+    func bury(timeout: Duration = .zero) -> WorkerDeath {
         var signalled: CInt = 0
         var code: CInt = 0
         var cpuSeconds = 0.0
-        if patience > .zero, process >= 0 {
+        if timeout > .zero, process >= 0 {
             var wait = pollfd(fd: process, events: Int16(POLLIN), revents: 0)
-            poll(&wait, 1, CInt(clamping: patience.nanoseconds / 1_000_000))
+            poll(&wait, 1, CInt(clamping: timeout.nanoseconds / 1_000_000))
         }
         if worker_wait(pid, WNOHANG, &signalled, &code, &cpuSeconds) == 0 {
             kill(pid, SIGKILL)

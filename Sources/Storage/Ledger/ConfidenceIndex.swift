@@ -157,8 +157,8 @@ package final class ConfidenceIndex: Sendable {
     /// Takes what is new into the index, for as long as it may.
     ///
     /// - Returns: whether every result is in it.
-    package func catchUp(within patience: Duration) throws(LedgerError) -> Bool {
-        let end = ContinuousClock.now + patience
+    package func catchUp(within timeout: Duration) throws(LedgerError) -> Bool {
+        let end = ContinuousClock.now + timeout
         while ContinuousClock.now < end {
             if try update(limit: Self.stepCount) < Self.stepCount { return true }
         }

@@ -78,11 +78,11 @@ extension SearchIndex {
     ///   - query: FTS5's syntax (`fox AND "brown dog" NOT cat*`) with `name~`; what is none is taken as words that all must occur.
     ///   - batch: nil for all batches but second passes.
     ///   - shards: only jobs of these; nil for all that are here.
-    ///   - patience: for the index's part of the answer.
+    ///   - timeout: for the index's part of the answer.
     ///
     /// Throws `invalid` when that takes longer.
     package func search(
-        _ query: String, batch: BatchID?, limit: Int, shards: ShardSet? = nil, patience: Duration = longestSearch
+        _ query: String, batch: BatchID?, limit: Int, shards: ShardSet? = nil, timeout: Duration = longestSearch
     ) throws(LedgerError) -> SearchFindings {
         let batches = try reader.liveBatchRows(batch)
         return try ask { questions throws(LedgerError) in
@@ -91,7 +91,7 @@ extension SearchIndex {
             let near = NearQuery(text)
             var patterns = NearPatterns(near, questions)
             var found = Collection()
-            var (pattern, timeLeft): (String, Duration) = ("", patience)
+            var (pattern, timeLeft): (String, Duration) = ("", timeout)
             for distance in patterns.distances where found.hits.count < limit {
                 let deadline = ContinuousClock.now + timeLeft
                 let candidates: [Int64]
@@ -106,7 +106,7 @@ extension SearchIndex {
                     guard error.kind == .other, .now >= deadline else { throw error }
                     throw LedgerError(
                         .invalid,
-                        "the search timed out after \(Int(patience / .seconds(1))) s: too many words match",
+                        "the search timed out after \(Int(timeout / .seconds(1))) s: too many words match",
                         hint: near.hasMarks
                             ? "use fewer ~, or more letters before each *" : "use more letters before each *")
                 }

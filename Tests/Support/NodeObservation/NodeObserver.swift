@@ -11,7 +11,7 @@ import Wire
 
 /// Asks the node of a data directory. Outlives the node: one that is started again is asked over a new connection.
 package final class NodeObserver: Sendable {
-    private static let patience = Duration.seconds(10)
+    private static let timeout = Duration.seconds(10)
 
     private let socket: String
     private let connection = Mutex<Connection?>(nil)
@@ -22,7 +22,7 @@ package final class NodeObserver: Sendable {
     package func status() async -> String? {
         guard let connection = try? current() else { return nil }
         var options = CallOptions.defaults
-        options.timeout = Self.patience
+        options.timeout = Self.timeout
         options.waitForReady = false
         do {
             let admin = Ocr_V1_Admin.Client(wrapping: connection.client)

@@ -69,7 +69,7 @@ struct ClusterClient {
 }
 
 extension ClusterWorld {
-    private static let patience = Duration.seconds(25)
+    private static let timeout = Duration.seconds(25)
 
     // MARK: Submitting
 
@@ -229,7 +229,7 @@ extension ClusterWorld {
         client.nextRequest += 1
         client.pending[request] = ClusterClient.Pending(purpose: purpose, node: node, life: node.life)
         take(input(request), by: node)
-        after(Self.patience) { world in
+        after(Self.timeout) { world in
             // No answer: the node has ended, or was cut off. Submitting again is safe.
             guard let left = world.client.pending.removeValue(forKey: request) else { return }
             switch left.purpose {

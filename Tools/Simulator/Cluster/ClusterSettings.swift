@@ -57,7 +57,7 @@ package struct ClusterSettings: Sendable {
         timing.submission = .seconds(10)
         timing.copies = .seconds(4)
         timing.operation = .seconds(10)
-        timing.strayPatience = .seconds(4)
+        timing.strayTimeout = .seconds(4)
         timing.drainExtra = .seconds(3)
     }
 }

@@ -7,7 +7,7 @@ internal import NodeCore
 
 extension ClusterWorld {
     /// How long a node looks for the others before it takes itself for the only one, as the shell does.
-    private static let joinPatience = Duration.seconds(5)
+    private static let joinTimeout = Duration.seconds(5)
 
     /// Adds a machine with an empty disk; it does not run yet.
     @discardableResult
@@ -36,7 +36,7 @@ extension ClusterWorld {
         if settings.nodeCount > 0, node.index == 0, node.member.boot == Boot(1) { node.isJoined = true }
         tellMembers(node)
         let life = node.life
-        after(Self.joinPatience) { world in
+        after(Self.joinTimeout) { world in
             guard node.life == life, !node.isJoined else { return }
             node.isJoined = true
             node.isViewStale = true

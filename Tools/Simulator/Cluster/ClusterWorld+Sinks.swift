@@ -10,7 +10,7 @@ extension ClusterWorld {
     /// Starts the delivery of a process.
     func startDelivery(_ node: ClusterNode) {
         var timing = DeliveryPlanner.Timing()
-        (timing.patience, timing.rest) = (.seconds(10), .milliseconds(500) ... .seconds(2))
+        (timing.timeout, timing.rest) = (.seconds(10), .milliseconds(500) ... .seconds(2))
         timing.policy = DutyPolicy(
             takeover: .seconds(5), takeoverStep: .seconds(5), backoff: .seconds(1) ... .seconds(8))
         node.planner = DeliveryPlanner(node: node.id, timing: timing)

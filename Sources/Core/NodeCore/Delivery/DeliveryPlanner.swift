@@ -21,7 +21,7 @@ package struct DeliveryPlanner: Sendable {
     /// The simulator shortens these.
     package struct Timing: Sendable {
         /// How long a result waits for others to share a segment with, while its batch goes on.
-        package var patience: Duration = .seconds(300)
+        package var timeout: Duration = .seconds(300)
         /// How long the last results of a batch wait: a hundredth of the time that it has taken, so that a watch does not
         /// write a segment for each file.
         package var rest: ClosedRange<Duration> = .milliseconds(500) ... .seconds(30)
@@ -168,7 +168,7 @@ package struct DeliveryPlanner: Sendable {
         // An idle node has found nothing to steal, so no primary is collecting results for a full segment.
         let isQuiet: Bool = entry.pendingShards.isEmpty && snapshot.runningCount == 0
         var grace: Duration =
-            snapshot.primaryShards.shards.contains(where: entry.pendingShards.contains) ? timing.patience : rest
+            snapshot.primaryShards.shards.contains(where: entry.pendingShards.contains) ? timing.timeout : rest
         for (standby, backlog) in others where !isLeaving {
             standbyBacklogs[standby] = backlog
             if takenOver[standby] == nil {
@@ -177,12 +177,12 @@ package struct DeliveryPlanner: Sendable {
                 if hasMoved { standbys.succeed(standby) }
                 if hasMoved || !isQuiet { quietStandbys.succeed(standby) }
                 guard
-                    standbys.isTurn(standby, rank: standby.rank, grace: timing.patience, at: now)
+                    standbys.isTurn(standby, rank: standby.rank, grace: timing.timeout, at: now)
                         || isQuiet && quietStandbys.isTurn(standby, rank: standby.rank, grace: rest, at: now)
                 else { continue }
                 standbys.succeed(standby)
                 quietStandbys.succeed(standby)
-                takenOver[standby] = now + timing.patience
+                takenOver[standby] = now + timing.timeout
             }
             grace = min(grace, isQuiet ? rest : timing.rest.upperBound)
             own.shards.formUnion(backlog.shards)
@@ -193,7 +193,7 @@ package struct DeliveryPlanner: Sendable {
         if isLeaving {
             let isRested: Bool = lastText[id].map { now - $0 >= Self.drainRest } ?? true
             let delivery = DeliveryTask(kind: .text, batch: entry.batch, shards: .all(placement.layout))
-            wishes.append((delivery, isRested ? .zero : timing.patience))
+            wishes.append((delivery, isRested ? .zero : timing.timeout))
         } else if own.count > 0 {
             let isFull: Bool = own.count - tracker.writtenCount >= Limits.segmentRecordCount
             wishes.append((DeliveryTask(kind: .text, batch: entry.batch, shards: own.shards), isFull ? .zero : grace))

@@ -22,7 +22,7 @@ package struct PDFDeliveryTracker: Sendable {
     /// Attempts at a PDF that fails for a reason that may pass.
     package static let attemptCount: Int = 3
     /// How long an original may be unreachable. `retry` makes a PDF that was given up.
-    package static let originalPatience: Duration = .seconds(3_600)
+    package static let originalTimeout: Duration = .seconds(3_600)
 
     private var written: Set<RecordStamp> = []
     private var deliveredPDFs: Set<RecordStamp> = []
@@ -110,7 +110,7 @@ package struct PDFDeliveryTracker: Sendable {
         retries.fail(stamp, at: now)
         let isUnreachable: Bool = failure.code == .sourceUnreachable
         attempts[stamp, default: 0] += isUnreachable ? 0 : 1
-        if isUnreachable { return retries.age(of: stamp, at: now) >= Self.originalPatience }
+        if isUnreachable { return retries.age(of: stamp, at: now) >= Self.originalTimeout }
         return !failure.code.isTransient || attempts[stamp, default: 0] >= Self.attemptCount
     }
 

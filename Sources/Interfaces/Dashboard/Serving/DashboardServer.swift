@@ -59,7 +59,7 @@ package final class DashboardServer: Sendable {
     private static let connectionCount = 256
     private static let idleSeconds: Int64 = 120
     /// Open pages and downloads have so long to end.
-    private static let patience = Duration.seconds(2)
+    private static let timeout = Duration.seconds(2)
 
     /// Returns when the port is open.
     ///
@@ -121,7 +121,7 @@ package final class DashboardServer: Sendable {
     package func stop() async {
         await closePort()
         let deadline = Task { [serving] in
-            try await Task.sleep(for: Self.patience)
+            try await Task.sleep(for: Self.timeout)
             serving.cancel()
         }
         defer { deadline.cancel() }

@@ -8,15 +8,15 @@ import Synchronization
 /// Sends a file while it is made, and ends with a reader who takes nothing any more: a download that somebody has paused
 /// would keep others from theirs (docs/reference/http.md#routes).
 package struct Delivery: Sendable {
-    package static let usualPatience: Duration = .seconds(300)
+    package static let usualTimeout: Duration = .seconds(300)
 
     let connection: any Channel
     /// So long a reader may take nothing.
-    let patience: Duration
+    let timeout: Duration
 
-    package init(connection: any Channel, patience: Duration = usualPatience) {
+    package init(connection: any Channel, timeout: Duration = usualTimeout) {
         self.connection = connection
-        self.patience = patience
+        self.timeout = timeout
     }
 
     /// The export of a batch, which a browser saves under the batch's name.
@@ -43,7 +43,7 @@ package struct Delivery: Sendable {
             let wait = ReaderWait()
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask {
-                    while wait.length < patience { try await Task.sleep(for: patience / 10) }
+                    while wait.length < timeout { try await Task.sleep(for: timeout / 10) }
                     // What is being sent ends with an error.
                     connection.close(promise: nil)
                 }

@@ -17,7 +17,7 @@ struct Routes: Sendable {
     var program = "node"
     var spell: Spelling = { $0 }
     /// See `Delivery`.
-    var patience = Delivery.usualPatience
+    var timeout = Delivery.usualTimeout
     /// The routes for programs.
     var api: [Route] = []
     var meter = APIMeter(slots: 0)
@@ -149,7 +149,7 @@ struct Routes: Sendable {
         let (batch, isPartial): (String, Bool) = (call.text("batch") ?? "", call.flag("partial"))
         let format: Download.Format = call.text("format").flatMap(Download.Format.init) ?? .jsonl
         let download = try await answers.download(batch, as: format, isPartial: isPartial, isForExcel: true)
-        return Delivery(connection: call.connection, patience: patience).response(
+        return Delivery(connection: call.connection, timeout: timeout).response(
             of: download, batch: batch, format: format, isPartial: isPartial)
     }
 

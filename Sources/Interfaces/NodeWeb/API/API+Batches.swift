@@ -72,7 +72,7 @@ extension API {
 
     func batchState(_ call: Call) async throws -> Response {
         let state: BatchState = try await context.state(
-            ofBatch: call.text("batch") ?? "", patience: .seconds(call.integer("wait") ?? 0))
+            ofBatch: call.text("batch") ?? "", timeout: .seconds(call.integer("wait") ?? 0))
         return await context.countingFiles(of: state).json.response()
     }
 
@@ -100,7 +100,7 @@ extension API {
         let (batch, isPartial): (String, Bool) = (call.text("batch") ?? "", call.flag("partial"))
         let format: Download.Format = call.text("format").flatMap(Download.Format.init) ?? .jsonl
         if !isPartial {
-            let state: BatchState = try await context.state(ofBatch: batch, patience: .zero)
+            let state: BatchState = try await context.state(ofBatch: batch, timeout: .zero)
             guard state.files.hasAllText else {
                 throw OperationError.refused(
                     "incomplete", "the state of the batch is \(state.verdict): \(state.summary)",

@@ -93,7 +93,7 @@ extension API {
         let batch: String = call.text("batch") ?? ""
         let webhook: Webhook = try webhook(url: call["url"], secret: call["secret"])
         try await service.webhooks.register(webhook, for: batch)
-        let state: BatchState = try await context.state(ofBatch: batch, patience: .zero)
+        let state: BatchState = try await context.state(ofBatch: batch, timeout: .zero)
         return await context.countingFiles(of: state).json.response(.accepted)
             .warning(WebhookSecret(webhook.secret).warnings)
     }

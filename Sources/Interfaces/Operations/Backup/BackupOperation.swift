@@ -67,7 +67,7 @@ extension OperationContext {
 /// Copies batches from the nodes to a file.
 private struct BackupRun: Sendable {
     /// How long a batch may take to become complete by itself, as when a submission is about to end.
-    private static let patience: Duration = .seconds(15)
+    private static let timeout: Duration = .seconds(15)
     private static let retryInterval: Duration = .milliseconds(500)
 
     /// The batch may soon be complete; nothing of it was written.
@@ -83,7 +83,7 @@ private struct BackupRun: Sendable {
     func copy(_ listed: Ocr_V1_BatchStatus) async throws -> BackupSummary? {
         var question = Ocr_V1_ExportRequest()
         (question.batch, question.partial, question.records) = (listed.label, true, true)
-        let deadline: ContinuousClock.Instant = .now + Self.patience
+        let deadline: ContinuousClock.Instant = .now + Self.timeout
         while true {
             let mayWait: Bool = .now < deadline
             do {

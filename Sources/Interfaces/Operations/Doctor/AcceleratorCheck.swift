@@ -8,7 +8,7 @@ import SystemSupport
 
 enum AcceleratorCheck {
     private static let name: String = "accelerate"
-    private static let patience: Duration = .seconds(60)
+    private static let timeout: Duration = .seconds(60)
     private static let outputByteLimit: Int = 16 << 10
     /// The launcher's exit status where there is no `tesseract`.
     private static let notFound: Int32 = 127
@@ -56,7 +56,7 @@ enum AcceleratorCheck {
             accelerator.command, arguments: ["tesseract", "/dev/null", "stdout"], environment: environment, output: nil,
             errors: pipe.write)
         defer { process.killAll() }
-        guard let status = try await process.exitStatus(within: patience) else {
+        guard let status = try await process.exitStatus(within: timeout) else {
             throw OperationError("tesseract did not exit within a minute", hint: "check that it works by itself")
         }
         return (status, String(decoding: (try? pipe.read.readSome(upTo: outputByteLimit)) ?? [], as: UTF8.self))

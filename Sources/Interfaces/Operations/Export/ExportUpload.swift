@@ -14,7 +14,7 @@ extension OperationContext {
         guard let location = S3Location(source), !location.key.isEmpty, location.key.last != UInt8(ascii: "/") else {
             throw OperationError("\(source.text) has no object key", hint: "expected s3://bucket/key", kind: .badUsage)
         }
-        let stores = try StoreAccess.stores(try configuration(), environment: environment, isPatient: true)
+        let stores = try StoreAccess.stores(try configuration(), environment: environment, retriesLonger: true)
         let scratch = try ScratchFolder()
         var request = asked
         request.plan.isResumable = false

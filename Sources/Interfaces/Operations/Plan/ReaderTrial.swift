@@ -57,8 +57,8 @@ extension OperationContext {
             alone: pool, stores: try StoreAccess.stores(settings, environment: environment),
             prefetchBytes: settings.worker.prefetchByteCount, product: .pictures)
         // A pool keeps a job waiting for as long as its workers cannot start.
-        let patience: Duration = pool.startDeadline + pool.hardDeadline
-        switch await BlockingQueue("reader-test").run({ workers.run(assignment, within: patience) }) {
+        let timeout: Duration = pool.startDeadline + pool.hardDeadline
+        switch await BlockingQueue("reader-test").run({ workers.run(assignment, within: timeout) }) {
         case .recognised(let image), .recognisedInPart(let image, _): return image.body
         case .failed(let failure):
             throw OperationError("cannot read \(source): \(failure.detail)", hint: "name one image or PDF file")
@@ -70,7 +70,7 @@ extension OperationContext {
 
 extension SampleWorkers {
     /// Starts the workers, runs one job and stops them; `returned` if the time has run out. Blocks.
-    fileprivate func run(_ assignment: Assignment, within patience: Duration) -> WorkOutcome {
+    fileprivate func run(_ assignment: Assignment, within timeout: Duration) -> WorkOutcome {
         let outcome = Mutex<WorkOutcome?>(nil)
         let ended = MonotonicCondition()
         start()
@@ -81,7 +81,7 @@ extension SampleWorkers {
             ended.signal()
             ended.unlock()
         }
-        let deadline: ContinuousClock.Instant = .now + patience
+        let deadline: ContinuousClock.Instant = .now + timeout
         ended.lock()
         while outcome.withLock({ $0 == nil }), ended.wait(until: deadline) {}
         ended.unlock()

@@ -20,8 +20,8 @@ package struct PrivateNode: Sendable {
     private let lock: CInt
 
     /// Time for an orderly end, above `stop_deadline`; and for one in a hurry.
-    private static let patience = Duration.seconds(60)
-    private static let shortPatience = Duration.seconds(5)
+    private static let timeout = Duration.seconds(60)
+    private static let shortTimeout = Duration.seconds(5)
 
     /// Starts a node and waits until it answers.
     ///
@@ -90,7 +90,7 @@ package struct PrivateNode: Sendable {
     ///
     /// - Parameter isHurried: whether pages that are being read may be given up soon.
     package func stop(isHurried: Bool) async {
-        await process.end(within: isHurried ? Self.shortPatience : Self.patience)
+        await process.end(within: isHurried ? Self.shortTimeout : Self.timeout)
         close(lock)
     }
 

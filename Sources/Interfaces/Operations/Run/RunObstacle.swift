@@ -57,13 +57,13 @@ enum RunHindrance: Sendable {
 struct RunObstacles: Sendable {
     let batch: String
     /// How long nothing may come, of all that is left, before nobody waits any longer.
-    let patience: Duration
+    let timeout: Duration
     let report: @Sendable (OperationEvent) -> Void
 
     private static let pause = Duration.seconds(10)
     private static let shortestPause = Duration.milliseconds(100)
 
-    /// Says what keeps the batch from its end, and returns it when nothing has ended for as long as `patience`, or at
+    /// Says what keeps the batch from its end, and returns it when nothing has ended for as long as `timeout`, or at
     /// once if a fault of the machines affects all that is left.
     func watch(_ admin: AdminClient) async throws -> RunHindrance {
         var ended: UInt64 = 0
@@ -71,7 +71,7 @@ struct RunObstacles: Sendable {
         var said: String?
         var stalled: (text: String, left: UInt64)?
         while true {
-            try await Task.sleep(for: min(Self.pause, max(patience, Self.shortestPause)))
+            try await Task.sleep(for: min(Self.pause, max(timeout, Self.shortestPause)))
             // A node that does not answer is seen by who waits for the end.
             guard let status = try? await admin.status(Ocr_V1_StatusRequest()),
                 let counts = status.batches.first(where: { $0.name == batch })
@@ -79,7 +79,7 @@ struct RunObstacles: Sendable {
             if counts.pending + counts.running == 0 {
                 let problem = try? await readerProblem(status, admin)
                 if let problem, problem.left == stalled?.left {
-                    if ContinuousClock.now - since >= patience { return .unavailable(problem.text) }
+                    if ContinuousClock.now - since >= timeout { return .unavailable(problem.text) }
                 } else {
                     if let problem { report(.waiting(problem.text)) }
                     since = .now
@@ -93,7 +93,7 @@ struct RunObstacles: Sendable {
             if isIdle, fault == nil, let missing = missingModel(status) {
                 if said != missing.text { report(.waiting(missing.text)) }
                 said = missing.text
-                if ContinuousClock.now - since >= patience { return .machine(missing) }
+                if ContinuousClock.now - since >= timeout { return .machine(missing) }
                 continue
             }
             var obstacle: RunObstacle?
@@ -101,7 +101,7 @@ struct RunObstacles: Sendable {
                 // Some of the rest may be slow downloads that the fault does not affect.
                 let mayProgress =
                     StatusReport.jobsWithoutModel(on: status.nodes) < counts.pending
-                    && ContinuousClock.now - since < patience
+                    && ContinuousClock.now - since < timeout
                 if mayProgress { obstacle = try await self.obstacle(status, admin) }
                 guard obstacle != nil else { return .machine(fault) }
             } else if now == ended, counts.running == 0 {
@@ -114,7 +114,7 @@ struct RunObstacles: Sendable {
             let reason = obstacle.isCertain ? obstacle.origin : ""
             if said != reason { report(.waiting(obstacle.text)) }
             said = reason
-            if obstacle.isCertain, ContinuousClock.now - since >= patience { return .unavailable(obstacle.text) }
+            if obstacle.isCertain, ContinuousClock.now - since >= timeout { return .unavailable(obstacle.text) }
         }
     }
 

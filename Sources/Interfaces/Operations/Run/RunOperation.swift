@@ -54,7 +54,7 @@ private final class RunOperation: Sendable {
     static let stopped = OperationError(
         "the node stopped before everything was finished", hint: "rerun the command to resume", kind: .incomplete)
     /// A node that does not answer within this time is left alone.
-    private static let answerPatience: Duration = .seconds(5)
+    private static let answerTimeout: Duration = .seconds(5)
 
     func run(_ stream: any ByteOutput) async throws -> RunResult {
         let runDirectory = try RunDirectory(
@@ -124,7 +124,7 @@ private final class RunOperation: Sendable {
 
     private static var promptly: CallOptions {
         var options = CallOptions.defaults
-        options.timeout = answerPatience
+        options.timeout = answerTimeout
         return options
     }
 
@@ -384,7 +384,7 @@ private final class RunOperation: Sendable {
     /// Waits for the end of the batch and writes results meanwhile. Returns why it does not come, where nobody should wait for it
     /// any longer.
     private func follow(_ batch: String, _ writer: RunWriter, _ admin: AdminClient) async throws -> RunHindrance? {
-        let obstacles = RunObstacles(batch: batch, patience: request.patience, report: context.report)
+        let obstacles = RunObstacles(batch: batch, timeout: request.timeout, report: context.report)
         defer { context.report(.phaseEnded) }
         return try await withThrowingTaskGroup(of: RunHindrance?.self) { group in
             group.addTask { [self] in

@@ -27,7 +27,7 @@ package struct RunRequest: Sendable {
     /// Worker processes. A number asks for a temporary node; nil gives such a node one per core.
     package var workers: Int?
     /// How long to wait for unavailable sources and readers.
-    package var patience: Duration = .seconds(300)
+    package var timeout: Duration = .seconds(300)
     /// Whether stale documents are removed from the folder.
     package var prunes: Bool = false
     /// Whether a document may replace that of another source.

@@ -13,19 +13,19 @@ import SystemSupport
 
 package enum StoreAccess {
     /// Tries of an upload that a person waits for: some minutes in all.
-    private static let patientAttemptCount = 40
+    private static let longRetryAttemptCount = 40
 
     /// The stores of a configuration. Opens no connection.
     ///
-    /// - Parameter isPatient: for uploads that would begin anew: a store may be away for some minutes.
+    /// - Parameter retriesLonger: for uploads that would begin anew: a store may be away for some minutes.
     package static func stores(
         _ configuration: NodeConfiguration, environment: [String: String],
-        isPatient: Bool = false
+        retriesLonger: Bool = false
     ) throws -> RemoteStores {
         var options = try publicOptions(configuration, environment: environment)
         options.credentials = try hostCredentials(at: configuration.http.credentialsFile)
         options.callerRedirects = try CallerRules(configuration.api).sources
-        if isPatient { options.retry.attemptCount = max(options.retry.attemptCount, patientAttemptCount) }
+        if retriesLonger { options.retry.attemptCount = max(options.retry.attemptCount, longRetryAttemptCount) }
         let client = StoreClient(options)
         let context = try context(configuration, environment: environment)
         let addressing = try addressing(configuration, context)

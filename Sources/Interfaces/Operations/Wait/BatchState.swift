@@ -80,8 +80,8 @@ extension OperationContext {
         return counted
     }
 
-    /// The state of a batch as soon as it is final, or after `patience`.
-    package func state(ofBatch name: String, patience: Duration) async throws -> BatchState {
+    /// The state of a batch as soon as it is final, or after `timeout`.
+    package func state(ofBatch name: String, timeout: Duration) async throws -> BatchState {
         let latest = LatestProgress()
         let (running, noteRunning) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         var context: OperationContext = self
@@ -106,7 +106,7 @@ extension OperationContext {
             group.addTask {
                 // Only after the first answer: a batch that has ended is never reported as running.
                 for await _ in running { break }
-                try await Task.sleep(for: patience)
+                try await Task.sleep(for: timeout)
                 // A cluster confirms the end of a batch by a second survey, so its first answer is never final.
                 if latest.value.withLock({ $0.map { $0.pending + $0.running } }) == 0 {
                     try await Task.sleep(for: Self.confirmationTime)

@@ -158,7 +158,7 @@ package struct RunCommand: AsyncParsableCommand {
         (request.overwrites, request.comparesChecksums) = (overwrite, checksum)
         request.documents = documents.options
         request.documents.fileGroup = recognition.byPath.fileGroup
-        if let sourcePatience { request.patience = sourcePatience.duration }
+        if let sourcePatience { request.timeout = sourcePatience.duration }
         return request
     }
 

@@ -6,16 +6,16 @@ import SystemPackage
 import SystemSupport
 
 enum CredentialProcess {
-    static let patience = Duration.seconds(60)
+    static let timeout = Duration.seconds(60)
 
     /// Runs the command by the shell, as AWS's own programs do, and reads what it prints. What it complains of is not
     /// kept: it may hold a secret.
     static func run(
-        _ command: String, _ context: CredentialContext, profile: String, patience: Duration = patience
+        _ command: String, _ context: CredentialContext, profile: String, timeout: Duration = timeout
     ) async throws(CredentialError) -> Credentials {
         let location = "credential_process of profile \(profile)"
         let environment = context.environment
-        let bytes = try await output(of: command, environment, location, patience)
+        let bytes = try await output(of: command, environment, location, timeout)
         let credentials = try CredentialDocument.credentials(bytes, from: location)
         if (try? JSONDecoder().decode(CredentialDocument.self, from: Data(bytes)))?.version != 1 {
             throw CredentialError("\(location): the answer lacks \"Version\": 1")
@@ -24,7 +24,7 @@ enum CredentialProcess {
     }
 
     private static func output(
-        of command: String, _ environment: [String: String], _ location: String, _ patience: Duration
+        of command: String, _ environment: [String: String], _ location: String, _ timeout: Duration
     ) async throws(CredentialError) -> [UInt8] {
         let (process, output): (SpawnedProcess, FileDescriptor)
         do throws(Errno) {
@@ -35,7 +35,7 @@ enum CredentialProcess {
         }
         defer { output.release() }
         let queue = BlockingQueue("credential-process")
-        let read = await queue.run { readToEnd(output.rawValue, until: .now + patience) }
+        let read = await queue.run { readToEnd(output.rawValue, until: .now + timeout) }
         let bytes: [UInt8]? = try? read.get()
         guard let bytes, let status = try? await process.exitStatus(within: .seconds(2)) else {
             process.killAll()

@@ -8,7 +8,7 @@ struct SecurityTokenService: Sendable {
     private let context: CredentialContext
     private let endpoint: String
 
-    private static let patience = Duration.seconds(10)
+    private static let timeout = Duration.seconds(10)
     private static let tokenByteCount = 20_000
 
     /// - Parameter region: that of the profile; the environment's goes before it. Without one the global endpoint is asked.
@@ -41,7 +41,7 @@ struct SecurityTokenService: Sendable {
         do throws(MetadataError) {
             let proxies = ProxySettings(environment: context.environment)
             let proxy = StoreURL(endpoint).flatMap { $0.scheme == .https ? proxies.server(for: $0)?.small : nil }
-            let exchange = SmallExchange(patience: Self.patience, proxy: proxy) { $0.trustAuthorities() }
+            let exchange = SmallExchange(timeout: Self.timeout, proxy: proxy) { $0.trustAuthorities() }
             answer = try await exchange.send(
                 .init(
                     method: "POST", endpoint + "/",

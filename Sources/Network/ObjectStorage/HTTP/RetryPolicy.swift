@@ -16,7 +16,7 @@ package struct RetryPolicy: Sendable {
     package var now: @Sendable () -> ContinuousClock.Instant = { .now }
 
     /// A web server that wants to be left alone for longer is given up for now: nobody waits for it.
-    package static let pausePatience = Duration.seconds(120)
+    package static let pauseTimeout = Duration.seconds(120)
 
     package init(
         attemptCount: Int = 5, base: Duration = .milliseconds(250), ceiling: Duration = .seconds(20),

@@ -398,7 +398,7 @@ struct RetryRun: Sendable {
     ) async throws(StoreError) {
         pauseEnd = end
         let left = end - policy.now()
-        guard left <= RetryPolicy.pausePatience else {
+        guard left <= RetryPolicy.pauseTimeout else {
             throw StoreError(
                 .unavailable,
                 "\(name): \(endpoint) is throttling requests for another \(Int(left.inSeconds.rounded(.up))) s"

@@ -27,7 +27,7 @@ package final class MemberFeed: Sendable {
     /// How often the members of an idle cluster are read, for their costs.
     private static let idleInterval: Duration = .seconds(10)
     /// How long a node looks for the others before it takes itself for the only one.
-    private static let joinPatience = DispatchTimeInterval.seconds(5)
+    private static let joinTimeout = DispatchTimeInterval.seconds(5)
 
     private let state: Mutex<State>
     private let costs: CostTracker
@@ -56,7 +56,7 @@ package final class MemberFeed: Sendable {
     /// Begins to tell loads, and counts the time that is given to joining.
     package func start(_ gossip: GossipLoop) {
         gossip.add { [self] core in refresh(core) }
-        DispatchQueue.global().asyncAfter(deadline: .now() + Self.joinPatience) { [self] in open() }
+        DispatchQueue.global().asyncAfter(deadline: .now() + Self.joinTimeout) { [self] in open() }
     }
 
     package func stop() { state.withLock { $0.isStopped = true } }

@@ -25,7 +25,7 @@ final class RegistryVisitor: Sendable {
     /// How often the schedule is consulted.
     private static let tick = Duration.seconds(2)
     /// How long a node that is exiting waits for the deletion of its entry; otherwise the entry expires.
-    private static let withdrawalPatience = DispatchTimeInterval.seconds(1)
+    private static let withdrawalTimeout = DispatchTimeInterval.seconds(1)
 
     private let seed: String
     private let registry: any SeedRegistry
@@ -148,7 +148,7 @@ final class RegistryVisitor: Sendable {
             try? await registry.delete(written)
             end.finish()
         }
-        DispatchQueue.global().asyncAfter(deadline: .now() + Self.withdrawalPatience) { end.finish() }
+        DispatchQueue.global().asyncAfter(deadline: .now() + Self.withdrawalTimeout) { end.finish() }
         for await _ in ends {}
     }
 }

@@ -14,7 +14,7 @@ extension CallBackOutcome {
 }
 
 package enum CallBack {
-    private static let patience = Duration.seconds(10)
+    private static let timeout = Duration.seconds(10)
     /// Two nodes that are not overloaded exchange the report of a timeout within this time.
     static let promptReport: Duration = ClusterProbe.timeout + .seconds(1)
 
@@ -27,7 +27,7 @@ package enum CallBack {
         var request = GossipCodec.probeRequest(packet: ping, cluster: cluster)
         request.callBack = GossipCodec.encode(own)
         let start = ContinuousClock.now
-        let answer = await clients.ask(PeerMethod.Probe.self, request, at: member, member: nil, timeout: patience)
+        let answer = await clients.ask(PeerMethod.Probe.self, request, at: member, member: nil, timeout: timeout)
         if case .failure(let failure) = answer, failure.kind == .timedOut { return .inconclusive }
         guard let response = try? answer.get(), response.hasTcpTrouble, response.hasUdpTrouble else {
             return .unavailable

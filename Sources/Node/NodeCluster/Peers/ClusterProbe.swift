@@ -23,9 +23,9 @@ package struct ClusterProbe: Sendable {
     private let identity: MemberIdentity
 
     private static let tries = 3
-    private static let patience = Duration.seconds(1)
+    private static let attemptTimeout = Duration.seconds(1)
     /// How long a probe waits before its outcome is `silent`.
-    package static let timeout: Duration = patience * tries
+    package static let timeout: Duration = attemptTimeout * tries
 
     /// Reads the keys that a node of this data directory would use, and changes nothing. Returns nil when there are none.
     ///
@@ -86,8 +86,8 @@ package struct ClusterProbe: Sendable {
                 refusal = .refused("this machine did not send it (no route, or a local firewall)")
                 continue
             }
-            while ContinuousClock.now - sent < Self.patience {
-                socket.wait(timeout: Self.patience - (ContinuousClock.now - sent))
+            while ContinuousClock.now - sent < Self.attemptTimeout {
+                socket.wait(timeout: Self.attemptTimeout - (ContinuousClock.now - sent))
                 while let (count, _) = socket.receive(into: buffer) {
                     // A machine with several addresses may answer from another one; the seal proves enough.
                     guard count <= Limits.datagramByteCount else { continue }

@@ -36,21 +36,21 @@ final class ContentPost: Sendable {
 
     private let boxes = Mutex<[NodeID: Box]>([:])
     private let call: @Sendable (ContentLetter, NodeID) async -> [ContentNote]?
-    private let patience: Duration
+    private let timeout: Duration
     private let quiet: Duration
 
     /// How long notes wait for others.
     private static let linger = DispatchTimeInterval.milliseconds(20)
 
     /// - Parameters:
-    ///   - patience: how long a question may take.
+    ///   - timeout: how long a question may take.
     ///   - quiet: how long a peer that did not answer in time is not asked.
     ///   - call: makes one call, bounded in time; nil when it was not answered.
     init(
-        patience: Duration = .milliseconds(50), quiet: Duration = .seconds(5),
+        timeout: Duration = .milliseconds(50), quiet: Duration = .seconds(5),
         call: @escaping @Sendable (ContentLetter, NodeID) async -> [ContentNote]?
     ) {
-        self.patience = patience
+        self.timeout = timeout
         self.quiet = quiet
         self.call = call
     }
@@ -88,7 +88,7 @@ final class ContentPost: Sendable {
         }
         guard isTaken else { return nil }
         if begins(peer) { Task { await run(peer) } }
-        switch cancellation.withHandler({ question.end(.nobody) }, { question.wait(patience) }) {
+        switch cancellation.withHandler({ question.end(.nobody) }, { question.wait(timeout) }) {
         case .job(let job): return job
         case .nobody: return nil
         case .timedOut:
@@ -173,8 +173,8 @@ private final class Question: @unchecked Sendable {
         condition.unlock()
     }
 
-    func wait(_ patience: Duration) -> Answer {
-        let end = ContinuousClock.now + patience
+    func wait(_ timeout: Duration) -> Answer {
+        let end = ContinuousClock.now + timeout
         condition.lock()
         defer { condition.unlock() }
         while true {

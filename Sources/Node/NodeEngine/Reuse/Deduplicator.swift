@@ -76,7 +76,7 @@ package final class Deduplicator: @unchecked Sendable {
 
     private let dependencies: DeduplicationDependencies
     private let journal: ContentJournal?
-    private let patience: Duration
+    private let timeout: Duration
     private let condition = MonotonicCondition()
     private var entries: [JobEpoch: Entry] = [:]
     /// Contents that a worker is at.
@@ -91,11 +91,11 @@ package final class Deduplicator: @unchecked Sendable {
     ///
     /// - Parameters:
     ///   - journal: keeps the index of this node's results across restarts.
-    ///   - patience: how long a job waits for another one of its content that is at a worker.
-    init(_ dependencies: DeduplicationDependencies, journal: ContentJournal? = nil, patience: Duration = .seconds(30)) {
+    ///   - timeout: how long a job waits for another one of its content that is at a worker.
+    init(_ dependencies: DeduplicationDependencies, journal: ContentJournal? = nil, timeout: Duration = .seconds(30)) {
         self.dependencies = dependencies
         self.journal = journal
-        self.patience = patience
+        self.timeout = timeout
         journal?.replay { index.note($0.content, $0.job) }
     }
 
@@ -168,7 +168,7 @@ package final class Deduplicator: @unchecked Sendable {
                 return .recognise
             }
             if end == nil { statistics.followed += 1 }
-            let limit = end ?? ContinuousClock.now + patience
+            let limit = end ?? ContinuousClock.now + timeout
             end = limit
             followingCount += 1
             defer { followingCount -= 1 }

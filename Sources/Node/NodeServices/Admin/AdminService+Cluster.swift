@@ -19,8 +19,8 @@ extension AdminService {
 
     // MARK: Join
 
-    private static let joinPatience = 60.0
-    private static let joinPatienceLimit = 86_400.0
+    private static let joinTimeout = 60.0
+    private static let joinTimeoutLimit = 86_400.0
 
     package func join(
         request: Ocr_V1_JoinRequest, context: GRPCCore.ServerContext
@@ -31,7 +31,7 @@ extension AdminService {
                 "expected 1 to \(Limits.seedCount) seeds, not \(request.seeds.count)")
         }
         let asked = request.timeoutSeconds
-        let seconds = asked > 0 ? min(asked, Self.joinPatienceLimit) : Self.joinPatience
+        let seconds = asked > 0 ? min(asked, Self.joinTimeoutLimit) : Self.joinTimeout
         var response = Ocr_V1_JoinResponse()
         let joined = try await cluster.join(request.seeds, within: .seconds(seconds))
         response.cluster = facts.clusterName
@@ -43,7 +43,7 @@ extension AdminService {
     // MARK: Keys
 
     /// How long a member may take to change its keyring.
-    private static let keyringPatience = Duration.seconds(10)
+    private static let keyringTimeout = Duration.seconds(10)
 
     package func keys(
         request: Ocr_V1_KeysRequest, context: GRPCCore.ServerContext
@@ -118,7 +118,7 @@ extension AdminService {
                 group.addTask {
                     let answer = await cluster.clients.ask(
                         PeerMethod.Keyring.self, request, at: member.facts.endpoint, member: member.identity.id,
-                        timeout: Self.keyringPatience)
+                        timeout: Self.keyringTimeout)
                     return (member.facts.name, answer)
                 }
             }

@@ -45,7 +45,7 @@ extension AdminService {
                     isUsualDeadline: !request.hasDeadlineMs, reason: request.reason),
                 purpose: DeparturePurpose(stopsCluster: request.wholeCluster, isIdle: request.idle))
         }
-        var first = try await drainProgress(within: Self.progressPatience)
+        var first = try await drainProgress(within: Self.progressTimeout)
         first.phase = request.monitor ? first.phase : "announcing"
         try await write(first)
         if request.detach { return }
@@ -63,15 +63,15 @@ extension AdminService {
     private static let messagePause = Duration.milliseconds(100)
     private static let messageInterval = Duration.seconds(1)
     /// How long a progress message waits for the ledger, whose disk may hang, and how long a decision does.
-    private static let progressPatience = Duration.seconds(3)
-    private static let readPatience = Duration.seconds(20)
+    private static let progressTimeout = Duration.seconds(3)
+    private static let readTimeout = Duration.seconds(20)
     /// The message of a progress whose counts are unknown.
     private static let uncounted = "the ledger does not respond, so what exists only on this node is unknown"
 
     /// A read of the ledger that a decision depends on.
     private func readLedger<Value: Sendable>(_ read: @escaping @Sendable () async throws -> Value) async throws -> Value
     {
-        guard let value = try await withPatience(Self.readPatience, read) else {
+        guard let value = try await withTimeout(Self.readTimeout, read) else {
             throw OperationError(
                 Self.uncounted, hint: "check the disk of \(facts.dataDirectory)", kind: .incomplete,
                 code: "ledger-timeout")
@@ -87,7 +87,7 @@ extension AdminService {
         while true {
             let version = departure.version
             if let end = try await end() { return try await write(end) }
-            let now = try await drainProgress(within: Self.progressPatience)
+            let now = try await drainProgress(within: Self.progressTimeout)
             if now != last { try await write(now) }
             last = now
             if departure.stage < .leaving { try await Task.sleep(for: Self.messagePause) }
@@ -121,7 +121,7 @@ extension AdminService {
     }
 
     private func cancelled(exitCode: UInt32) async throws -> Ocr_V1_DrainProgress {
-        var progress = try await drainProgress(within: Self.progressPatience)
+        var progress = try await drainProgress(within: Self.progressTimeout)
         progress.phase = "cancelled"
         progress.finished = true
         progress.message = "the drain was cancelled; the node has resumed work"
@@ -207,7 +207,7 @@ extension AdminService {
     private func forecast(
         _ request: Ocr_V1_DrainRequest, _ refusal: OperationError?
     ) async throws -> Ocr_V1_DrainProgress {
-        var progress = try await drainProgress(within: Self.progressPatience)
+        var progress = try await drainProgress(within: Self.progressTimeout)
         progress.phase = "announcing"
         progress.finished = true
         progress.message = ""
@@ -283,7 +283,7 @@ extension AdminService {
     // MARK: Messages
 
     /// How the drain stands now.
-    private func drainProgress(within patience: Duration) async throws -> Ocr_V1_DrainProgress {
+    private func drainProgress(within timeout: Duration) async throws -> Ocr_V1_DrainProgress {
         var progress = Ocr_V1_DrainProgress()
         progress.phase = "finishing"
         progress.running = UInt64(loop.snapshot?.runningCount ?? 0)
@@ -292,7 +292,7 @@ extension AdminService {
         progress.filesLeft = UInt64(spooling.filesLeft)
         progress.files = spooling.examples.map { Data($0.bytes) }
         guard let core = departure.progress else {
-            if let left = try await withPatience(patience, { try await own.ownRecords() }) {
+            if let left = try await withTimeout(timeout, { try await own.ownRecords() }) {
                 progress.jobsLeft = UInt64(left.pending)
                 progress.resultsLeft = UInt64(left.total - left.pending)
             } else {
@@ -318,7 +318,7 @@ extension AdminService {
     }
 
     private func lastWords() async throws -> Ocr_V1_DrainProgress {
-        var last = try await drainProgress(within: Self.readPatience)
+        var last = try await drainProgress(within: Self.readTimeout)
         let isCounted = last.message != Self.uncounted
         last.phase = "done"
         last.finished = true
@@ -349,7 +349,7 @@ extension AdminService {
     }
 
     private func overdue() async throws -> Ocr_V1_DrainProgress {
-        var late = try await drainProgress(within: Self.progressPatience)
+        var late = try await drainProgress(within: Self.progressTimeout)
         late.finished = true
         late.safe = false
         // Jobs and results will go; files for which nobody has room may never do.

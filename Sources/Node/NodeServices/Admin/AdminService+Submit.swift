@@ -44,11 +44,11 @@ extension AdminService {
             group.addTask {
                 defer {
                     call.answers.close()
-                    call.pace.close()
+                    call.backpressure.close()
                 }
                 while let answer = try await call.answers.next() {
                     let progress = try await answer.progress()
-                    if let flight = answer.flight { call.pace.end(flight) }
+                    if let flight = answer.flight { call.backpressure.end(flight) }
                     await call.intake?.note(
                         accepted: answer.entryCount - Int(clamping: progress.unanswered), rejected: answer.rejectedKeys)
                     try await response.write(progress)
@@ -110,7 +110,7 @@ extension AdminService {
                 {
                     try await requireAccess(to: chunk.entries.filter { !$0.hasFailure }.map(\.source))
                 }
-                let flight = try await call.pace.begin()
+                let flight = try await call.backpressure.begin()
                 if !header.dryRun { try await requireSameProfile(batch) }
                 let submission = try await call.intake?.receive(chunk) ?? 0
                 var answer = try await admissions.begin(chunk.entries, to: batch, header, submission: submission)
@@ -204,10 +204,10 @@ extension AdminService {
 /// What the tasks of one Submit call share.
 private final class SubmitCall: Sendable {
     let answers: Conduit<SubmissionAnswer> = Conduit(limit: Limits.submissionFlightCount)
-    let pace: SubmissionPace
+    let backpressure: SubmissionBackpressure
     private let state: Mutex<(intake: SubmissionIntake?, isComplete: Bool)> = Mutex((nil, false))
 
-    init(_ loop: StepLoop) { pace = SubmissionPace(loop) }
+    init(_ loop: StepLoop) { backpressure = SubmissionBackpressure(loop) }
 
     /// Nil before the header, and in a dry run.
     var intake: SubmissionIntake? {
@@ -223,7 +223,7 @@ private final class SubmitCall: Sendable {
 }
 
 /// Holds the reader of one submission back while its window is full.
-private final class SubmissionPace: Sendable {
+private final class SubmissionBackpressure: Sendable {
     private let loop: StepLoop
     private let window = Mutex(SubmissionWindow())
     private let answered = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))

@@ -9,7 +9,7 @@ import Wire
 
 extension NodeAnswers {
     /// For how long a status may look at new results, and a list of jobs between two of its lines.
-    private static let catchUpPatience = Duration.milliseconds(50)
+    private static let catchUpTimeout = Duration.milliseconds(50)
     /// Jobs that are looked up at once.
     private static let lookupChunkCount = 50
 
@@ -18,7 +18,7 @@ extension NodeAnswers {
     func pages(_ shards: ShardSet) async -> (pages: [BatchID: PageTally], isComplete: Bool)? {
         let confidence = indexes.confidence
         return try? await ratings.run {
-            let isComplete = (try? confidence.catchUp(within: Self.catchUpPatience)) ?? false
+            let isComplete = (try? confidence.catchUp(within: Self.catchUpTimeout)) ?? false
             return (pages: try confidence.pages(shards: shards), isComplete: isComplete)
         }
     }
@@ -36,7 +36,7 @@ extension NodeAnswers {
             request.hasBatch
             ? try await batchID(request.batch, request.hasGeneration ? request.generation : nil) : nil
         let (confidence, reader) = (indexes.confidence, reader)
-        while try await !ratings.run({ try confidence.catchUp(within: Self.catchUpPatience) }) {}
+        while try await !ratings.run({ try confidence.catchUp(within: Self.catchUpTimeout) }) {}
         let batches: [Batch] = try await self.batches(named: nil)
         var sent: UInt64 = 0
         var position: Int64 = 0
@@ -71,7 +71,7 @@ extension NodeAnswers {
         let confidence = indexes.confidence
         var line = Ocr_V1_JobLine()
         line.distribution = try await ratings.run {
-            _ = try confidence.catchUp(within: Self.catchUpPatience)
+            _ = try confidence.catchUp(within: Self.catchUpTimeout)
             return try confidence.distribution(batch: batch, shards: shards)
         }
         return line

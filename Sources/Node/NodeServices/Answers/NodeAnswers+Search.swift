@@ -17,7 +17,7 @@ extension NodeAnswers {
     /// Between two words about an index that is being completed.
     static let progressInterval = Duration.seconds(1)
     /// Suggestions may delay the answer that nothing was found by so long.
-    private static let suggestionPatience: Duration = .seconds(2)
+    private static let suggestionTimeout: Duration = .seconds(2)
 
     static func hitCount(_ wanted: UInt32) -> Int {
         wanted == 0 ? searchHitCount : min(Int(wanted), searchHitCeiling)
@@ -41,12 +41,12 @@ extension NodeAnswers {
         // The asking node wants one more than it shows, to learn whether there are more.
         let limit = request.limit == 0 ? Self.searchHitCount : min(Int(request.limit), Self.searchHitCeiling + 1)
         let query: String = request.hasNearQuery ? request.nearQuery : request.query
-        let patience: Duration = request.forSuggestions ? Self.suggestionPatience : SearchIndex.longestSearch
+        let timeout: Duration = request.forSuggestions ? Self.suggestionTimeout : SearchIndex.longestSearch
         let search = indexes.search
         let findings: SearchFindings
         do {
             findings = try await searches.run {
-                try search.search(query, batch: batch, limit: limit, shards: shards, patience: patience)
+                try search.search(query, batch: batch, limit: limit, shards: shards, timeout: timeout)
             }
         } catch let error as LedgerError {
             throw OperationError(error.message, hint: error.hint, code: "search")

@@ -157,12 +157,12 @@ extension ClusterQuestions {
     }
 
     /// The shortest and the longest pause between two looks at a ledger that nobody shares.
-    private static let localPollInterval = WaitPace.shortest
-    private static let longestPollInterval = WaitPace.longestInSmallCluster
+    private static let localPollInterval = WaitInterval.shortest
+    private static let longestPollInterval = WaitInterval.longestInSmallCluster
 
     /// How long a loss must show before `wait` gives up: a node that has the jobs may not have reported them yet, and a repair
     /// needs a moment to start.
-    private static let lossPatience = Duration.seconds(10)
+    private static let lossTimeout = Duration.seconds(10)
 
     /// How some work goes, until it has ended.
     ///
@@ -192,8 +192,8 @@ extension ClusterQuestions {
                 try await Task.sleep(for: Self.longestPollInterval)
             }
             stalledSince = progress.stalled ? stalledSince ?? .now : nil
-            let patience = progress.completeness.missing > 0 ? Self.lossPatience : Self.localPollInterval
-            progress.stalled = stalledSince.map { ContinuousClock.now - $0 >= patience } ?? false
+            let timeout = progress.completeness.missing > 0 ? Self.lossTimeout : Self.localPollInterval
+            progress.stalled = stalledSince.map { ContinuousClock.now - $0 >= timeout } ?? false
             let hasEnded = progress.finished || progress.stalled
             let isDue = lastWrite.map { ContinuousClock.now - $0 >= .milliseconds(200) } ?? true
             if hasEnded || (progress != last && isDue) {
@@ -202,7 +202,7 @@ extension ClusterQuestions {
                 lastWrite = .now
             }
             if hasEnded { return }
-            let pause = WaitPace.pause(
+            let pause = WaitInterval.pause(
                 nodeCount: survey.members.count { $0.status != .left }, waited: .now - begin,
                 remaining: progress.hasEtaSeconds ? .seconds(min(progress.etaSeconds, 86_400)) : nil)
             try await Task.sleep(for: isFinished ? Self.localPollInterval : pause)

@@ -84,12 +84,12 @@ extension ClusterSurvey {
 
 extension ClusterQuestions {
     /// How long a survey waits for nodes to agree on what was submitted, and how often it asks meanwhile.
-    private static let agreementPatience: Duration = .seconds(3)
+    private static let agreementTimeout: Duration = .seconds(3)
     private static let agreementInterval: Duration = .milliseconds(50)
 
     /// Asks every present member. Where their inventories differ, has them compared and asks again.
     func survey() async throws -> ClusterSurvey {
-        let end = ContinuousClock.now + Self.agreementPatience
+        let end = ContinuousClock.now + Self.agreementTimeout
         var earlier: ClusterAudit?
         var pause = Self.agreementInterval
         while true {

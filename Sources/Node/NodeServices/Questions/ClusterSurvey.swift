@@ -177,11 +177,11 @@ extension ShardReport {
 
 extension ClusterQuestions {
     /// How long one member may take to answer before the figures go without it, and say so.
-    static let reportPatience = Duration.seconds(2)
+    static let reportTimeout = Duration.seconds(2)
     /// The same for a member that is unlikely to answer, and whose shards others answer for.
-    private static let shortPatience = Duration.milliseconds(500)
+    private static let shortTimeout = Duration.milliseconds(500)
     /// Added for each member asked: the first survey makes a TLS handshake with all of them at once.
-    private static let reportPatiencePerMember: Duration = .milliseconds(20)
+    private static let reportTimeoutPerMember: Duration = .milliseconds(20)
 
     /// Asks every present member once. Only what this node itself cannot read is an error.
     ///
@@ -193,7 +193,7 @@ extension ClusterQuestions {
         let guess = ShardChoice(guessing: placement)
         let members = await cluster.value?.loop.inspect { core, _ in core.members } ?? []
         let present = members.filter { $0.status.isPresent && !$0.isSelf }
-        var asked = try await reports(of: present, guess, impatientWith: unresponsive(among: members))
+        var asked = try await reports(of: present, guess, withShortTimeoutFor: unresponsive(among: members))
         for member in members where member.facts.isPassedOver {
             // Its replicas repeat what it cannot send, and the inventories reveal jobs that only it has.
             for index in asked[member.identity.id]?.batchReports.indices ?? 0..<0 {
@@ -253,12 +253,12 @@ extension ClusterQuestions {
 
     /// The reports of members and of this node, each with the jobs of its shards.
     private func reports(
-        of members: [MemberView], _ choice: ShardChoice, withOwn: Bool = true, impatientWith: Set<NodeID> = []
+        of members: [MemberView], _ choice: ShardChoice, withOwn: Bool = true, withShortTimeoutFor: Set<NodeID> = []
     ) async throws -> [NodeID: Ocr_V1_ReportResponse] {
         let none = ShardSet(layout: facts.layout)
         let clients = cluster.value?.clients
         clients?.reserveConnections(members.count)
-        let patience = Self.reportPatience + Self.reportPatiencePerMember * members.count
+        let timeout = Self.reportTimeout + Self.reportTimeoutPerMember * members.count
         return try await withThrowingTaskGroup(of: (NodeID, Ocr_V1_ReportResponse?).self) { group in
             if let clients {
                 for member in members {
@@ -268,7 +268,7 @@ extension ClusterQuestions {
                     group.addTask { [request] in
                         let answer = await clients.ask(
                             PeerMethod.Report.self, request, at: member.facts.endpoint, member: id,
-                            timeout: impatientWith.contains(id) ? Self.shortPatience : patience)
+                            timeout: withShortTimeoutFor.contains(id) ? Self.shortTimeout : timeout)
                         return (id, try? answer.get())
                     }
                 }

@@ -16,13 +16,13 @@ struct OtherNode: Sendable {
 
     /// Longest silence of a node that answers with a stream.
     static let silence = Duration.seconds(60)
-    static let patience = Duration.seconds(10)
+    static let defaultTimeout = Duration.seconds(10)
 
     var name: String { member.facts.name }
 
     /// Asks the node; what it refuses is thrown as it said it.
     func ask<Call: PeerCall>(
-        _ call: Call.Type, _ request: Call.Input, timeout: Duration = patience
+        _ call: Call.Type, _ request: Call.Input, timeout: Duration = defaultTimeout
     ) async throws -> Call.Output {
         try await answer(
             clients.ask(

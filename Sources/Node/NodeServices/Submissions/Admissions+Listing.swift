@@ -35,7 +35,7 @@ final class ListingFollower: Sendable {
 
 extension Admissions {
     /// How long the node tries to reach a bucket before it leaves the listing to the client.
-    private static let probePatience: Duration = .seconds(10)
+    private static let probeTimeout: Duration = .seconds(10)
     private static let firstFollowPause: Duration = .milliseconds(10)
     private static let longestFollowPause: Duration = .milliseconds(250)
 
@@ -76,7 +76,7 @@ extension Admissions {
                 return true
             }
             group.addTask {
-                try? await Task.sleep(for: Self.probePatience)
+                try? await Task.sleep(for: Self.probeTimeout)
                 return false
             }
             defer { group.cancelAll() }

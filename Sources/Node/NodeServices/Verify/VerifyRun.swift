@@ -46,7 +46,7 @@ struct VerifyRun: Sendable {
     private let comparisons = BlockingQueue("verify-compare")
 
     /// How long a node may look for its next jobs of the sample.
-    private static let samplePatience = Duration.seconds(600)
+    private static let sampleTimeout = Duration.seconds(600)
     /// Times that the sample is taken up anew because a node did not answer.
     private static let feedAttemptCount = 3
 
@@ -122,7 +122,7 @@ struct VerifyRun: Sendable {
                 var part = part
                 if let after { part.after = Data(after.key.bits.bytes) }
                 guard let node else { return try await questions.own.sampleHere(part) }
-                return try await node.sample(part, timeout: Self.samplePatience)
+                return try await node.sample(part, timeout: Self.sampleTimeout)
             }
         }
     }

@@ -14,7 +14,7 @@ package final class NodeLog: @unchecked Sendable {
     /// Lines that this process has not logged.
     package static let droppedLines = Tally()
     /// How long an exiting process waits for its last lines.
-    private static let flushPatience = Duration.seconds(2)
+    private static let flushTimeout = Duration.seconds(2)
     private static let label = "node"
 
     package let format: LogFormat
@@ -39,7 +39,7 @@ package final class NodeLog: @unchecked Sendable {
     /// - Parameter lastWords: why the process exits.
     package func flush(lastWords: String? = nil) {
         if let lastWords { append(lastWords + "\n", isLast: true) }
-        let deadline = ContinuousClock.now + Self.flushPatience
+        let deadline = ContinuousClock.now + Self.flushTimeout
         condition.lock()
         while isWriting || !buffer.isEmpty, condition.wait(until: deadline) {}
         condition.unlock()

@@ -4,7 +4,7 @@
 // ten requests a second, whatever its size. They become frequent again as the estimated end approaches.
 
 /// The pause between two surveys of `wait`.
-enum WaitPace {
+enum WaitInterval {
     static let shortest: Duration = .milliseconds(50)
     static let longestInSmallCluster: Duration = .milliseconds(500)
 

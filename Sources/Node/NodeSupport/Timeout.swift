@@ -4,8 +4,8 @@ import ClusterModel
 import Dispatch
 
 /// The result of `work`, or nil if it has not ended in time. It then continues in the background.
-package func withPatience<Value: Sendable>(
-    _ patience: Duration, _ work: @escaping @Sendable () async throws -> Value
+package func withTimeout<Value: Sendable>(
+    _ timeout: Duration, _ work: @escaping @Sendable () async throws -> Value
 ) async throws -> Value? {
     let (results, end) = AsyncThrowingStream.makeStream(of: Value.self)
     Task {
@@ -15,7 +15,7 @@ package func withPatience<Value: Sendable>(
             end.finish(throwing: error)
         }
     }
-    DispatchQueue.global().asyncAfter(deadline: .now() + patience.inSeconds) { end.finish() }
+    DispatchQueue.global().asyncAfter(deadline: .now() + timeout.inSeconds) { end.finish() }
     for try await result in results { return result }
     return nil
 }

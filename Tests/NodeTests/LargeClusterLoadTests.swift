@@ -9,20 +9,21 @@ import NodeCore
 import TestHarness
 import Testing
 
-@Suite(.computes) struct LargeClusterPaceTests {
+@Suite(.computes) struct LargeClusterLoadTests {
     @Test(arguments: [25, 200, 1_000])
     func `far from the end, wait makes ten requests a second`(nodeCount: Int) {
         for remaining: Duration? in [nil, .seconds(7_200)] {
-            let pause = WaitPace.pause(nodeCount: nodeCount, waited: .seconds(1_000), remaining: remaining)
+            let pause = WaitInterval.pause(nodeCount: nodeCount, waited: .seconds(1_000), remaining: remaining)
             #expect(pause == .seconds(1) * nodeCount / 10)
         }
     }
 
     @Test func `wait looks often near the end, and soon after its start`() {
-        #expect(WaitPace.pause(nodeCount: 200, waited: .seconds(100), remaining: .seconds(1)) == .seconds(2))
-        #expect(WaitPace.pause(nodeCount: 200, waited: .seconds(1), remaining: .seconds(7_200)) == .seconds(2))
-        #expect(WaitPace.pause(nodeCount: 3, waited: .seconds(1_000), remaining: .seconds(7_200)) == .milliseconds(500))
-        #expect(WaitPace.pause(nodeCount: 1, waited: .seconds(1), remaining: nil) == .milliseconds(50))
+        #expect(WaitInterval.pause(nodeCount: 200, waited: .seconds(100), remaining: .seconds(1)) == .seconds(2))
+        #expect(WaitInterval.pause(nodeCount: 200, waited: .seconds(1), remaining: .seconds(7_200)) == .seconds(2))
+        #expect(
+            WaitInterval.pause(nodeCount: 3, waited: .seconds(1_000), remaining: .seconds(7_200)) == .milliseconds(500))
+        #expect(WaitInterval.pause(nodeCount: 1, waited: .seconds(1), remaining: nil) == .milliseconds(50))
     }
 
     private func views(_ count: Int, dead: Int? = nil) -> [MemberView] {
