@@ -29,8 +29,8 @@ import Testing
     }
 
     @Test func `has begun anew with another file or language only`() {
-        #expect(!NextEpoch.hasBegunAnew(better(1_000, after: NextEpoch.retry(after: 0))))
-        #expect(NextEpoch.hasBegunAnew(NextEpoch.changedFile(after: 0)))
+        #expect(!NextEpoch.hasRestarted(better(1_000, after: NextEpoch.retry(after: 0))))
+        #expect(NextEpoch.hasRestarted(NextEpoch.changedFile(after: 0)))
     }
 
     @Test func `ends at the last one`() {

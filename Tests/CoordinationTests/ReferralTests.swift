@@ -47,11 +47,11 @@ import Testing
     @Test(arguments: codes, [1, 3] as [UInt32])
     func `a job that fails on its primary is finished by a busy peer`(code: Failure.Code, attempts: UInt32) throws {
         let cluster = try busyCluster(3, maximumFailures: attempts)
-        let sick = cluster.members[0]
-        let number = try submit(1, of: sick, in: cluster)[0]
-        #expect(sick.running.first?.assignment.hasSecondChance == true)
-        #expect(try work(cluster, failing: code, on: [sick]) == [sick.id])
-        #expect(try cluster.record(number, at: sick)?.outcome == .done)
+        let degraded = cluster.members[0]
+        let number = try submit(1, of: degraded, in: cluster)[0]
+        #expect(degraded.running.first?.assignment.hasSecondChance == true)
+        #expect(try work(cluster, failing: code, on: [degraded]) == [degraded.id])
+        #expect(try cluster.record(number, at: degraded)?.outcome == .done)
     }
 
     @Test func `each attempt goes to another node`() throws {
@@ -81,24 +81,24 @@ import Testing
 
     @Test func `a restarted primary still leaves the job to others`() throws {
         let cluster = try busyCluster(3)
-        let sick = cluster.members[0]
-        let number = try submit(1, of: sick, in: cluster)[0]
-        try cluster.end(try #require(sick.running.first), at: sick, .failed(Failure(.timeout, "only here")))
-        try cluster.restart(sick)
-        #expect(try work(cluster, failing: .timeout, on: [sick]).isEmpty)
-        #expect(try cluster.record(number, at: sick)?.outcome == .done)
+        let degraded = cluster.members[0]
+        let number = try submit(1, of: degraded, in: cluster)[0]
+        try cluster.end(try #require(degraded.running.first), at: degraded, .failed(Failure(.timeout, "only here")))
+        try cluster.restart(degraded)
+        #expect(try work(cluster, failing: .timeout, on: [degraded]).isEmpty)
+        #expect(try cluster.record(number, at: degraded)?.outcome == .done)
     }
 
     @Test func `a node whose failures others finish rests, is reported, and recovers by itself`() throws {
         let cluster = try busyCluster(3)
-        let sick = cluster.members[0]
-        _ = try submit(400, of: sick, in: cluster)
+        let degraded = cluster.members[0]
+        _ = try submit(400, of: degraded, in: cluster)
         // Without rests, its two slots would fail 120 jobs.
-        #expect(try work(cluster, failing: .sourceUnreadable, on: [sick]).count < 40)
+        #expect(try work(cluster, failing: .sourceUnreadable, on: [degraded]).count < 40)
         #expect(cluster.members.map(\.core.snapshot.machineFault?.code) == [.sourceUnreadable, nil, nil])
         try work(cluster, seconds: 300, failing: .sourceUnreadable, on: [])
-        #expect(sick.core.snapshot.machineFault == nil)
-        #expect(try sick.ledger.counts(MiniCluster.batch).done == 400)
+        #expect(degraded.core.snapshot.machineFault == nil)
+        #expect(try degraded.ledger.counts(MiniCluster.batch).done == 400)
     }
 
     @Test func `jobs that fail everywhere blame no machine`() throws {

@@ -238,8 +238,8 @@ struct StealingTests {
         cluster.holds = { _, _, message in if case .renew = message { true } else { false } }
         try cluster.crash(primary)
         try cluster.advance(.seconds(1))
-        let heirs = cluster.members[1...].flatMap(\.running).map(\.assignment.key)
-        for (key, _) in stolen { #expect(heirs.count { $0 == key } <= 1) }
+        let successors = cluster.members[1...].flatMap(\.running).map(\.assignment.key)
+        for (key, _) in stolen { #expect(successors.count { $0 == key } <= 1) }
         try cluster.finishAll()
         // What the dead primary was running itself is begun at once.
         for key in own { #expect(try cluster.members[1].ledger.record(key)?.outcome == .done) }
@@ -278,8 +278,8 @@ struct StealingTests {
         func requestCount(inSeconds seconds: Int) throws -> Int {
             cluster.sent = []
             for _ in 0..<seconds {
-                let news = [MemberLoad(id: victim.id, metrics: outdated, age: .zero)]
-                try cluster.step(thief, [.loads(news, stretch: isStarved ? 2 : 1)])
+                let changes = [MemberLoad(id: victim.id, metrics: outdated, age: .zero)]
+                try cluster.step(thief, [.loads(changes, stretch: isStarved ? 2 : 1)])
                 try cluster.advance(.seconds(1))
             }
             return cluster.sent.count { if case .steal = $0.message { $0.from == thief.id } else { false } }

@@ -226,14 +226,14 @@ struct WatchTests {
         #expect(a.core.watches.count == many.count)
         // Others may have let in more at the same time.
         for start in stride(from: 2_000, to: 2_000 + UInt64(Limits.watchKeptCount), by: Limits.watchChunkCount) {
-            let news = (start..<start + UInt64(Limits.watchChunkCount)).map {
+            let changes = (start..<start + UInt64(Limits.watchChunkCount)).map {
                 Self.watch($0, "/other/\($0)", origin: a.id)
             }
             try cluster.step(
                 a,
                 [
                     .message(
-                        .catalogue(Catalogue(batches: [], watches: news), wantsAnswer: false),
+                        .catalogue(Catalogue(batches: [], watches: changes), wantsAnswer: false),
                         from: cluster.members[1].id)
                 ])
         }

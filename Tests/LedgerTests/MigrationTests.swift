@@ -115,7 +115,7 @@ struct MigrationTests {
         #expect(try ledger.batches().map(\.id) == [letters, maps])
         #expect(try ledger.batches().map(\.version) == [3, 1])
         #expect(try ledger.outbox(to: node, afterSequence: 0, limit: 9).map(\.key) == [key(3)])
-        #expect(try ledger.creditors(of: key(3)) == [node] && ledger.setting("paused") == "no")
+        #expect(try ledger.pendingRecipients(of: key(3)) == [node] && ledger.setting("paused") == "no")
         for number: UInt64 in 1...3 {
             let shard = layout.shard(of: key(number))
             var digest = RecordDigest()

@@ -55,18 +55,18 @@ struct QuarantineTests {
     }
 
     @Test("a copy's ledger goes to a new node with all that it has")
-    func heir() throws {
-        #expect(try !LedgerHeir.takeOver(directory: path))
+    func successor() throws {
+        #expect(try !LedgerAdoption.takeOver(directory: path))
         let ledger = try SQLiteLedger(directory: path, identity: Workload.node)
         try ledger.begin()
         let batch = Workload.batch(Workload.batchIDs[0])
         _ = try ledger.merge(batch)
         try ledger.commit()
-        #expect(errorKind { _ = try LedgerHeir.takeOver(directory: path) } == .locked)
+        #expect(errorKind { _ = try LedgerAdoption.takeOver(directory: path) } == .locked)
         try ledger.close()
-        #expect(try LedgerHeir.takeOver(directory: path))
-        let heir = try SQLiteLedger(directory: path)
-        #expect(try heir.nodeID != Workload.node && heir.batches().map(\.id) == [batch.id])
+        #expect(try LedgerAdoption.takeOver(directory: path))
+        let successor = try SQLiteLedger(directory: path)
+        #expect(try successor.nodeID != Workload.node && successor.batches().map(\.id) == [batch.id])
     }
 
     @Test("an identity is only for a new ledger")

@@ -139,9 +139,9 @@ struct SearchTests {
         let descriptor = Glibc.open(directory.path + "/search.sqlite", O_WRONLY | O_TRUNC)
         _ = write(descriptor, "this is no database at all, but long enough to be looked at", 59)
         close(descriptor)
-        let anew = try open(ledger)
-        try catchUp(anew)
-        #expect(try numbers(anew, "gamma") == ["/1"])
+        let again = try open(ledger)
+        try catchUp(again)
+        #expect(try numbers(again, "gamma") == ["/1"])
     }
 
     @Test("knows what it lacks, and takes little into memory at once")

@@ -310,8 +310,8 @@ struct World {
 
     private mutating func fail(_ stream: StreamID) {
         switch waiting.removeValue(forKey: stream) {
-        case .exchange(let asker, let own): arrive(.exchanged(own, .failed("refused")), at: asker)
-        case .probe(let asker, let own): arrive(.probed(own, nil), at: asker)
+        case .exchange(let requester, let own): arrive(.exchanged(own, .failed("refused")), at: requester)
+        case .probe(let requester, let own): arrive(.probed(own, nil), at: requester)
         case nil: break
         }
     }
@@ -346,19 +346,19 @@ struct World {
             }
             arrive(.probeRequested(stream, packet), at: peer)
         case .replyToExchange(let stream, let reply):
-            guard case .exchange(let asker, let own)? = waiting.removeValue(forKey: stream) else { return }
-            arrive(.exchanged(own, .answered(reply)), at: asker)
+            guard case .exchange(let requester, let own)? = waiting.removeValue(forKey: stream) else { return }
+            arrive(.exchanged(own, .answered(reply)), at: requester)
         case .replyToProbe(let stream, let packet):
-            guard case .probe(let asker, let own)? = waiting.removeValue(forKey: stream) else { return }
-            arrive(.probed(own, packet), at: asker)
+            guard case .probe(let requester, let own)? = waiting.removeValue(forKey: stream) else { return }
+            arrive(.probed(own, packet), at: requester)
         case .event(let event): events.append((now, node, event))
         case .remember, .raiseBoot, .refuseToRun, .left: break
         }
     }
 
-    private mutating func open(_ asker: Waiting) -> StreamID {
+    private mutating func open(_ requester: Waiting) -> StreamID {
         defer { nextStream += 1 }
-        waiting[StreamID(nextStream)] = asker
+        waiting[StreamID(nextStream)] = requester
         return StreamID(nextStream)
     }
 

@@ -168,9 +168,10 @@ import Testing
             driver.hear(loads: loads)
             for update in updates { driver.hear(update) }
             driver.hear(loads: loads)
-            let asker = Int.random(in: 2...40, using: &generator)
+            let requester = Int.random(in: 2...40, using: &generator)
             driver.give(
-                .datagram(Make.packet(from: asker, .ping(sequence: .max, target: nil)), from: Make.endpoint(asker)))
+                .datagram(
+                    Make.packet(from: requester, .ping(sequence: .max, target: nil)), from: Make.endpoint(requester)))
             driver.run(for: .milliseconds(Int64.random(in: 0...700, using: &generator)))
             for sent in driver.sent {
                 longest = max(longest, sent.packet.byteCount)

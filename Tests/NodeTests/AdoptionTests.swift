@@ -72,7 +72,7 @@ import Wire
         #expect(!found.isAdopted && found.first.sinkEntry?.record.specification.fingerprint == Self.version(1))
         #expect(found.parts.map(\.specification.fingerprint) == [nil])
         // Its run must look for parts beyond its new end.
-        #expect(NextEpoch.hasBegunAnew(adoption([try sinkEntry(Self.ranges[0])], version: 2).first.fileEpoch))
+        #expect(NextEpoch.hasRestarted(adoption([try sinkEntry(Self.ranges[0])], version: 2).first.fileEpoch))
     }
 
     @Test func `parts get the epoch of the file's version, not that of a better result`() throws {

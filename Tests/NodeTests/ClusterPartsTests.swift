@@ -188,9 +188,9 @@ import Wire
     /// Answers deliveries when the test says so.
     private final class Wire: Sendable {
         let deliveries = Conduit<[CoordinationMessage]>(limit: 1_000)
-        let answers = Conduit<PeerPost.Answer>(limit: 1_000)
+        let answers = Conduit<PeerSender.Answer>(limit: 1_000)
 
-        func deliver(_ messages: [CoordinationMessage]) async -> PeerPost.Answer {
+        func deliver(_ messages: [CoordinationMessage]) async -> PeerSender.Answer {
             do {
                 try await deliveries.send(messages)
                 return try await answers.next() ?? .failed
@@ -202,7 +202,7 @@ import Wire
 
     @Test func `one delivery at a time, with all that has gathered meanwhile`() async throws {
         let wire = Wire()
-        let post = PeerPost { messages, _ in await wire.deliver(messages) }
+        let post = PeerSender { messages, _ in await wire.deliver(messages) }
         post.post([.catalogueDigest(0)], to: peer)
         #expect(try await wire.deliveries.next() == [.catalogueDigest(0)])
         for number in 1...5 { post.post([.catalogueDigest(UInt64(number))], to: peer) }
@@ -213,7 +213,7 @@ import Wire
 
     @Test func `a busy peer gets the same again, a failed delivery is not repeated`() async throws {
         let wire = Wire()
-        let post = PeerPost { messages, _ in await wire.deliver(messages) }
+        let post = PeerSender { messages, _ in await wire.deliver(messages) }
         post.post([.catalogueDigest(1)], to: peer)
         #expect(try await wire.deliveries.next() == [.catalogueDigest(1)])
         try await wire.answers.send(.busy)
@@ -226,7 +226,7 @@ import Wire
 
     @Test func `a full queue loses its oldest messages`() async throws {
         let wire = Wire()
-        let post = PeerPost { messages, _ in await wire.deliver(messages) }
+        let post = PeerSender { messages, _ in await wire.deliver(messages) }
         post.post([.catalogueDigest(0)], to: peer)
         _ = try await wire.deliveries.next()
         let count = Limits.postMessageCount + 10

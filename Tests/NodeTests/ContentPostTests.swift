@@ -20,10 +20,10 @@ import Wire
 
     /// A peer that remembers, and that can be made to hold its answers.
     private final class Peer: Sendable {
-        let letters = Mutex<[ContentLetter]>([])
+        let letters = Mutex<[ContentMessage]>([])
         let isSilent = Mutex(false)
 
-        func answer(_ letter: ContentLetter) -> [ContentNote]? {
+        func answer(_ letter: ContentMessage) -> [ContentNote]? {
             letters.withLock { $0.append(letter) }
             if isSilent.withLock({ $0 }) { return nil }
             let notes = letters.withLock { $0.flatMap(\.notes) }
@@ -31,7 +31,7 @@ import Wire
         }
     }
 
-    private static func ask(_ number: UInt64, _ post: ContentPost) async throws -> JobKey? {
+    private static func ask(_ number: UInt64, _ post: ContentSender) async throws -> JobKey? {
         await BlockingQueue("ask").run {
             post.ask(content(number), at: peer, cancellation: SourceCancellation())
         }
@@ -48,29 +48,29 @@ import Wire
 
     @Test func `notes go with the next question, or soon without one, and are answered`() async throws {
         let peer = Peer()
-        let post = ContentPost(timeout: .seconds(60)) { letter, _ in peer.answer(letter) }
+        let post = ContentSender(timeout: .seconds(60)) { letter, _ in peer.answer(letter) }
         for number: UInt64 in 1...3 { post.note(Self.note(number), to: Self.peer) }
         #expect(try await Self.ask(2, post) == Self.note(2).job)
         #expect(try await Self.ask(9, post) == nil)
         #expect(peer.letters.withLock { $0.flatMap(\.notes) } == (1...3).map(Self.note))
         post.note(Self.note(4), to: Self.peer)
         try await Self.settle { peer.letters.withLock { $0.contains { $0.notes == [Self.note(4)] } } }
-        #expect(peer.letters.withLock { $0.last } == ContentLetter(wanted: [], notes: [Self.note(4)]))
+        #expect(peer.letters.withLock { $0.last } == ContentMessage(wanted: [], notes: [Self.note(4)]))
     }
 
     @Test func `a peer that does not answer is not asked again for a while`() async throws {
         let peer = Peer()
         peer.isSilent.withLock { $0 = true }
-        let post = ContentPost(timeout: .seconds(600), quiet: .seconds(3_600)) { letter, _ in peer.answer(letter) }
+        let post = ContentSender(timeout: .seconds(600), quiet: .seconds(3_600)) { letter, _ in peer.answer(letter) }
         #expect(try await Self.ask(1, post) == nil)
         #expect(try await Self.ask(2, post) == nil)
         #expect(peer.letters.withLock { $0.map(\.wanted) } == [[Self.content(1)]])
     }
 
     @Test func `a peer that answers too late is not asked again for a while, one that knows nothing is`() async throws {
-        let letters = Mutex<[ContentLetter]>([])
+        let letters = Mutex<[ContentMessage]>([])
         let held = Mutex<CheckedContinuation<Void, Never>?>(nil)
-        let slow = ContentPost(timeout: .milliseconds(20), quiet: .seconds(3_600)) { letter, _ in
+        let slow = ContentSender(timeout: .milliseconds(20), quiet: .seconds(3_600)) { letter, _ in
             letters.withLock { $0.append(letter) }
             guard !letter.wanted.isEmpty else { return [] }
             await withCheckedContinuation { continuation in held.withLock { $0 = continuation } }
@@ -87,7 +87,7 @@ import Wire
         }
         #expect(!letters.withLock { $0.contains { $0.wanted.contains(Self.content(2)) } })
         let asked = Mutex<[ContentKey]>([])
-        let prompt = ContentPost(timeout: .seconds(600), quiet: .seconds(3_600)) { letter, _ in
+        let prompt = ContentSender(timeout: .seconds(600), quiet: .seconds(3_600)) { letter, _ in
             asked.withLock { $0 += letter.wanted }
             return []
         }
@@ -99,7 +99,7 @@ import Wire
     @Test func `a cancelled question ends at once`() async throws {
         let cancellation = SourceCancellation()
         cancellation.cancel()
-        let post = ContentPost(timeout: .seconds(600)) { _, _ in
+        let post = ContentSender(timeout: .seconds(600)) { _, _ in
             await withCheckedContinuation { $0.resume() }
             return []
         }
@@ -110,7 +110,7 @@ import Wire
     }
 
     @Test func `letters come back from the wire, and senseless ones are refused or left out`() throws {
-        let letter = ContentLetter(wanted: [Self.content(1)], notes: [Self.note(2)])
+        let letter = ContentMessage(wanted: [Self.content(1)], notes: [Self.note(2)])
         #expect(try ContentCodec.decode(ContentCodec.encode(letter)) == letter)
         var message = ContentCodec.encode(letter)
         message.wanted.append(Data([1]))

@@ -134,7 +134,7 @@ import Wire
         let deduplicator = world.deduplicator()
         for number: UInt64 in 1...4 {
             _ = deduplicator.answer(
-                ContentLetter(notes: [ContentNote(content: Self.content(7), job: Self.key(number))]))
+                ContentMessage(notes: [ContentNote(content: Self.content(7), job: Self.key(number))]))
             let good = try Self.known(number, 7)
             world.state.withLock { state in
                 state.own[Self.key(number)] =
@@ -228,9 +228,9 @@ import Wire
     @Test func `a node answers what it was told`() {
         let deduplicator = World().deduplicator()
         let note = ContentNote(content: Self.content(1), job: Self.key(1))
-        #expect(deduplicator.answer(ContentLetter(wanted: [note.content], notes: [])).isEmpty)
+        #expect(deduplicator.answer(ContentMessage(wanted: [note.content], notes: [])).isEmpty)
         #expect(
-            deduplicator.answer(ContentLetter(wanted: [note.content, Self.content(2)], notes: [note])) == [note])
+            deduplicator.answer(ContentMessage(wanted: [note.content, Self.content(2)], notes: [note])) == [note])
     }
 
     @Test func `what another node says of a job is taken only of that job, and of a done one`() throws {

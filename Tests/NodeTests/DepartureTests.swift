@@ -14,15 +14,15 @@ import Testing
             outboxLeft: 0, remainingNodes: 2)
     }
 
-    private static func wish(
+    private static func parameters(
         _ deadline: Duration = .seconds(600), endsAtDeadline: Bool = false, isFinal: Bool = false, reason: String = ""
-    ) -> DrainWish {
-        DrainWish(deadline: deadline, endsAtDeadline: endsAtDeadline, isFinal: isFinal, reason: reason)
+    ) -> DrainParameters {
+        DrainParameters(deadline: deadline, endsAtDeadline: endsAtDeadline, isFinal: isFinal, reason: reason)
     }
 
     @Test func `a drain ends when the core has nothing left and all files are handed over`() async {
         let departure = Departure()
-        let begun = departure.begin(Self.wish(), remaining: 2, spools: true)
+        let begun = departure.begin(Self.parameters(), remaining: 2, spools: true)
         #expect(begun.isNew && departure.stage == .draining)
         departure.note(Self.core(.safe))
         #expect(departure.stage == .draining, "the files are not there yet")
@@ -37,10 +37,10 @@ import Testing
 
     @Test func `one that has something left at its deadline ends only if somebody wants that`() {
         let departure = Departure()
-        _ = departure.begin(Self.wish(.zero), remaining: 2, spools: false)
+        _ = departure.begin(Self.parameters(.zero), remaining: 2, spools: false)
         departure.note(Self.core(.pushing, jobsLeft: 3))
         #expect(departure.stage == .draining && departure.isOverdue)
-        let begun = departure.begin(Self.wish(.zero, endsAtDeadline: true), remaining: 2, spools: false)
+        let begun = departure.begin(Self.parameters(.zero, endsAtDeadline: true), remaining: 2, spools: false)
         #expect(!begun.isNew)
         departure.checkAtDeadline()
         #expect(departure.stage == .finishing && departure.end == .forced && !departure.isOverdue)
@@ -49,7 +49,7 @@ import Testing
 
     @Test func `a node alone stops, and hands nothing over`() {
         let departure = Departure()
-        _ = departure.begin(Self.wish(), remaining: 0, spools: true)
+        _ = departure.begin(Self.parameters(), remaining: 0, spools: true)
         #expect(departure.request(within: .seconds(600)))
         #expect(departure.stage == .finishing && departure.end == .stopped)
         #expect(!departure.request(within: .zero), "the first request decides")
@@ -58,12 +58,12 @@ import Testing
 
     @Test func `a drain that was called off leaves nothing for the next one`() {
         let departure = Departure()
-        let first = departure.begin(Self.wish(reason: "a test"), remaining: 2, spools: true)
+        let first = departure.begin(Self.parameters(reason: "a test"), remaining: 2, spools: true)
         departure.note(Self.core(.pushing, jobsLeft: 3))
         #expect(departure.cancel() && departure.wasCancelled && departure.stage == .serving)
         #expect(!departure.cancel(), "there is none")
         #expect(departure.progress == nil && departure.remainingSeconds == nil && departure.reason.isEmpty)
-        let second = departure.begin(Self.wish(), remaining: 2, spools: true)
+        let second = departure.begin(Self.parameters(), remaining: 2, spools: true)
         #expect(second.isNew && second.number > first.number && !departure.wasCancelled)
         #expect(departure.note(SpoolingProgress(), isLast: true, of: first.number), "its files are nobody's business")
         departure.note(Self.core(.safe))
@@ -72,14 +72,15 @@ import Testing
 
     @Test func `the deadline of a machine that is taken away is moved by nobody`() {
         let departure = Departure()
-        _ = departure.begin(Self.wish(.seconds(30), endsAtDeadline: true, isFinal: true), remaining: 2, spools: false)
-        let later = departure.begin(Self.wish(.seconds(600)), remaining: 2, spools: false)
-        #expect(later.wish.deadline <= .seconds(30) && later.wish.endsAtDeadline)
+        _ = departure.begin(
+            Self.parameters(.seconds(30), endsAtDeadline: true, isFinal: true), remaining: 2, spools: false)
+        let later = departure.begin(Self.parameters(.seconds(600)), remaining: 2, spools: false)
+        #expect(later.parameters.deadline <= .seconds(30) && later.parameters.endsAtDeadline)
     }
 
     @Test func `an end that nobody drained for cannot be called off`() {
         let departure = Departure()
-        _ = departure.begin(Self.wish(), remaining: 2, spools: false)
+        _ = departure.begin(Self.parameters(), remaining: 2, spools: false)
         #expect(departure.request(within: .zero))
         #expect(!departure.cancel() && departure.end == nil)
     }
@@ -87,7 +88,7 @@ import Testing
     @Test func `who follows is told of a change that came before it asked`() async {
         let departure = Departure()
         let version = departure.version
-        _ = departure.begin(Self.wish(), remaining: 2, spools: false)
+        _ = departure.begin(Self.parameters(), remaining: 2, spools: false)
         departure.note(Self.core(.finishing))
         await departure.change(since: version, within: .seconds(600))
         #expect(departure.version > version)

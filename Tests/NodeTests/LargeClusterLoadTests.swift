@@ -38,9 +38,9 @@ import Testing
     }
 
     @Test func `arrivals in a large cluster are collected, and a death is told at once`() {
-        var news = MemberNews()
+        var memberChanges = MemberChangeTracker()
         func isTold(_ views: [MemberView], after milliseconds: Int) -> Bool {
-            news.take(views, at: .origin + .seconds(100) + .milliseconds(milliseconds)) != nil
+            memberChanges.take(views, at: .origin + .seconds(100) + .milliseconds(milliseconds)) != nil
         }
         let told = [
             isTold(views(3), after: 0), isTold(views(100), after: 1), isTold(views(101), after: 2),

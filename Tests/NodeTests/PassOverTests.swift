@@ -13,7 +13,7 @@ struct PassOverTests {
         let asked = try cluster.add("a", configuration: RunningCluster.timeout, flags: ["--http", "\(port)"])
         try cluster.add("b", configuration: RunningCluster.timeout)
         // Like a stateful firewall: only answers to its own datagrams reach it.
-        let sick = try cluster.add(
+        let degraded = try cluster.add(
             "c", configuration: RunningCluster.timeout, flags: ["--advertise", "127.0.0.1:\(try LoopbackPort.free())"])
         try asked.wait("c is passed over") {
             let member = RunningCluster.members(asked).first { $0["name"] as? String == "c" }
@@ -27,7 +27,7 @@ struct PassOverTests {
         #expect(waited.errors.contains("c gossips over UDP"), "\(waited.errors)")
         let problems = asked.status()["troubles"] as? [[String: Any]] ?? []
         #expect(problems.contains { $0["nodes"] as? [String] == ["c"] }, "\(problems)")
-        #expect(sick.command("doctor").output.contains("it is passed over"))
+        #expect(degraded.command("doctor").output.contains("it is passed over"))
         let overview = try await WebPageTests.json(port, "/api/overview")["overview"] as? [String: Any]
         #expect((overview?["troubles"] as? [[String: Any]])?.contains { $0["nodes"] as? [String] == ["c"] } == true)
         let metrics = try await WebPageTests.metrics(port)

@@ -51,8 +51,8 @@ struct SubmitAgainTests {
         let named = (0..<2).map { _ in node.command("submit", "-", "--json", input: list).json["batch"] as? String }
         #expect(Set(named + [batch]).count == 3)
         #expect(node.command("batch", "rm", batch, "--yes").exitCode == 0)
-        let anew = node.command("submit", scans, "--json", "--psm", "4").json
-        #expect(anew["new"] as? Int == 3 && anew["batch"] as? String != batch)
+        let resubmitted = node.command("submit", scans, "--json", "--psm", "4").json
+        #expect(resubmitted["new"] as? Int == 3 && resubmitted["batch"] as? String != batch)
     }
 
     @Test func `a document on standard input is refused, and leaves no batch`() throws {

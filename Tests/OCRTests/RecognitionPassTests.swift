@@ -36,10 +36,10 @@ struct RecognitionPassTests {
         let image = try Samples.fixture("eng_harbour.jpg")
         let plain = try recognition(image) { _ in }
         let better = try recognition(image) { $0.quality = .better }
-        #expect(better.page.text == plain.page.text && better.page.notes.care == nil)
+        #expect(better.page.text == plain.page.text && better.page.notes.enhancement == nil)
         try OutputReader(better.recognition).expectAgreement("certain")
         let blank = try recognition(try Samples.fixture("zxx_blank.tif")) { $0.quality = .better }
-        #expect(blank.page.isEmpty && blank.page.notes.care == nil)
+        #expect(blank.page.isEmpty && blank.page.notes.enhancement == nil)
     }
 
     @Test("is enlarged where its letters are small, and has its boxes where the words are on the scan")
@@ -50,8 +50,8 @@ struct RecognitionPassTests {
         #expect(!plain.page.text.contains("four hundred and twelve"))
         #expect(better.page.text.contains("four hundred and twelve"))
         #expect(try #require(better.page.confidence) > 90)
-        let care = try #require(better.page.notes.care)
-        #expect(care.scale == 2 && care.readings > 1)
+        let enhancement = try #require(better.page.notes.enhancement)
+        #expect(enhancement.scale == 2 && enhancement.readings > 1)
         #expect((better.page.width, better.page.height) == (plain.page.width, plain.page.height))
         try OutputReader(better.recognition).expectAgreement("enlarged")
         // The page was made of this one at three tenths of its size.
@@ -72,22 +72,22 @@ struct RecognitionPassTests {
 
     @Test("is reduced where its letters are large and somebody asks for it")
     func large() throws {
-        let image = try LyingPage.file(of: try Samples.fixture("eng_harbour.jpg"), scale: 2.5)
+        let image = try RotatedPage.file(of: try Samples.fixture("eng_harbour.jpg"), scale: 2.5)
         let plain = try recognition(image) { _ in }
         let shrunk = try recognition(image) { $0.shrinks = true }
-        let care = try #require(shrunk.page.notes.care)
-        #expect(care.scale < 1 && care.readings == 1)
+        let enhancement = try #require(shrunk.page.notes.enhancement)
+        #expect(enhancement.scale < 1 && enhancement.readings == 1)
         #expect((shrunk.page.width, shrunk.page.height) == (plain.page.width, plain.page.height))
         #expect(shrunk.page.text.contains("four hundred and twelve"))
         try OutputReader(shrunk.recognition).expectAgreement("reduced")
         // Letters of the usual size stay as they are.
         let usual = try recognition(try Samples.fixture("eng_harbour.jpg")) { $0.shrinks = true }
-        #expect(usual.page.notes.care == nil)
+        #expect(usual.page.notes.enhancement == nil)
     }
 
     @Test("is turned upright where next to nothing can be read")
     func turned() throws {
-        let headlong = try LyingPage.file(of: try Samples.fixture("eng_harbour.jpg"), quarterTurns: 2)
+        let headlong = try RotatedPage.file(of: try Samples.fixture("eng_harbour.jpg"), quarterTurns: 2)
         #expect(try recognition(headlong) { _ in }.page.text.contains("Kingsbridge") == false)
         let better = try recognition(headlong) { $0.quality = .better }
         #expect(better.page.text.contains("Kingsbridge"))

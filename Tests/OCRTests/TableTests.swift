@@ -30,7 +30,7 @@ struct TableTests {
     }
 
     private func read(_ name: String, quarterTurns: Int = 0, quality: Profile.Quality = .better) throws -> Recognition {
-        let image = try LyingPage.file(of: try Self.file("\(name).tif"), quarterTurns: quarterTurns)
+        let image = try RotatedPage.file(of: try Self.file("\(name).tif"), quarterTurns: quarterTurns)
         let profile = Profile(outputs: [.text, .hocr, .alto, .tsv, .words], quality: quality)
         return try recognise(recogniser, image, profile: profile).get()
     }

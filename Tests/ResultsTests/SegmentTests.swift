@@ -48,10 +48,11 @@ import Wire
         // Of several pages, and of one.
         records[2].result?.pages[0].notes.damage = "5 of 940 rows of pixels are damaged"
         records[2].result?.pages.append(.unread(Failure(.tooManyPixels, "9 × 9 pixels")))
-        records[2].result?.pages[0].notes.care = PageCare(readings: 2)
+        records[2].result?.pages[0].notes.enhancement = PageEnhancement(readings: 2)
         for index in 3...4 where records[index].result?.pages.count == 1 {
             records[index].result?.pages[0].notes = PageNotes(
-                damage: "a \"row\"", hasUnreadInk: true, care: PageCare(scale: 2, readings: 3, droppedLines: 1),
+                damage: "a \"row\"", hasUnreadInk: true,
+                enhancement: PageEnhancement(scale: 2, readings: 3, droppedLines: 1),
                 secondReading: FallbackReading(reader: "qwen", isKept: true, costMicros: 2_500, milliseconds: 4_200))
         }
         // Unread ink on a page without words, and above on one with some.
@@ -121,16 +122,16 @@ import Wire
             }
         }
         let whole = try Self.segment(lines(epoch: 1, [], isWhole: true))
-        let news = try Self.segment(lines(epoch: 3, [reading], isWhole: false))
+        let changes = try Self.segment(lines(epoch: 3, [reading], isWhole: false))
         let older = try Self.segment(lines(epoch: 2, [reading, reading], isWhole: false))
-        for segments in [[whole, news, older], [older, news, whole]] {
+        for segments in [[whole, changes, older], [older, changes, whole]] {
             let found = try Self.merged(segments)
             #expect(found.map(\.result?.text) == records.map(\.result?.text))
             #expect(found.map { $0.result?.pages[0].notes.readings } == records.map { _ in [reading] })
         }
         // A later text brings its own.
         let later = try Self.segment(lines(epoch: 4, [], isWhole: true))
-        #expect(try Self.merged([news, later]).allSatisfy { $0.result?.pages[0].notes == PageNotes.none })
+        #expect(try Self.merged([changes, later]).allSatisfy { $0.result?.pages[0].notes == PageNotes.none })
         // A remainder of which no reader had a page has no line.
         #expect(lines(epoch: 5, [], isWhole: false).allSatisfy { $0.line.isEmpty })
     }

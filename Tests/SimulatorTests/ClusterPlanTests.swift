@@ -28,7 +28,7 @@ import Testing
     func `what people and machines do to a cluster loses nothing, and holds no slot`() {
         for seed in Tier.seeds(10, system: 40, long: 1_000) {
             var plan = ClusterPlan(seed: seed)
-            plan.hasBlunders = true
+            plan.hasOperatorErrors = true
             expectNothing(of: plan)
         }
     }

@@ -14,18 +14,18 @@ import Testing
         /// Whether results go to sinks.
         let sinks: Bool
         /// Whether people and machines blunder besides.
-        let blunders: Bool
+        let operatorErrors: Bool
         let what: String
 
         init(
             _ seed: UInt64, _ kinds: [ClusterPlan.Fault]?, redo: Bool = false, sinks: Bool = false,
-            blunders: Bool = false, _ what: String
+            operatorErrors: Bool = false, _ what: String
         ) {
             self.seed = seed
             self.kinds = kinds
             self.redo = redo
             self.sinks = sinks
-            self.blunders = blunders
+            self.operatorErrors = operatorErrors
             self.what = what
         }
 
@@ -86,35 +86,40 @@ import Testing
             25_000_174, nil, sinks: true, "of an equal result of a later epoch only the older one's remainder was kept"),
         Regression(
             40_026_571, nil, "the only node to know of a batch's removal left before it had found the others again"),
-        Regression(304, nil, blunders: true, "the original of a copied disk never heard of the copy"),
-        Regression(62, nil, blunders: true, "a job that had ended workers waited at a node without its language"),
-        Regression(633, nil, blunders: true, "a job that only thieves ran was tried for ever"),
-        Regression(458, nil, blunders: true, "a job that began anew while its file came was forgotten"),
-        Regression(626, nil, blunders: true, "the file of a job was fetched again and again"),
-        Regression(1_151, nil, blunders: true, "a transfer that was given up ended the one after it"),
+        Regression(304, nil, operatorErrors: true, "the original of a copied disk never heard of the copy"),
+        Regression(62, nil, operatorErrors: true, "a job that had ended workers waited at a node without its language"),
+        Regression(633, nil, operatorErrors: true, "a job that only thieves ran was tried for ever"),
+        Regression(458, nil, operatorErrors: true, "a job that began anew while its file came was forgotten"),
+        Regression(626, nil, operatorErrors: true, "the file of a job was fetched again and again"),
+        Regression(1_151, nil, operatorErrors: true, "a transfer that was given up ended the one after it"),
         Regression(
-            1_000_893, nil, blunders: true, "a node for which a place had failed once never got a job from there again"),
-        Regression(1_000_989, nil, blunders: true, "a thief gave a job back to itself, whose victim had gone"),
+            1_000_893, nil, operatorErrors: true,
+            "a node for which a place had failed once never got a job from there again"),
+        Regression(1_000_989, nil, operatorErrors: true, "a thief gave a job back to itself, whose victim had gone"),
         Regression(
-            5_004_493, nil, blunders: true, "a stolen job that was cancelled while its file came was held for ever"),
-        Regression(2_431, nil, blunders: true, "a job was given back for a language that was there again"),
-        Regression(30_002_292, nil, blunders: true, "a stolen job was begun whose language had been removed meanwhile"),
+            5_004_493, nil, operatorErrors: true,
+            "a stolen job that was cancelled while its file came was held for ever"),
+        Regression(2_431, nil, operatorErrors: true, "a job was given back for a language that was there again"),
         Regression(
-            31_011_457, nil, blunders: true,
+            30_002_292, nil, operatorErrors: true, "a stolen job was begun whose language had been removed meanwhile"),
+        Regression(
+            31_011_457, nil, operatorErrors: true,
             "a job that was submitted again stood in the queue, and in a lane beside it"),
         Regression(
-            31_024_722, nil, blunders: true, "a node that was left alone never looked whether a language had come"),
+            31_024_722, nil, operatorErrors: true, "a node that was left alone never looked whether a language had come"
+        ),
         Regression(
-            31_033_457, nil, blunders: true, "a job that thieves gave back un-begun was taken for one that kills nodes"),
+            31_033_457, nil, operatorErrors: true,
+            "a job that thieves gave back un-begun was taken for one that kills nodes"),
         Regression(
-            31_049_532, nil, blunders: true,
+            31_049_532, nil, operatorErrors: true,
             "a job whose file was slow to come was given up with the nodes that had gone while they waited for it"),
-        Regression(31_050_701, nil, blunders: true, "an older disk image ran a job of a batch removed since"),
+        Regression(31_050_701, nil, operatorErrors: true, "an older disk image ran a job of a batch removed since"),
         Regression(
-            50_050_468, nil, blunders: true,
+            50_050_468, nil, operatorErrors: true,
             "a job was given up with an attempt whose language was missing and there again when it ended"),
         Regression(
-            50_053_761, nil, blunders: true, "a copy of a node heard the receipts that its original was to have"),
+            50_053_761, nil, operatorErrors: true, "a copy of a node heard the receipts that its original was to have"),
     ]
 
     @Test(arguments: regressions) func `a seed that went wrong is in order`(_ regression: Regression) {
@@ -122,7 +127,7 @@ import Testing
         plan.kinds = regression.kinds
         plan.requestsSecondPasses = regression.redo
         plan.writesToSinks = regression.sinks
-        plan.hasBlunders = regression.blunders
+        plan.hasOperatorErrors = regression.operatorErrors
         let outcome = plan.run()
         #expect(outcome.violations.isEmpty, "\(outcome.violations.map(\.text)); \(outcome.faults)")
     }

@@ -51,13 +51,13 @@ import Testing
         }
     }
 
-    @Test(arguments: [0, 4]) func `a node with bad links evicts only itself`(sick: Int) {
+    @Test(arguments: [0, 4]) func `a node with bad links evicts only itself`(degraded: Int) {
         var fleet = Fleet(5)
-        fleet.cut((0..<5).filter { $0 != sick }.map { (sick, $0) })
+        fleet.cut((0..<5).filter { $0 != degraded }.map { (degraded, $0) })
         fleet.run(reviews: 10)
-        #expect(fleet.aside == [sick])
+        #expect(fleet.aside == [degraded])
         fleet.run(reviews: 300)
-        #expect(fleet.aside == [sick])
+        #expect(fleet.aside == [degraded])
     }
 
     @Test func `a healthy node does not step aside for a sick one whose report lags behind`() {

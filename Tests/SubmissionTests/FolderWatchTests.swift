@@ -46,7 +46,7 @@ private final class Collector: FolderWatchTarget, Sendable {
         }
     }
 
-    func note(_ news: FolderWatchState) { state.withLock { $0.state = news } }
+    func note(_ changes: FolderWatchState) { state.withLock { $0.state = changes } }
 
     var now: FolderWatchState { state.withLock { $0.state } }
     func times(_ path: [UInt8]) -> Int { state.withLock { $0.files[path]?.count ?? 0 } }

@@ -28,7 +28,7 @@ import Testing
         ("Sources/Node/NodeCluster/AddressWatch.swift", "Task.sleep", "rate of polls of the network interfaces"),
         ("Sources/Node/NodeCluster/SeedCheck.swift", "Task.sleep", "rate of calls while a seed is not reached"),
         (
-            "Sources/Node/NodeCluster/FormerSelf.swift", "Task.sleep",
+            "Sources/Node/NodeCluster/PreviousIdentity.swift", "Task.sleep",
             "rate of questions while others take a node that has ended for alive"
         ),
         ("Sources/Node/NodeCluster/Gossip/SeedNames.swift", "Task.sleep", "rate of looks at the names of seeds"),
@@ -50,7 +50,7 @@ import Testing
         ),
         ("Sources/Node/NodeServices/Departure/DrainControl.swift", "Task.sleep", "rate of offers of files"),
         (
-            "Sources/Node/NodeCluster/Peers/PeerPost.swift", "Task.sleep",
+            "Sources/Node/NodeCluster/Peers/PeerSender.swift", "Task.sleep",
             "pause before what a busy peer did not take is sent again"
         ),
         (

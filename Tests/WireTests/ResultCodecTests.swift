@@ -173,7 +173,7 @@ import Wire
         var noted = Self.result
         noted.pages[0].notes = PageNotes(
             damage: "5 of 940 rows of pixels are damaged", hasUnreadInk: true,
-            care: PageCare(scale: 0.78125, readings: 3, droppedLines: 2))
+            enhancement: PageEnhancement(scale: 0.78125, readings: 3, droppedLines: 2))
         let stored = try ResultCodec.encode(noted)
         #expect(try ResultCodec.decode(stored.body) == noted)
         #expect(stored.digest == ResultCodec.digest(of: Self.result))
@@ -182,8 +182,8 @@ import Wire
     @Test(arguments: [0, -2, .nan, .greatestFiniteMagnitude] as [Float])
     func `a scale that cannot be is none`(scale: Float) throws {
         var noted = Self.result
-        noted.pages[0].notes.care = PageCare(scale: scale, readings: 2, droppedLines: 0)
-        #expect(try ResultCodec.decode(ResultCodec.encode(noted).body).pages[0].notes.care?.scale == 1)
+        noted.pages[0].notes.enhancement = PageEnhancement(scale: scale, readings: 2, droppedLines: 0)
+        #expect(try ResultCodec.decode(ResultCodec.encode(noted).body).pages[0].notes.enhancement?.scale == 1)
     }
 
     private static var resultWithFindings: JobResult {

@@ -16,14 +16,14 @@ package final class InMemoryLedger: Ledger {
 
     private var entries: [JobKey: Entry] = [:]
     /// In order of arrival.
-    private var shelves: [Shelf] = []
-    private var shelfIndex: [BatchID: Int] = [:]
+    private var batchEntries: [BatchEntry] = []
+    private var batchEntryIndex: [BatchID: Int] = [:]
     /// By shard; nil where no record has been yet.
-    private var drawers: [Drawer?]
+    private var shardEntries: [ShardEntry?]
     private var queue = SortedList<QueuedKey>()
     private var debts: [JobKey: [Debt]] = [:]
     private var outboxes: [NodeID: SortedList<OwedKey>] = [:]
-    private var origins: [JobKey: Shelf] = [:]
+    private var origins: [JobKey: BatchEntry] = [:]
     private var undelivered = SortedList<Arrival>()
     private var settings: [String: String] = [:]
     private var tally = Tally()
@@ -40,7 +40,7 @@ package final class InMemoryLedger: Ledger {
     package init(layout: ShardLayout = .standard, node: NodeID? = nil) {
         self.layout = layout
         self.node = node
-        drawers = Array(repeating: nil, count: layout.count)
+        shardEntries = Array(repeating: nil, count: layout.count)
     }
 
     /// The same content in another ledger: an image of a disk. Outside of a transaction.
@@ -51,22 +51,23 @@ package final class InMemoryLedger: Ledger {
         let copy = InMemoryLedger(layout: layout, node: newNode ?? node)
         copy.tally = tally
         copy.settings = settings
-        copy.shelves = shelves.map { Shelf($0.batch) }
-        for (shelf, original) in zip(copy.shelves, shelves) { shelf.inventory = original.inventory }
-        copy.shelfIndex = shelfIndex
-        func shelf(_ original: Shelf) -> Shelf {
-            guard let index = shelfIndex[original.batch.id] else { preconditionFailure("a shelf is not listed") }
-            return copy.shelves[index]
+        copy.batchEntries = batchEntries.map { BatchEntry($0.batch) }
+        for (batchEntry, original) in zip(copy.batchEntries, batchEntries) { batchEntry.inventory = original.inventory }
+        copy.batchEntryIndex = batchEntryIndex
+        func batchEntry(_ original: BatchEntry) -> BatchEntry {
+            guard let index = batchEntryIndex[original.batch.id] else { preconditionFailure("a shelf is not listed") }
+            return copy.batchEntries[index]
         }
         for (key, entry) in entries {
             copy.insert(
                 key,
                 Entry(
                     sequence: entry.sequence, record: entry.record, result: entry.result,
-                    isDivergent: entry.isDivergent, isUndelivered: entry.isUndelivered, shelf: shelf(entry.shelf)))
+                    isDivergent: entry.isDivergent, isUndelivered: entry.isUndelivered,
+                    batchEntry: batchEntry(entry.batchEntry)))
         }
         for (key, list) in debts { for debt in list { copy.insert(key, debt.target, debt.sequence) } }
-        for (key, original) in origins { copy.insert(key, originOf: shelf(original), isNoted: true) }
+        for (key, original) in origins { copy.insert(key, originOf: batchEntry(original), isNoted: true) }
         return copy
     }
 
@@ -90,16 +91,16 @@ package final class InMemoryLedger: Ledger {
             switch inverse {
             case .entry(let key, let old): insert(key, old)
             case .debt(let key, let target, let old): insert(key, target, old)
-            case .batch(let shelf, let old):
+            case .batch(let batchEntry, let old):
                 if let old {
-                    shelf.batch = old
+                    batchEntry.batch = old
                 } else {
-                    shelfIndex[shelf.batch.id] = nil
-                    shelves.removeLast()
+                    batchEntryIndex[batchEntry.batch.id] = nil
+                    batchEntries.removeLast()
                 }
-            case .origin(let key, let shelf, let wasNoted): insert(key, originOf: shelf, isNoted: wasNoted)
+            case .origin(let key, let batchEntry, let wasNoted): insert(key, originOf: batchEntry, isNoted: wasNoted)
             case .setting(let name, let old): settings[name] = old
-            case .inventory(let shelf, let old): shelf.inventory = old
+            case .inventory(let batchEntry, let old): batchEntry.inventory = old
             }
         }
         journal.removeAll(keepingCapacity: true)
@@ -120,19 +121,19 @@ package final class InMemoryLedger: Ledger {
 
     private func insert(_ key: JobKey, _ new: Entry?) {
         let old = entries[key]
-        let drawer = drawer(of: key)
+        let shardEntry = shardEntry(of: key)
         let bucket = layout.bucket(of: key)
         if let old {
-            drawer.digests[bucket].remove(old.stamp)
-            drawer.counts[old.record.outcome] -= 1
-            old.shelf.counts[old.record.outcome] -= 1
+            shardEntry.digests[bucket].remove(old.stamp)
+            shardEntry.counts[old.record.outcome] -= 1
+            old.batchEntry.counts[old.record.outcome] -= 1
         }
         if let new {
-            drawer.digests[bucket].add(new.stamp)
-            drawer.counts[new.record.outcome] += 1
-            new.shelf.counts[new.record.outcome] += 1
+            shardEntry.digests[bucket].add(new.stamp)
+            shardEntry.counts[new.record.outcome] += 1
+            new.batchEntry.counts[new.record.outcome] += 1
         }
-        (new ?? old)?.shelf.holdings.replace(old?.record, with: new?.record, layout: layout)
+        (new ?? old)?.batchEntry.holdings.replace(old?.record, with: new?.record, layout: layout)
         if old?.queued != new?.queued {
             if let queued = old?.queued { queue.remove(queued) }
             if let queued = new?.queued { queue.insert(queued) }
@@ -143,23 +144,23 @@ package final class InMemoryLedger: Ledger {
         }
         if old?.sequence != new?.sequence {
             if let old {
-                old.shelf.arrivals.remove(Arrival(sequence: old.sequence, key: key))
-                drawer.keys.remove(key)
+                old.batchEntry.arrivals.remove(Arrival(sequence: old.sequence, key: key))
+                shardEntry.keys.remove(key)
             }
             if let new {
-                new.shelf.arrivals.insert(Arrival(sequence: new.sequence, key: key))
-                drawer.keys.insert(key)
+                new.batchEntry.arrivals.insert(Arrival(sequence: new.sequence, key: key))
+                shardEntry.keys.insert(key)
             }
         }
         entries[key] = new
     }
 
-    private func drawer(of key: JobKey) -> Drawer {
+    private func shardEntry(of key: JobKey) -> ShardEntry {
         let shard = layout.shard(of: key).rawValue
-        if let drawer = drawers[shard] { return drawer }
-        let drawer = Drawer()
-        drawers[shard] = drawer
-        return drawer
+        if let shardEntry = shardEntries[shard] { return shardEntry }
+        let shardEntry = ShardEntry()
+        shardEntries[shard] = shardEntry
+        return shardEntry
     }
 
     private func set(_ key: JobKey, _ target: NodeID, _ new: Int64?) {
@@ -173,7 +174,7 @@ package final class InMemoryLedger: Ledger {
 
     private func insert(_ key: JobKey, _ target: NodeID, _ new: Int64?) {
         var rest = debts[key] ?? []
-        let owed = entries[key]?.shelf
+        let owed = entries[key]?.batchEntry
         if let index = rest.firstIndex(where: { $0.target == target }) {
             outboxes[target]?.remove(OwedKey(sequence: rest[index].sequence, key: key))
             rest.remove(at: index)
@@ -188,16 +189,16 @@ package final class InMemoryLedger: Ledger {
         if outboxes[target]?.isEmpty == true { outboxes[target] = nil }
     }
 
-    private func set(_ key: JobKey, originOf shelf: Shelf, isNoted: Bool) {
+    private func set(_ key: JobKey, originOf batchEntry: BatchEntry, isNoted: Bool) {
         let wasNoted = origins[key] != nil
         guard wasNoted != isNoted else { return }
-        journal.append(.origin(key, shelf, wasNoted: wasNoted))
-        insert(key, originOf: shelf, isNoted: isNoted)
+        journal.append(.origin(key, batchEntry, wasNoted: wasNoted))
+        insert(key, originOf: batchEntry, isNoted: isNoted)
     }
 
-    private func insert(_ key: JobKey, originOf shelf: Shelf, isNoted: Bool) {
-        if isNoted { shelf.origins.insert(key) } else { shelf.origins.remove(key) }
-        origins[key] = isNoted ? shelf : nil
+    private func insert(_ key: JobKey, originOf batchEntry: BatchEntry, isNoted: Bool) {
+        if isNoted { batchEntry.origins.insert(key) } else { batchEntry.origins.remove(key) }
+        origins[key] = isNoted ? batchEntry : nil
     }
 
     // MARK: Records
@@ -208,7 +209,7 @@ package final class InMemoryLedger: Ledger {
     package func merge(_ incoming: Record, result: StoredResult?) throws(LedgerError) -> MergeEffect {
         try requireTransaction()
         let old = entries[incoming.key]
-        guard let shelf = shelf(incoming.specification.batch) else {
+        guard let batchEntry = batchEntry(incoming.specification.batch) else {
             throw .invalid("job \(incoming.key) belongs to batch \(incoming.specification.batch), which is not known")
         }
         let decision = try MergeDecision(
@@ -218,12 +219,12 @@ package final class InMemoryLedger: Ledger {
         if old == nil { tally.nextRecord += 1 }
         if old?.record != merged || old?.isDivergent != decision.isDivergent {
             let kept = merged.outcome == .done ? (decision.storesResult ? result : old?.result) : nil
-            let isUndelivered = shelf.batch.sink != nil && (decision.isUndelivered ?? old?.isUndelivered ?? false)
+            let isUndelivered = batchEntry.batch.sink != nil && (decision.isUndelivered ?? old?.isUndelivered ?? false)
             set(
                 incoming.key,
                 Entry(
                     sequence: sequence, record: merged, result: kept, isDivergent: decision.isDivergent,
-                    isUndelivered: isUndelivered, shelf: shelf))
+                    isUndelivered: isUndelivered, batchEntry: batchEntry))
             tally.divergentCount += (decision.isDivergent ? 1 : 0) - (old?.isDivergent == true ? 1 : 0)
         }
         return MergeEffect(
@@ -247,8 +248,10 @@ package final class InMemoryLedger: Ledger {
         batch: BatchID, outcome: Outcome?, afterSequence: Int64, limit: Int
     ) throws(LedgerError) -> [(sequence: Int64, record: Record)] {
         var found: [(sequence: Int64, record: Record)] = []
-        guard limit > 0, let shelf = shelf(batch), outcome.map({ shelf.counts[$0] > 0 }) ?? true else { return found }
-        for arrival in shelf.arrivals.suffix(from: { $0.sequence > afterSequence }) {
+        guard limit > 0, let batchEntry = batchEntry(batch), outcome.map({ batchEntry.counts[$0] > 0 }) ?? true else {
+            return found
+        }
+        for arrival in batchEntry.arrivals.suffix(from: { $0.sequence > afterSequence }) {
             guard let entry = entries[arrival.key], outcome == nil || entry.record.outcome == outcome else { continue }
             found.append((arrival.sequence, entry.record))
             if found.count >= limit { break }
@@ -261,29 +264,29 @@ package final class InMemoryLedger: Ledger {
 
     // MARK: Batches
 
-    private func shelf(_ batch: BatchID) -> Shelf? { shelfIndex[batch].map { shelves[$0] } }
+    private func batchEntry(_ batch: BatchID) -> BatchEntry? { batchEntryIndex[batch].map { batchEntries[$0] } }
 
     package func merge(_ batch: Batch) throws(LedgerError) -> Batch {
         try requireTransaction()
         try MergeDecision.check(batch)
-        guard let shelf = shelf(batch.id) else {
-            let shelf = Shelf(batch)
-            journal.append(.batch(shelf, nil))
-            shelfIndex[batch.id] = shelves.count
-            shelves.append(shelf)
+        guard let batchEntry = batchEntry(batch.id) else {
+            let batchEntry = BatchEntry(batch)
+            journal.append(.batch(batchEntry, nil))
+            batchEntryIndex[batch.id] = batchEntries.count
+            batchEntries.append(batchEntry)
             return batch
         }
-        let merged = Batch.merge(shelf.batch, batch)
-        if merged != shelf.batch {
-            let hasOtherSink = merged.sink != shelf.batch.sink
-            journal.append(.batch(shelf, shelf.batch))
-            shelf.batch = merged
+        let merged = Batch.merge(batchEntry.batch, batch)
+        if merged != batchEntry.batch {
+            let hasOtherSink = merged.sink != batchEntry.batch.sink
+            journal.append(.batch(batchEntry, batchEntry.batch))
+            batchEntry.batch = merged
             if merged.isRemoved {
-                journal.append(.inventory(shelf, shelf.inventory))
-                shelf.inventory = Inventory()
+                journal.append(.inventory(batchEntry, batchEntry.inventory))
+                batchEntry.inventory = Inventory()
             }
             if hasOtherSink {
-                for arrival in shelf.arrivals.elements {
+                for arrival in batchEntry.arrivals.elements {
                     guard let entry = entries[arrival.key] else { continue }
                     set(arrival.key, entry.with(isUndelivered: merged.sink != nil && entry.record.outcome != .pending))
                 }
@@ -292,25 +295,25 @@ package final class InMemoryLedger: Ledger {
         return merged
     }
 
-    package func batch(_ id: BatchID) throws(LedgerError) -> Batch? { shelf(id)?.batch }
+    package func batch(_ id: BatchID) throws(LedgerError) -> Batch? { batchEntry(id)?.batch }
 
-    package func batches() throws(LedgerError) -> [Batch] { shelves.map(\.batch).sorted { $0.id < $1.id } }
+    package func batches() throws(LedgerError) -> [Batch] { batchEntries.map(\.batch).sorted { $0.id < $1.id } }
 
     package func counts(_ batch: BatchID) throws(LedgerError) -> OutcomeCounts {
-        shelf(batch)?.counts ?? OutcomeCounts()
+        batchEntry(batch)?.counts ?? OutcomeCounts()
     }
 
     package func dropRemoved(limit: Int) throws(LedgerError) -> Int {
         try requireTransaction()
         var dropped = 0
-        for shelf in shelves where shelf.batch.isRemoved {
-            for arrival in shelf.arrivals.elements.prefix(max(0, limit - dropped)) {
-                for target in try creditors(of: arrival.key) { set(arrival.key, target, nil) }
+        for batchEntry in batchEntries where batchEntry.batch.isRemoved {
+            for arrival in batchEntry.arrivals.elements.prefix(max(0, limit - dropped)) {
+                for target in try pendingRecipients(of: arrival.key) { set(arrival.key, target, nil) }
                 remove(arrival.key)
                 dropped += 1
             }
-            for key in shelf.origins.elements.prefix(max(0, limit - dropped)) {
-                set(key, originOf: shelf, isNoted: false)
+            for key in batchEntry.origins.elements.prefix(max(0, limit - dropped)) {
+                set(key, originOf: batchEntry, isNoted: false)
                 dropped += 1
             }
         }
@@ -325,46 +328,51 @@ package final class InMemoryLedger: Ledger {
     // MARK: Inventories
 
     package func inventory(of batch: BatchID) throws(LedgerError) -> Inventory {
-        shelf(batch)?.inventory ?? Inventory()
+        batchEntry(batch)?.inventory ?? Inventory()
     }
 
     package func merge(_ update: Inventory, into batch: BatchID) throws(LedgerError) -> Inventory {
         try requireTransaction()
-        guard let shelf = shelf(batch), !shelf.batch.isRemoved else { return Inventory() }
-        let old = shelf.inventory
-        let changed = shelf.inventory.merge(update)
-        if !changed.isEmpty { journal.append(.inventory(shelf, old)) }
+        guard let batchEntry = batchEntry(batch), !batchEntry.batch.isRemoved else { return Inventory() }
+        let old = batchEntry.inventory
+        let changed = batchEntry.inventory.merge(update)
+        if !changed.isEmpty { journal.append(.inventory(batchEntry, old)) }
         return changed
     }
 
-    package func holdings(of batch: BatchID) throws(LedgerError) -> Holdings { shelf(batch)?.holdings ?? Holdings() }
+    package func holdings(of batch: BatchID) throws(LedgerError) -> Holdings {
+        batchEntry(batch)?.holdings ?? Holdings()
+    }
 
     package func keys(of batch: BatchID, in cell: InventoryCell) throws(LedgerError) -> [HeldKey] {
-        let held = drawer(cell.shard).map { drawer in drawer.keys.elements.compactMap { entries[$0] } } ?? []
-        return held.filter { $0.shelf.batch.id == batch && ($0.record.specification.pages != .all) == cell.holdsParts }
-            .sorted { $0.sequence < $1.sequence }.map { HeldKey(key: $0.record.key, cohorts: $0.record.cohorts) }
+        let held =
+            shardEntry(cell.shard).map { shardEntry in shardEntry.keys.elements.compactMap { entries[$0] } } ?? []
+        return held.filter {
+            $0.batchEntry.batch.id == batch && ($0.record.specification.pages != .all) == cell.holdsParts
+        }
+        .sorted { $0.sequence < $1.sequence }.map { HeldKey(key: $0.record.key, cohorts: $0.record.cohorts) }
     }
 
     // MARK: Comparing and handing over
 
-    private func drawer(_ shard: ShardIndex) -> Drawer? {
-        drawers.indices.contains(shard.rawValue) ? drawers[shard.rawValue] : nil
+    private func shardEntry(_ shard: ShardIndex) -> ShardEntry? {
+        shardEntries.indices.contains(shard.rawValue) ? shardEntries[shard.rawValue] : nil
     }
 
     package func counts(_ shard: ShardIndex) throws(LedgerError) -> OutcomeCounts {
-        drawer(shard)?.counts ?? OutcomeCounts()
+        shardEntry(shard)?.counts ?? OutcomeCounts()
     }
 
     package func digests(_ shard: ShardIndex) throws(LedgerError) -> [RecordDigest] {
-        drawer(shard)?.digests ?? Drawer.emptyDigests
+        shardEntry(shard)?.digests ?? ShardEntry.emptyDigests
     }
 
     package func stamps(in range: ClosedRange<JobKey>, limit: Int) throws(LedgerError) -> [RecordStamp] {
         var found: [RecordStamp] = []
         let shards = layout.shard(of: range.lowerBound).rawValue...layout.shard(of: range.upperBound).rawValue
         for shard in shards {
-            guard let drawer = drawers[shard] else { continue }
-            for key in drawer.keys.suffix(from: { $0 >= range.lowerBound }) {
+            guard let shardEntry = shardEntries[shard] else { continue }
+            for key in shardEntry.keys.suffix(from: { $0 >= range.lowerBound }) {
                 guard key <= range.upperBound, found.count < limit else { return found }
                 if let entry = entries[key] { found.append(entry.stamp) }
             }
@@ -378,7 +386,7 @@ package final class InMemoryLedger: Ledger {
         for stamp in stamps {
             guard let entry = entries[stamp.key], entry.stamp == stamp, debts[stamp.key] == nil else { continue }
             remove(stamp.key)
-            if let node, entry.record.specification.origin == node { note(stamp.key, entry.shelf) }
+            if let node, entry.record.specification.origin == node { note(stamp.key, entry.batchEntry) }
             dropped.append(stamp)
         }
         return dropped
@@ -386,13 +394,13 @@ package final class InMemoryLedger: Ledger {
 
     package func noteOrigin(of keys: [JobKey], batch: BatchID) throws(LedgerError) {
         try requireTransaction()
-        guard let shelf = shelf(batch) else { throw .invalid("batch \(batch) is not known") }
-        for key in keys { note(key, shelf) }
+        guard let batchEntry = batchEntry(batch) else { throw .invalid("batch \(batch) is not known") }
+        for key in keys { note(key, batchEntry) }
     }
 
-    private func note(_ key: JobKey, _ shelf: Shelf) {
-        guard !shelf.batch.isRemoved else { return }
-        set(key, originOf: shelf, isNoted: true)
+    private func note(_ key: JobKey, _ batchEntry: BatchEntry) {
+        guard !batchEntry.batch.isRemoved else { return }
+        set(key, originOf: batchEntry, isNoted: true)
     }
 
     package func isOrigin(of key: JobKey) throws(LedgerError) -> Bool {
@@ -446,15 +454,15 @@ package final class InMemoryLedger: Ledger {
     }
 
     package func outboxCount(_ batch: BatchID?) throws(LedgerError) -> Int {
-        guard let batch else { return shelves.reduce(0) { $0 + $1.owed } }
-        return shelf(batch)?.owed ?? 0
+        guard let batch else { return batchEntries.reduce(0) { $0 + $1.owed } }
+        return batchEntry(batch)?.owed ?? 0
     }
 
     package func outboxTargets() throws(LedgerError) -> [(target: NodeID, count: Int)] {
         outboxes.map { (target: $0.key, count: $0.value.count) }.sorted { $0.target < $1.target }
     }
 
-    package func creditors(of key: JobKey) throws(LedgerError) -> [NodeID] {
+    package func pendingRecipients(of key: JobKey) throws(LedgerError) -> [NodeID] {
         (debts[key] ?? []).map(\.target).sorted()
     }
 
@@ -487,17 +495,18 @@ private final class Entry {
     let isDivergent: Bool
     let isUndelivered: Bool
     let stamp: RecordStamp
-    let shelf: Shelf
+    let batchEntry: BatchEntry
 
     init(
-        sequence: Int64, record: Record, result: StoredResult?, isDivergent: Bool, isUndelivered: Bool, shelf: Shelf
+        sequence: Int64, record: Record, result: StoredResult?, isDivergent: Bool, isUndelivered: Bool,
+        batchEntry: BatchEntry
     ) {
         self.sequence = sequence
         self.record = record
         self.result = result
         self.isDivergent = isDivergent
         self.isUndelivered = isUndelivered
-        self.shelf = shelf
+        self.batchEntry = batchEntry
         stamp = record.stamp
     }
 
@@ -505,7 +514,7 @@ private final class Entry {
     func with(isUndelivered: Bool, stub: StoredResult? = nil) -> Entry {
         Entry(
             sequence: sequence, record: record, result: stub ?? result, isDivergent: isDivergent,
-            isUndelivered: isUndelivered, shelf: shelf)
+            isUndelivered: isUndelivered, batchEntry: batchEntry)
     }
 
     /// The place in the queue, nil unless pending.
@@ -517,7 +526,7 @@ private final class Entry {
 }
 
 /// A batch and what follows from its records.
-private final class Shelf {
+private final class BatchEntry {
     var batch: Batch
     var counts = OutcomeCounts()
     var owed = 0
@@ -530,11 +539,11 @@ private final class Shelf {
 }
 
 /// What follows from the records of a shard.
-private final class Drawer {
+private final class ShardEntry {
     static let emptyDigests = Array(repeating: RecordDigest(), count: ShardLayout.bucketCount)
 
     var counts = OutcomeCounts()
-    var digests = Drawer.emptyDigests
+    var digests = ShardEntry.emptyDigests
     var keys = SortedList<JobKey>()
 }
 
@@ -551,10 +560,10 @@ private struct Tally {
 private enum Inverse {
     case entry(JobKey, Entry?)
     case debt(JobKey, NodeID, Int64?)
-    case batch(Shelf, Batch?)
-    case origin(JobKey, Shelf, wasNoted: Bool)
+    case batch(BatchEntry, Batch?)
+    case origin(JobKey, BatchEntry, wasNoted: Bool)
     case setting(String, String?)
-    case inventory(Shelf, Inventory)
+    case inventory(BatchEntry, Inventory)
 }
 
 private struct Debt {

@@ -150,10 +150,12 @@ extension World {
         cuts.groups = groupOf.map { groupOf in nodes.map(groupOf) }
     }
 
-    package func cut(from: SimulatedNode, to: SimulatedNode) { cuts.oneWay.insert(Cuts.path(from.index, to.index)) }
+    package func cut(from: SimulatedNode, to: SimulatedNode) {
+        cuts.oneWay.insert(Partitions.path(from.index, to.index))
+    }
 
     package func cutDatagrams(from: SimulatedNode, to: SimulatedNode) {
-        cuts.datagrams.insert(Cuts.path(from.index, to.index))
+        cuts.datagrams.insert(Partitions.path(from.index, to.index))
     }
 
     /// The machine gets an address in another subnet. Nobody tells its process.
@@ -162,7 +164,7 @@ extension World {
     }
 
     /// All paths work again.
-    package func restorePaths() { cuts = Cuts() }
+    package func restorePaths() { cuts = Partitions() }
 
     // MARK: What is true of the world
 

@@ -4,7 +4,7 @@ internal import ClusterModel
 internal import Membership
 
 /// Paths that are cut. What is not named works.
-struct Cuts {
+struct Partitions {
     /// Nodes of different groups do not reach each other; nil when all are in one.
     var groups: [Int]?
     /// Single directions, as from * 2^32 + to.

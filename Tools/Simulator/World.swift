@@ -82,7 +82,7 @@ package final class World {
 
     var chance: Chance
     var queue = EventQueue<Event>()
-    var cuts = Cuts()
+    var cuts = Partitions()
     var calls: [Int: Call] = [:]
     var nextCall = 1
     private var effects: [MembershipEffect] = []

@@ -39,7 +39,7 @@ struct ClusterCommand: ParsableCommand {
         }
         plan.nodes = low...high
         plan.requestsSecondPasses = redo
-        if sick { plan.kinds = ClusterPlan.Fault.sicknesses }
+        if sick { plan.kinds = ClusterPlan.Fault.degradations }
         if let faults {
             plan.kinds = try faults.split(separator: ",").map { name in
                 guard let kind = ClusterPlan.Fault(rawValue: String(name)) else {
@@ -48,8 +48,8 @@ struct ClusterCommand: ParsableCommand {
                 return kind
             }
         }
-        if let kinds = plan.kinds, kinds.contains(where: ClusterPlan.Fault.sicknesses.contains),
-            !kinds.allSatisfy(ClusterPlan.Fault.sicknesses.contains) || sinks || redo || blunders || fleet
+        if let kinds = plan.kinds, kinds.contains(where: ClusterPlan.Fault.degradations.contains),
+            !kinds.allSatisfy(ClusterPlan.Fault.degradations.contains) || sinks || redo || blunders || fleet
         {
             throw ValidationError("the faults of --sick cannot be combined with other faults or modes")
         }
@@ -60,7 +60,7 @@ struct ClusterCommand: ParsableCommand {
             plan.sabotage = [kind]
         }
         plan.writesToSinks = sinks
-        plan.hasBlunders = blunders
+        plan.hasOperatorErrors = blunders
         plan.isFleet = fleet
         if all { plan.enableEverything() }
         return plan

@@ -72,31 +72,31 @@ struct ScaleCommand: ParsableCommand {
         }
         if !table.rows.isEmpty { print(table.text) }
         if scenarios.split(separator: ",").contains("flat") { try compareSizes() }
-        if scenarios.split(separator: ",").contains("sick"), try !compareWithSick() { isMissed = true }
+        if scenarios.split(separator: ",").contains("sick"), try !compareWithDegraded() { isMissed = true }
         if scenarios.split(separator: ",").contains("overloaded"), try !overload() { isMissed = true }
         if isMissed { throw ExitCode(1) }
     }
 
     /// Runs the cluster with its sick machines and without them. Returns whether the targets are met.
-    private func compareWithSick() throws -> Bool {
+    private func compareWithDegraded() throws -> Bool {
         let (healthy, _) = try measure(.even(nodes: nodes - sickNodes, slots: slots, jobs: jobs, seed: seed))
-        let (sick, _) = try measure(.sick(nodes: nodes, slots: slots, jobs: jobs, count: sickNodes, seed: seed))
-        let ratio = sick.makespan.inSeconds / healthy.makespan.inSeconds
-        let isFast = sick.hasEnded && healthy.hasEnded && ratio <= ScaleMetrics.sickRatioTarget
-        let faults = sick.pendingLeft + sick.copiesOff
+        let (degraded, _) = try measure(.degraded(nodes: nodes, slots: slots, jobs: jobs, count: sickNodes, seed: seed))
+        let ratio = degraded.makespan.inSeconds / healthy.makespan.inSeconds
+        let isFast = degraded.hasEnded && healthy.hasEnded && ratio <= ScaleMetrics.degradedRatioTarget
+        let faults = degraded.pendingLeft + degraded.copiesOff
         print(
             Table([
                 Statistic("makespan of \(nodes - sickNodes) healthy nodes", Self.makespan(healthy)),
-                Statistic("with \(sickNodes) sick nodes besides", Self.makespan(sick)),
-                Statistic("ratio", ratio.text(3), target: ("at most \(ScaleMetrics.sickRatioTarget)", isFast)),
+                Statistic("with \(sickNodes) sick nodes besides", Self.makespan(degraded)),
+                Statistic("ratio", ratio.text(3), target: ("at most \(ScaleMetrics.degradedRatioTarget)", isFast)),
                 Statistic(
-                    "sick nodes passed over", "\(sick.passedOver)",
-                    target: ("\(sickNodes)", sick.passedOver == sickNodes)),
-                Statistic("the last one after", sick.lastPassedOver.map { $0.inSeconds.text(1) + " s" } ?? "-"),
-                Statistic("healthy nodes passed over", "\(sick.evictions)", target: ("0", sick.evictions == 0)),
+                    "sick nodes passed over", "\(degraded.passedOver)",
+                    target: ("\(sickNodes)", degraded.passedOver == sickNodes)),
+                Statistic("the last one after", degraded.lastPassedOver.map { $0.inSeconds.text(1) + " s" } ?? "-"),
+                Statistic("healthy nodes passed over", "\(degraded.evictions)", target: ("0", degraded.evictions == 0)),
                 Statistic("records pending or misplaced at rest", "\(faults)", target: ("0", faults == 0)),
             ]).text)
-        return isFast && sick.passedOver == sickNodes && sick.evictions == 0 && faults == 0
+        return isFast && degraded.passedOver == sickNodes && degraded.evictions == 0 && faults == 0
     }
 
     /// Runs a cluster whose nodes are all healthy and slow. Returns whether it finishes and passes over nobody.

@@ -186,7 +186,7 @@ package protocol Ledger: AnyObject {
     /// Nodes to whom something is owed, sorted, with the number of entries.
     func outboxTargets() throws(LedgerError) -> [(target: NodeID, count: Int)]
     /// To whom a record is owed, sorted.
-    func creditors(of key: JobKey) throws(LedgerError) -> [NodeID]
+    func pendingRecipients(of key: JobKey) throws(LedgerError) -> [NodeID]
 
     /// A named value of the node (paused, …); survives restarts.
     func setting(_ name: String) throws(LedgerError) -> String?

@@ -16,7 +16,7 @@ package struct PageNotes: Hashable, Sendable {
     /// Whether there is something on a page of which no word was read, or much text outside of its words.
     package var hasUnreadInk: Bool
     /// What was done to read the page better; nil where it was read as it is.
-    package var care: PageCare?
+    package var enhancement: PageEnhancement?
     /// What a second reader made of the page in this recognition; nil where none had it.
     package var secondReading: FallbackReading?
     /// What second readers made of it in other passes over the job, the latest first: their texts are not the page's.
@@ -41,14 +41,14 @@ package struct PageNotes: Hashable, Sendable {
     }
 
     package init(
-        damage: String? = nil, isUnread: Bool = false, hasUnreadInk: Bool = false, care: PageCare? = nil,
+        damage: String? = nil, isUnread: Bool = false, hasUnreadInk: Bool = false, enhancement: PageEnhancement? = nil,
         secondReading: FallbackReading? = nil, otherReadings: [FallbackReading] = [],
         fallbackRequest: FallbackRequest? = nil
     ) {
         self.damage = damage
         self.isUnread = isUnread
         self.hasUnreadInk = hasUnreadInk
-        self.care = care
+        self.enhancement = enhancement
         self.secondReading = secondReading
         self.otherReadings = otherReadings
         self.fallbackRequest = fallbackRequest
@@ -98,7 +98,7 @@ package struct FallbackRequest: Hashable, Sendable {
 }
 
 /// What was done for the text of a page beyond one reading of it as it was scanned.
-package struct PageCare: Hashable, Sendable {
+package struct PageEnhancement: Hashable, Sendable {
     /// Size at which the page was read, as a share of the scanned one: 2 is twice as wide and high. More than 0.
     package var scale: Float
     /// How often the page was read to choose the best reading; 1 or more.
@@ -113,7 +113,7 @@ package struct PageCare: Hashable, Sendable {
     }
 
     /// Whether nothing was done.
-    package var isNone: Bool { self == PageCare() }
+    package var isNone: Bool { self == PageEnhancement() }
 }
 
 extension PageNotes {

@@ -18,7 +18,7 @@ package struct ClusterAudit: Sendable {
     }
 
     private let choice: ShardChoice
-    private let asker: NodeID
+    private let requester: NodeID
     private let reports: [NodeID: Report]
     private let isAnybodySilent: Bool
     /// For each batch, the weight of the inventory that the answering nodes must know together.
@@ -30,11 +30,11 @@ package struct ClusterAudit: Sendable {
     ///   - earlier: the audit of the previous attempt at the same question. While jobs are being admitted, some node always
     ///     knows more than the holders did a moment before; it is enough that they know what was known then.
     package init(
-        choice: ShardChoice, asker: NodeID, reports: [NodeID: Report], isAnybodySilent: Bool,
+        choice: ShardChoice, requester: NodeID, reports: [NodeID: Report], isAnybodySilent: Bool,
         earlier: ClusterAudit? = nil
     ) {
         self.choice = choice
-        self.asker = asker
+        self.requester = requester
         self.reports = reports
         self.isAnybodySilent = isAnybodySilent
         for report in reports.values where report.isWritable {
@@ -91,7 +91,7 @@ package struct ClusterAudit: Sendable {
         func digest(at node: NodeID) -> UInt64 {
             reports[node]?.accounts[batch].map { exactly ? $0.digest : $0.submissionsDigest } ?? 0
         }
-        let own = digest(at: asker)
+        let own = digest(at: requester)
         return reports.filter { $0.value.isWritable && digest(at: $0.key) != own }.keys.sorted()
     }
 

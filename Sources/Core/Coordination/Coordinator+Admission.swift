@@ -170,8 +170,8 @@ extension Coordinator {
     mutating func handleAdmit(
         _ request: AdmitRequest, from peer: NodeID, in step: inout Step<some Ledger>
     ) throws(LedgerError) {
-        let asker = PendingAdmission.Asker.peer(peer, number: request.number)
-        if submissions.isAwaited(by: asker) { return }
+        let requester = PendingAdmission.Requester.peer(peer, number: request.number)
+        if submissions.isAwaited(by: requester) { return }
         if let known = submissions.answer(to: peer, request.number) {
             return send(.admitted(known), to: peer, in: &step)
         }
@@ -182,13 +182,13 @@ extension Coordinator {
             return send(
                 .admitted(AdmitAnswer(number: request.number, copies: 0, refusal: refusal)), to: peer, in: &step)
         }
-        try admit(request.entries, batch, for: asker, floor: request.floor, in: &step)
+        try admit(request.entries, batch, for: requester, floor: request.floor, in: &step)
     }
 
     /// Admits jobs: new ones become pending, known ones stay as they are, and those whose file changed since become
     /// pending in the next epoch.
     private mutating func admit(
-        _ entries: [Submission], _ batch: Batch, for asker: PendingAdmission.Asker, floor: UInt32 = 0,
+        _ entries: [Submission], _ batch: Batch, for requester: PendingAdmission.Requester, floor: UInt32 = 0,
         in step: inout Step<some Ledger>
     ) throws(LedgerError) {
         var admission = Admission()
@@ -233,7 +233,8 @@ extension Coordinator {
                     }
                     let shard = layout.shard(of: entry.key)
                     let lacking = comparisons.unsynced[shard].map { $0.keys.sorted() } ?? []
-                    for peer in try step.ledger.creditors(of: entry.key) + lacking where owed[peer]?[entry.key] == nil {
+                    for peer in try step.ledger.pendingRecipients(of: entry.key) + lacking
+                    where owed[peer]?[entry.key] == nil {
                         owed[peer, default: [:]][entry.key] = try owe(entry.key, to: peer, ledger: step.ledger)
                     }
                     continue
@@ -260,7 +261,7 @@ extension Coordinator {
         let marks = try marks(of: choice.touched, in: batch.id, in: &step)
         try awaitCopies(
             PendingAdmission(
-                asker: asker, admission: admission, owed: isBroken(by: .confirmWithoutCopies) ? [:] : owed,
+                requester: requester, admission: admission, owed: isBroken(by: .confirmWithoutCopies) ? [:] : owed,
                 shards: shards, table: placement.table, deadline: step.now + timing.copies,
                 batch: batch.id, marks: marks),
             in: &step)
@@ -340,7 +341,7 @@ extension Coordinator {
             }.min() ?? admission.wantedCopies
         // A node that is no replica has a copy all the same, until it has been handed over.
         admission.copies = max(1, admission.copies)
-        switch pending.asker {
+        switch pending.requester {
         case .client(let request):
             guard submissions.byRequest[request] != nil else {
                 return answer(request, admission, in: &step)

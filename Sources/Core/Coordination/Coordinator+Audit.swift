@@ -120,6 +120,6 @@ extension Coordinator {
             }
         }
         inventories.unproven[batch] = unproven.isEmpty ? nil : unproven
-        try merge(update.news(for: inventory), into: batch, isOwn: true, in: &step)
+        try merge(update.changes(for: inventory), into: batch, isOwn: true, in: &step)
     }
 }

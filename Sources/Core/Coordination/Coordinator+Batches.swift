@@ -56,9 +56,9 @@ extension Coordinator {
         guard let named else { return .refused("there is no batch \(name)") }
         // One at a time: there may be more of them than one message holds.
         for batch in known where batch.id == named || batch.improves == named {
-            let news = Catalogue(batches: [batch.removed(removal, by: node)])
-            try merge(news, in: &step)
-            publish(news, in: &step)
+            let changes = Catalogue(batches: [batch.removed(removal, by: node)])
+            try merge(changes, in: &step)
+            publish(changes, in: &step)
         }
         return .done
     }

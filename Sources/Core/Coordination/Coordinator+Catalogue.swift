@@ -68,9 +68,9 @@ extension Coordinator {
     }
 
     /// Tells every member that is there.
-    mutating func publish(_ news: Catalogue, in step: inout Step<some Ledger>) {
-        let news = withPauses(news)
-        for peer in members.alivePeers { send(.catalogue(news, wantsAnswer: false), to: peer, in: &step) }
+    mutating func publish(_ changes: Catalogue, in step: inout Step<some Ledger>) {
+        let changes = withPauses(changes)
+        for peer in members.alivePeers { send(.catalogue(changes, wantsAnswer: false), to: peer, in: &step) }
     }
 
     /// Merges batches, settings and watches of another node.

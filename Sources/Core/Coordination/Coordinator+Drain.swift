@@ -149,8 +149,8 @@ extension Coordinator {
         return isProven
     }
 
-    private mutating func callRoll(in step: inout Step<some Ledger>) -> RollCall {
-        var call = RollCall(end: step.now + timing.proof)
+    private mutating func callRoll(in step: inout Step<some Ledger>) -> FinalConfirmation {
+        var call = FinalConfirmation(end: step.now + timing.proof)
         for peer in members.staying {
             let number = takeNumber()
             call.asked[number] = peer

@@ -107,9 +107,9 @@ extension Coordinator {
         _ request: ImproveRequest, of runner: NodeID, in step: inout Step<some Ledger>
     ) throws(LedgerError) {
         let shard = layout.shard(of: request.key)
-        let asker = PendingAdmission.Asker.secondPass(runner, number: request.number)
+        let requester = PendingAdmission.Requester.secondPass(runner, number: request.number)
         guard ownShards.primary.contains(shard), !configuration.isReadOnly,
-            !submissions.isAwaited(by: asker)
+            !submissions.isAwaited(by: requester)
         else { return }
         if try step.ledger.batch(request.specification.batch)?.isRemoved == true {
             return answerImprovement(request.number, of: runner, in: &step)
@@ -118,7 +118,7 @@ extension Coordinator {
         // What is pending here is recognised once more: its result went with a node, or is on the other side of a cut.
         guard let first = known, first.outcome == .done else {
             guard comparisons.unsynced[shard] == nil else { return }
-            if !NextEpoch.hasBegunAnew(known?.epoch ?? 0) {
+            if !NextEpoch.hasRestarted(known?.epoch ?? 0) {
                 guard known?.outcome != .pending, isLost(request.key, at: step.now) else { return }
                 step.report(.firstMissing(request.key, request.specification.source))
             }
@@ -137,12 +137,12 @@ extension Coordinator {
         }
         // Stored a moment ago, too, here or by a primary that is gone: the answer was lost.
         var owed: [NodeID: [JobKey: Int64]] = [:]
-        for peer in try step.ledger.creditors(of: first.key) {
+        for peer in try step.ledger.pendingRecipients(of: first.key) {
             owed[peer] = [first.key: try owe(first.key, to: peer, ledger: step.ledger)]
         }
         try awaitCopies(
             PendingAdmission(
-                asker: asker, admission: Admission(), owed: owed, shards: ShardSet(layout: layout),
+                requester: requester, admission: Admission(), owed: owed, shards: ShardSet(layout: layout),
                 table: placement.table, deadline: step.now + timing.copies),
             in: &step)
     }

@@ -10,7 +10,7 @@ extension Coordinator {
     /// A larger cluster compares as often in total as one of this size.
     private static let spreadingNodeCount: Int = 32
     /// Members to which a draining node hands what only it may know.
-    private static let heirCount: Int = 3
+    private static let successorCount: Int = 3
 
     /// Covers everything that is replicated to all nodes and that earlier releases do not compare.
     private var inventoryDigest: UInt64 { inventories.digest ^ catalogue.pausesDigest }
@@ -117,9 +117,9 @@ extension Coordinator {
             send(.inventory(.receipt(update.number)), to: peer, in: &step)
         }
         guard update.isWhole, let batch = try step.ledger.batch(id) else { return }
-        let news = try step.ledger.inventory(of: id).news(for: update.inventory)
-        guard !news.isEmpty || batch != update.batch else { return }
-        send(.inventory(.update(InventoryUpdate(batch: batch, inventory: news))), to: peer, in: &step)
+        let changes = try step.ledger.inventory(of: id).changes(for: update.inventory)
+        guard !changes.isEmpty || batch != update.batch else { return }
+        send(.inventory(.update(InventoryUpdate(batch: batch, inventory: changes))), to: peer, in: &step)
     }
 
     // MARK: Announcing
@@ -133,23 +133,23 @@ extension Coordinator {
         }
         let recorded = try step.ledger.inventory(of: id).recording(update)
         try merge(recorded, into: id, isOwn: true, in: &step)
-        var news = try unspreadMarks(of: id, ledger: step.ledger)
-        news.merge(recorded)
-        if !news.cells.isEmpty { auditSoon(id, at: step.now) }
-        begin(announcing: news, of: batch, to: writablePeers, request: request, at: step.now)
+        var changes = try unspreadMarks(of: id, ledger: step.ledger)
+        changes.merge(recorded)
+        if !changes.cells.isEmpty { auditSoon(id, at: step.now) }
+        begin(announcing: changes, of: batch, to: writablePeers, request: request, at: step.now)
     }
 
     /// A draining node hands over what only it may know, so that the others can tell what is lost if it goes too early.
     mutating func bequeathInventories(in step: inout Step<some Ledger>) throws(LedgerError) {
         guard !inventories.unshared.isEmpty, !configuration.isReadOnly else { return }
         let staying = writablePeers.filter { members.isServing($0) }
-        let heirs = Array(staying.shuffled(using: &generator).prefix(Self.heirCount))
-        guard !heirs.isEmpty else { return }
+        let successors = Array(staying.shuffled(using: &generator).prefix(Self.successorCount))
+        guard !successors.isEmpty else { return }
         defer { inventories.unshared = [] }
         for id in inventories.unshared.sorted() {
             guard let batch = try step.ledger.batch(id) else { continue }
             // All of it: an heir that has just joined would take a finished submission without its marks for complete.
-            begin(announcing: try step.ledger.inventory(of: id), of: batch, to: heirs, request: nil, at: step.now)
+            begin(announcing: try step.ledger.inventory(of: id), of: batch, to: successors, request: nil, at: step.now)
         }
     }
 
@@ -163,18 +163,18 @@ extension Coordinator {
     }
 
     private mutating func begin(
-        announcing news: Inventory, of batch: Batch, to peers: [NodeID], request: RequestID?, at now: Instant
+        announcing changes: Inventory, of batch: Batch, to peers: [NodeID], request: RequestID?, at now: Instant
     ) {
         let number = takeNumber()
         inventories.announcements[number] = Announcement(
-            request: request, update: InventoryUpdate(batch: batch, inventory: news, number: number),
+            request: request, update: InventoryUpdate(batch: batch, inventory: changes, number: number),
             waiting: Set(peers),
             nextSend: now, deadline: now + timing.proof)
     }
 
     /// Every member has an update. Only marks that have changed since must be announced again.
     private mutating func noteSpread(_ update: InventoryUpdate, ledger: some Ledger) throws(LedgerError) {
-        let left = try unspreadMarks(of: update.batch.id, ledger: ledger).news(for: update.inventory)
+        let left = try unspreadMarks(of: update.batch.id, ledger: ledger).changes(for: update.inventory)
         var shards = ShardSet(layout: layout)
         for cell in left.cells.keys { shards.insert(cell.shard) }
         inventories.unspread[update.batch.id] = shards.isEmpty ? nil : shards

@@ -40,8 +40,8 @@ extension Coordinator {
 
     /// A drain decides for itself; otherwise the node is what it was told to say of itself.
     private func ownServiceState(_ list: [ClusterMember]) -> ServiceState {
-        let hasHeirs = list.contains { $0.id != node && $0.isAlive && $0.serviceState == .serving }
-        if let drain, drain.directive.mode == .leave, hasHeirs { return .draining }
+        let hasSuccessors = list.contains { $0.id != node && $0.isAlive && $0.serviceState == .serving }
+        if let drain, drain.directive.mode == .leave, hasSuccessors { return .draining }
         let told = list.first { $0.id == node }?.serviceState ?? .serving
         return told == .failing ? .failing : .serving
     }

@@ -29,18 +29,18 @@ extension Coordinator {
 
     /// A peer's: on those of the named shards of which this node is primary.
     mutating func handleOperate(_ request: OperateRequest, from peer: NodeID) {
-        let asker = BulkOperation.Asker.peer(peer, number: request.number)
-        guard !operations.underWay.contains(where: { $0.asker == asker }),
+        let requester = BulkOperation.Requester.peer(peer, number: request.number)
+        guard !operations.underWay.contains(where: { $0.requester == requester }),
             operations.underWay.count < Limits.operationCount
         else { return }
-        carryOut(request.operation, request.shards, for: asker)
+        carryOut(request.operation, request.shards, for: requester)
     }
 
-    private mutating func carryOut(_ operation: Operation, _ shards: ShardSet, for asker: BulkOperation.Asker) {
+    private mutating func carryOut(_ operation: Operation, _ shards: ShardSet, for requester: BulkOperation.Requester) {
         var own = ShardSet(layout: layout)
         for shard in shards.shards where ownShards.primary.contains(shard) { own.insert(shard) }
         var bulk = BulkOperation(
-            asker: asker, kind: operation.kind, shards: own, batches: [], jobs: [], expandsAllBatches: false)
+            requester: requester, kind: operation.kind, shards: own, batches: [], jobs: [], expandsAllBatches: false)
         switch operation.selection {
         case .batch(let id): bulk.batches = [id]
         case .allBatches: bulk.expandsAllBatches = true
@@ -87,7 +87,7 @@ extension Coordinator {
     }
 
     private mutating func answer(_ operation: BulkOperation, in step: inout Step<some Ledger>) {
-        switch operation.asker {
+        switch operation.requester {
         case .own(let number):
             note(number, operation.changed, operation.shards, operation.found, in: &step)
         case .peer(let peer, let number):
@@ -108,9 +108,9 @@ extension Coordinator {
     ) {
         guard var pending = operations.asked[number] else { return }
         // A doubled answer names nothing that is still missing.
-        let news = shards.shards.filter { pending.missing.contains($0) }
-        for shard in news { pending.missing.remove(shard) }
-        if !news.isEmpty {
+        let changes = shards.shards.filter { pending.missing.contains($0) }
+        for shard in changes { pending.missing.remove(shard) }
+        if !changes.isEmpty {
             pending.changed += changed
             pending.found += found
         }

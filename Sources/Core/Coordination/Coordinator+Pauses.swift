@@ -69,11 +69,11 @@ extension Coordinator {
         }
     }
 
-    func withPauses(_ news: Catalogue) -> Catalogue {
-        var news = news
-        news.lineage = catalogue.lineage
-        news.pauses = catalogue.pauses
-        return news
+    func withPauses(_ changes: Catalogue) -> Catalogue {
+        var changes = changes
+        changes.lineage = catalogue.lineage
+        changes.pauses = catalogue.pauses
+        return changes
     }
 
     private mutating func merge(pauses: [UInt64: ClusterSetting], ledger: some Ledger) throws(LedgerError) {

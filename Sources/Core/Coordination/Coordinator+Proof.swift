@@ -100,7 +100,7 @@ extension Coordinator {
         _ key: JobKey, in shard: ShardIndex, by holders: [NodeID], ledger: some Ledger
     ) throws(LedgerError) -> Bool {
         guard ownShards.replica.contains(shard) else { return false }
-        let creditors = try ledger.creditors(of: key)
-        return holders.contains { !creditors.contains($0) && comparisons.unsynced[shard]?[$0] == nil }
+        let pendingRecipients = try ledger.pendingRecipients(of: key)
+        return holders.contains { !pendingRecipients.contains($0) && comparisons.unsynced[shard]?[$0] == nil }
     }
 }

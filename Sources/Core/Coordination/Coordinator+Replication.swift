@@ -122,7 +122,7 @@ extension Coordinator {
             // A thief's copy goes as soon as all replicas have it; whole shards go by hand-over.
             if !ownShards.isReplica(of: key), retargeting == nil, drain == nil,
                 receipt.sequence > 0 || isBroken(by: .dropShardEarly),
-                try step.ledger.creditors(of: key).isEmpty, !handOver.strays.contains(layout.shard(of: key)),
+                try step.ledger.pendingRecipients(of: key).isEmpty, !handOver.strays.contains(layout.shard(of: key)),
                 !handOver.moved.contains(layout.shard(of: key)), claims[key] == nil,
                 let record = try step.ledger.record(key), record.stamp == receipt.stamp
             {
@@ -217,8 +217,8 @@ extension Coordinator {
             walk.afterSequence = entry.sequence
             let replicas = placement.replicas(of: entry.key)
             if walk.sparesHolders, replicas.contains(target) { continue }
-            let creditors = try ledger.creditors(of: entry.key)
-            for replica in replicas where replica != node && !creditors.contains(replica) {
+            let pendingRecipients = try ledger.pendingRecipients(of: entry.key)
+            for replica in replicas where replica != node && !pendingRecipients.contains(replica) {
                 if walk.before?.replicas(of: layout.shard(of: entry.key)).contains(replica) == true { continue }
                 try owe(entry.key, to: replica, ledger: ledger)
             }

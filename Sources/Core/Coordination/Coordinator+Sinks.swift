@@ -20,22 +20,22 @@ extension Coordinator {
     /// The sinks of their batches have these records, durably: the word of this node's shell, or of another node. Records
     /// that have changed since are left alone. Returns those that were not known to be there.
     mutating func applyDelivered(_ stamps: [RecordStamp], ledger: some Ledger) throws(LedgerError) -> [RecordStamp] {
-        var news: [RecordStamp] = []
+        var changes: [RecordStamp] = []
         for stamp in stamps.prefix(Limits.deliveredCount) {
             guard try ledger.isUndelivered(stamp.key), let record = try ledger.record(stamp.key), record.stamp == stamp
             else { continue }
             let result = record.outcome == .done ? try ledger.result(stamp.key) : nil
             try ledger.markDelivered(stamp.key, stub: result.flatMap(configuration.makeStub))
-            news.append(stamp)
+            changes.append(stamp)
         }
-        return news
+        return changes
     }
 
     /// Takes the word of this node's shell, and passes it on to the other replicas. One that does not hear it asks.
     mutating func markDelivered(_ stamps: [RecordStamp], in step: inout Step<some Ledger>) throws(LedgerError) {
-        let news = try applyDelivered(stamps, ledger: step.ledger)
+        let changes = try applyDelivered(stamps, ledger: step.ledger)
         var byReplica: [NodeID: [RecordStamp]] = [:]
-        for stamp in news {
+        for stamp in changes {
             for replica in placement.replicas(of: stamp.key) where replica != node {
                 byReplica[replica, default: []].append(stamp)
             }
@@ -86,9 +86,9 @@ extension Coordinator {
 
     /// Another node's answer, or its news.
     mutating func handleDelivered(_ stamps: [RecordStamp], in step: inout Step<some Ledger>) throws(LedgerError) {
-        let news = try applyDelivered(stamps, ledger: step.ledger)
+        let changes = try applyDelivered(stamps, ledger: step.ledger)
         // Where a page of questions was worth it, the next one is too.
-        if !news.isEmpty, undelivered.afterSequence > 0 { timers[.sinks] = step.now }
+        if !changes.isEmpty, undelivered.afterSequence > 0 { timers[.sinks] = step.now }
     }
 
     /// Tells a replica which of the records that it takes for unsunk are in their sinks.

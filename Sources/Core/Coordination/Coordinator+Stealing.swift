@@ -48,9 +48,9 @@ extension Coordinator {
     }
 
     /// News of loads: a thief that has found nobody to ask tries again when there is something to get.
-    mutating func hear(of news: some Sequence<LoadMetrics>, at now: Instant) {
-        if news.contains(where: { $0.backlog > 0 || $0.busy > 0 }) { thief.lastWork = now }
-        if thief.asked == nil, news.contains(where: { $0.backlog > 0 }) { timers.start(.stealing, at: now) }
+    mutating func hear(of changes: some Sequence<LoadMetrics>, at now: Instant) {
+        if changes.contains(where: { $0.backlog > 0 || $0.busy > 0 }) { thief.lastWork = now }
+        if thief.asked == nil, changes.contains(where: { $0.backlog > 0 }) { timers.start(.stealing, at: now) }
     }
 
     /// Asks a victim when the own work runs out.

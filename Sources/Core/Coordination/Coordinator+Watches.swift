@@ -97,8 +97,8 @@ extension Coordinator {
         }
         var changed: [Watch] = []
         var answer: [Watch] = []
-        for wish in wanted {
-            var watch = wish
+        for requested in wanted {
+            var watch = requested
             watch.state = .running
             if let known = catalogue.watches[watch.id] {
                 watch.version = known.version
@@ -160,9 +160,9 @@ extension Coordinator {
         var start = 0
         while start < changed.count {
             let end = min(start + Limits.watchChunkCount, changed.count)
-            let news = Catalogue(batches: [], watches: Array(changed[start..<end]))
-            try merge(news, in: &step)
-            publish(news, in: &step)
+            let changes = Catalogue(batches: [], watches: Array(changed[start..<end]))
+            try merge(changes, in: &step)
+            publish(changes, in: &step)
             start = end
         }
     }

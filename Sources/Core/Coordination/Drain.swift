@@ -14,7 +14,7 @@ struct Drain: Sendable {
     /// Digest of the catalogue that somebody who stays has too.
     var confirmedCatalogue: UInt64?
     /// The last question before it is safe: who of those that hold the copies is there now?
-    var rollCall: RollCall?
+    var rollCall: FinalConfirmation?
     /// Who did not answer it: what they hold proves nothing.
     var silent: Set<NodeID> = []
     var jobsLeft = 0
@@ -23,7 +23,7 @@ struct Drain: Sendable {
 }
 
 /// What a drain was told while long jobs ended may be minutes old: everybody who stays is asked once more.
-struct RollCall: Sendable {
+struct FinalConfirmation: Sendable {
     /// By the number of the question.
     var asked: [UInt64: NodeID] = [:]
     var answered: Set<NodeID> = []

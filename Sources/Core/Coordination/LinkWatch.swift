@@ -83,10 +83,10 @@ struct LinkWatch: Sendable {
     var congestion: Int { isOverloaded ? links.values.count { $0.missedRounds != nil } : 0 }
 
     mutating func noteAccusations(accusers: [NodeID], isPassedOver: Bool, at now: Instant) {
-        let isNews = accusers.contains { !self.accusers.contains($0) } || (isPassedOver && !self.isPassedOver)
+        let isNew = accusers.contains { !self.accusers.contains($0) } || (isPassedOver && !self.isPassedOver)
         self.accusers = accusers
         self.isPassedOver = isPassedOver
-        guard isNews else { return }
+        guard isNew else { return }
         roundsUntilExamination = 0
         // Never earlier than a round that is already scheduled: rounds measure time.
         nextRound = nextRound ?? now

@@ -42,7 +42,7 @@ package enum NextEpoch {
     package static func sameResult(after epoch: UInt32) -> UInt32 { sum(epoch, 1) }
 
     /// Whether a job of that epoch has another file or language than it had first.
-    package static func hasBegunAnew(_ epoch: UInt32) -> Bool { epoch >= blockSize }
+    package static func hasRestarted(_ epoch: UInt32) -> Bool { epoch >= blockSize }
 
     private static func block(of epoch: UInt32) -> UInt32 { epoch / blockSize * blockSize }
 

@@ -4,13 +4,13 @@ import ClusterModel
 
 /// An operation that this node carries out for its shards.
 struct BulkOperation: Sendable {
-    enum Asker: Hashable, Sendable {
+    enum Requester: Hashable, Sendable {
         /// This node itself, under the number of a `PendingOperation`.
         case own(UInt64)
         case peer(NodeID, number: UInt64)
     }
 
-    let asker: Asker
+    let requester: Requester
     let kind: Operation.Kind
     /// The shards that it is carried out for: those asked for of which this node was primary when it began.
     let shards: ShardSet

@@ -36,14 +36,14 @@ struct PendingSubmission: Sendable {
 
 /// Admitted jobs that wait for their copies before the one who asked is told.
 struct PendingAdmission: Sendable {
-    enum Asker: Hashable, Sendable {
+    enum Requester: Hashable, Sendable {
         case client(RequestID)
         case peer(NodeID, number: UInt64)
         /// Whoever has run a second pass, and waits for the copies of the better result.
         case secondPass(NodeID, number: UInt64)
     }
 
-    let asker: Asker
+    let requester: Requester
     var admission: Admission
     /// Copies that no receipt has come for yet: by replica, the jobs with the outbox entries of their admission. A
     /// receipt for such an entry, or for a later one that has replaced it, says that the replica has the job.
@@ -74,8 +74,8 @@ struct Submissions: Sendable {
     /// When any primary last answered.
     var lastAnswer: Instant?
     /// The latest answers to peers, which ask again if one is lost, and their order.
-    private var answered: [PendingAdmission.Asker: AdmitAnswer] = [:]
-    private var answerOrder: [PendingAdmission.Asker] = []
+    private var answered: [PendingAdmission.Requester: AdmitAnswer] = [:]
+    private var answerOrder: [PendingAdmission.Requester] = []
 
     var isEmpty: Bool { byRequest.isEmpty && admitted.isEmpty }
 
@@ -85,14 +85,14 @@ struct Submissions: Sendable {
     }
 
     /// Whether somebody is to be told when the copies are there.
-    func isAwaited(by asker: PendingAdmission.Asker) -> Bool { admitted.contains { $0.asker == asker } }
+    func isAwaited(by requester: PendingAdmission.Requester) -> Bool { admitted.contains { $0.requester == requester } }
 
     /// What a peer was told that asks once more.
     func answer(to peer: NodeID, _ number: UInt64) -> AdmitAnswer? { answered[.peer(peer, number: number)] }
 
     mutating func keep(_ answer: AdmitAnswer, to peer: NodeID) {
-        let asker = PendingAdmission.Asker.peer(peer, number: answer.number)
-        if answered.updateValue(answer, forKey: asker) == nil { answerOrder.append(asker) }
+        let requester = PendingAdmission.Requester.peer(peer, number: answer.number)
+        if answered.updateValue(answer, forKey: requester) == nil { answerOrder.append(requester) }
         if answerOrder.count > Self.answeredCount { answered[answerOrder.removeFirst()] = nil }
     }
 

@@ -26,7 +26,7 @@ struct Exchange: Hashable, Sendable {
         /// The members for a peer whose digest differed.
         case push
         /// The good-bye that says this.
-        case farewell(MemberStatus)
+        case leaveAnnouncement(MemberStatus)
     }
 
     let purpose: Purpose
@@ -137,8 +137,8 @@ extension Membership {
         _ stream: StreamID, _ outcome: ExchangeOutcome, at now: Instant, into effects: inout [MembershipEffect]
     ) {
         guard let exchange = exchanges.removeValue(forKey: stream) else { return }
-        if case .farewell(let status) = exchange.purpose {
-            return finishFarewell(status, outcome, at: now, into: &effects)
+        if case .leaveAnnouncement(let status) = exchange.purpose {
+            return finishLeaveAnnouncement(status, outcome, at: now, into: &effects)
         }
         switch outcome {
         case .failed(let why):
@@ -172,13 +172,13 @@ extension Membership {
         }
     }
 
-    private mutating func finishFarewell(
+    private mutating func finishLeaveAnnouncement(
         _ status: MemberStatus, _ outcome: ExchangeOutcome, at now: Instant, into effects: inout [MembershipEffect]
     ) {
         guard case .answered(.state(let state)) = outcome, cluster.mismatch(with: state.cluster) == nil else {
             counters.exchangesFailed += 1
-            return endFarewell(status, isHeard: false, at: now, into: &effects)
+            return endLeaveAnnouncement(status, isHeard: false, at: now, into: &effects)
         }
-        endFarewell(status, isHeard: true, at: now, into: &effects)
+        endLeaveAnnouncement(status, isHeard: true, at: now, into: &effects)
     }
 }

@@ -257,7 +257,7 @@ extension Membership {
             return
         }
         guard member.load.map({ record.isNewer(than: $0) }) ?? true else { return }
-        if member.load?.metrics.hasWork != false || record.metrics.hasWork { loadNewsCount += 1 }
+        if member.load?.metrics.hasWork != false || record.metrics.hasWork { loadUpdateCount += 1 }
         _ = table.update(record.node) { member in
             member.load = record
             member.loadReceived = now

@@ -42,8 +42,8 @@ struct Probe: Hashable, Sendable {
 struct Relay: Hashable, Sendable {
     /// Of the ping that was sent.
     let sequence: UInt32
-    let asker: Endpoint
-    let askerSequence: UInt32
+    let requester: Endpoint
+    let requesterSequence: UInt32
     /// When the asker hears that there is no answer yet; nil once it has.
     var nackAt: Instant?
     let endsAt: Instant
@@ -156,8 +156,8 @@ extension Membership {
         for position in relays.indices {
             guard let time = relays[position].nackAt, now >= time else { continue }
             relays[position].nackAt = nil
-            let nack = packet(.nack(sequence: relays[position].askerSequence), to: nil, at: now)
-            effects.append(.send(nack, to: relays[position].asker))
+            let nack = packet(.nack(sequence: relays[position].requesterSequence), to: nil, at: now)
+            effects.append(.send(nack, to: relays[position].requester))
         }
         relays.removeAll { now >= $0.endsAt }
     }
@@ -166,7 +166,7 @@ extension Membership {
 
     /// A ping for another node. The nack comes early enough to be there before the asker's interval is over.
     mutating func relay(
-        _ sequence: UInt32, _ target: NodeID, _ endpoint: Endpoint, for asker: Endpoint, at now: Instant,
+        _ sequence: UInt32, _ target: NodeID, _ endpoint: Endpoint, for requester: Endpoint, at now: Instant,
         into effects: inout [MembershipEffect]
     ) {
         guard relays.count < Limits.relayCount else { return }
@@ -174,7 +174,7 @@ extension Membership {
         let timeout = configuration.probeInterval - configuration.probeTimeout
         relays.append(
             Relay(
-                sequence: own, asker: asker, askerSequence: sequence, nackAt: now + timeout.scaled(by: 0.6),
+                sequence: own, requester: requester, requesterSequence: sequence, nackAt: now + timeout.scaled(by: 0.6),
                 endsAt: now + configuration.probeInterval * max(configuration.localHealthMaximum + 1, stretch)))
         let packet = packet(.ping(sequence: own, target: target), to: table[target], at: now)
         effects.append(.send(packet, to: endpoint))
@@ -185,8 +185,8 @@ extension Membership {
     ) {
         if let position = relays.firstIndex(where: { $0.sequence == sequence }) {
             let relay = relays.remove(at: position)
-            let ack = packet(.ack(sequence: relay.askerSequence), to: nil, at: now)
-            effects.append(.send(ack, to: relay.asker))
+            let ack = packet(.ack(sequence: relay.requesterSequence), to: nil, at: now)
+            effects.append(.send(ack, to: relay.requester))
             return
         }
         guard let position = probes.firstIndex(where: { $0.sequence == sequence }) else { return }

@@ -64,8 +64,8 @@ extension Membership {
     /// One more node has found the same; the first few of them are passed on (Lifeguard §IV-B).
     mutating func confirmSuspicion(of member: Member, by accuser: NodeID, at now: Instant) {
         guard isCredible(accuser) else { return }
-        let isNews = table.update(member.id) { $0.suspicion?.confirm(by: accuser) ?? false } ?? false
-        guard isNews, let current = table[member.id] else { return }
+        let isNew = table.update(member.id) { $0.suspicion?.confirm(by: accuser) ?? false } ?? false
+        guard isNew, let current = table[member.id] else { return }
         let update = MemberUpdate(
             identity: current.identity, incarnation: current.incarnation, status: .suspect, accuser: accuser)
         updates.insert(toTell(update), about: member.id)

@@ -205,9 +205,9 @@ extension Membership {
         gossip(at: now, into: &effects)
         guard isUrgent else { return }
         // Gossip misses a member now and then, which would keep a failing primary until its next full exchange.
-        let news = GossipPacket(sender: identity, kind: .gossip, updates: [ownUpdate])
+        let changes = GossipPacket(sender: identity, kind: .gossip, updates: [ownUpdate])
         for member in table.entries where member.id != identity.id && member.status.isPresent && member.hasDatagrams {
-            effects.append(.send(news, to: member.facts.endpoint))
+            effects.append(.send(changes, to: member.facts.endpoint))
         }
     }
 

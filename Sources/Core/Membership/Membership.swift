@@ -38,7 +38,7 @@ package struct Membership: Sendable {
     package internal(set) var isJoined = true
 
     /// Rises with every load report of another member, except those that only say again that it has no work.
-    package internal(set) var loadNewsCount: UInt64 = 0
+    package internal(set) var loadUpdateCount: UInt64 = 0
 
     let startedAt: Instant
     var table = MemberTable()
@@ -61,9 +61,9 @@ package struct Membership: Sendable {
     /// Claims of this node's id that were addressed to it.
     var claimsHeard = 0
     /// Nil while this node stays.
-    var farewell: Farewell?
+    var leaveAnnouncement: LeaveAnnouncement?
     var hasEnded = false
-    var remembered = Remembrance()
+    var remembered = SavedMembers()
     /// Set while this node looks around after a pause; it convicts nobody until then or until the wait is over.
     var refreshUntil: Instant?
 
@@ -177,7 +177,7 @@ package struct Membership: Sendable {
         searchForCluster(at: now)
         remember(at: now, into: &effects)
         if now >= nextForgetting { forget(at: now, into: &effects) }
-        if let end = leaveBy, now >= end || hasSaidFarewell { finishLeaving(into: &effects) }
+        if let end = leaveBy, now >= end || hasAnnouncedLeave { finishLeaving(into: &effects) }
     }
 
     /// After the end only those who wait for an answer get one.
@@ -193,7 +193,7 @@ package struct Membership: Sendable {
 
     // MARK: What is seen from outside
 
-    var isLeaving: Bool { farewell != nil }
+    var isLeaving: Bool { leaveAnnouncement != nil }
 
     /// The node's own entry.
     var own: Member {
@@ -227,9 +227,10 @@ package struct Membership: Sendable {
 
     /// Traps when an invariant of the head of this file is broken; for tests and the simulator.
     package func checkInvariants() {
-        precondition(own.status == farewell?.status ?? .alive, "the node's own entry is \(own.status)")
+        precondition(own.status == leaveAnnouncement?.status ?? .alive, "the node's own entry is \(own.status)")
         precondition(
-            own.accuser == (farewell?.status == .dead ? identity.id : nil), "the node accuses itself of nothing")
+            own.accuser == (leaveAnnouncement?.status == .dead ? identity.id : nil),
+            "the node accuses itself of nothing")
         var digest: UInt64 = 0
         for member in table.entries {
             precondition((member.suspicion != nil) == (member.status == .suspect), "suspicion and status disagree")

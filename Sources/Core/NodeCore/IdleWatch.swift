@@ -33,14 +33,14 @@ package struct IdleWatch: Sendable {
     }
 
     /// Since when the work has been the same.
-    private struct Standstill {
+    private struct StallState {
         let since: Instant
         let extent: Extent
         /// The nodes were to stop, but a sink could not be closed.
         var isStopRefused: Bool = false
 
         /// The earlier one continues if the extent is the same.
-        init(_ extent: Extent, after earlier: Standstill?, at now: Instant) {
+        init(_ extent: Extent, after earlier: StallState?, at now: Instant) {
             if let earlier, earlier.extent == extent { self = earlier } else { (since, self.extent) = (now, extent) }
         }
     }
@@ -59,8 +59,8 @@ package struct IdleWatch: Sendable {
     private var nextCheck: Instant
     private var isChecker = false
     private var hasSeenWork = false
-    private var idle: Standstill?
-    private var stall: Standstill?
+    private var idle: StallState?
+    private var stall: StallState?
 
     package init(node: NodeID, policy: IdlePolicy, at now: Instant) {
         self.node = node
@@ -124,7 +124,7 @@ package struct IdleWatch: Sendable {
         case .unanswered: return .stay
         case .incomplete, .pendingJobs:
             if fleet.pendingCount > 0 { idle = nil }
-            let stall = Standstill(extent, after: fleet.isHeld ? nil : stall, at: now)
+            let stall = StallState(extent, after: fleet.isHeld ? nil : stall, at: now)
             self.stall = stall
             let stalled = due(serving, after: now - stall.since)
             guard now - stall.since >= Self.shortestStall, !stalled.isEmpty, fleet.unansweredCount == 0 else {
@@ -133,7 +133,7 @@ package struct IdleWatch: Sendable {
             return .shrink(Self.surplus(stalled, of: serving, keeping: fleet.replicas))
         case .unverifiable, .noSink, .undelivered, nil: stall = nil
         }
-        let idle = Standstill(extent, after: idle, at: now)
+        let idle = StallState(extent, after: idle, at: now)
         self.idle = idle
 
         let due = due(serving, after: now - idle.since)

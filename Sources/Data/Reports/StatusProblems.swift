@@ -85,9 +85,9 @@ extension StatusReport {
     /// Unhealthy nodes, those with a symptom first. A node that says why it cannot write is among `disks`.
     package var healthProblems: [StatusProblem] {
         let nodes = present.filter { $0.hasHealth && $0.ledger.isEmpty }.sorted { $0.name < $1.name }
-        let sick = nodes.filter { $0.health.passedOver || !$0.health.symptom.isEmpty }
+        let degraded = nodes.filter { $0.health.passedOver || !$0.health.symptom.isEmpty }
         // Silent peers explain nothing once the cause is known.
-        return (sick.isEmpty ? nodes : sick).compactMap { StatusProblem(health: $0) }
+        return (degraded.isEmpty ? nodes : degraded).compactMap { StatusProblem(health: $0) }
     }
 
     /// Those that are not full yet.

@@ -114,7 +114,7 @@ package struct ExportRecord: Hashable, Sendable {
         var notes = PageNotes(
             damage: result.damage(firstPage: page ?? 1), isUnread: false,
             hasUnreadInk: result.pages.contains { $0.notes.hasUnreadInk },
-            care: result.pages.count == 1 ? result.pages[0].notes.care : nil,
+            enhancement: result.pages.count == 1 ? result.pages[0].notes.enhancement : nil,
             secondReading: result.pages.count == 1 ? result.pages[0].notes.secondReading : nil,
             otherReadings: result.pages.count == 1 ? result.pages[0].notes.otherReadings : [])
         for remark in result.pages.compactMap(\.notes.remark) { notes.add(remark: remark) }
@@ -136,7 +136,7 @@ package struct ExportRecord: Hashable, Sendable {
         if let origin = notes.textOrigin { members.append(("text_origin", .text(origin.rawValue))) }
         if let member = notes.member { members.append(("member", .text(member))) }
         if let remark = notes.remark { members.append(("remark", .text(remark))) }
-        if let care = notes.care { members += Self.members(care) }
+        if let enhancement = notes.enhancement { members += Self.members(enhancement) }
         return members + Self.readings(of: notes)
     }
 
@@ -159,10 +159,10 @@ package struct ExportRecord: Hashable, Sendable {
         ]
     }
 
-    private static func members(_ care: PageCare) -> [(String, JSONValue)] {
+    private static func members(_ enhancement: PageEnhancement) -> [(String, JSONValue)] {
         [
-            ("read_scale", .float(care.scale)), ("readings", JSONValue(care.readings)),
-            ("dropped_lines", JSONValue(care.droppedLines)),
+            ("read_scale", .float(enhancement.scale)), ("readings", JSONValue(enhancement.readings)),
+            ("dropped_lines", JSONValue(enhancement.droppedLines)),
         ]
     }
 

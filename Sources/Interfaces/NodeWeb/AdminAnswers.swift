@@ -24,7 +24,7 @@ struct AdminAnswers: Answers {
     let context: OperationContext
     /// This node alone, without its jobs in the ledger: asks nobody else.
     let own: @Sendable () async throws -> Ocr_V1_NodeStatus
-    let downloads = Seats(4, of: "downloads")
+    let downloads = Permits(4, of: "downloads")
     private let failures = AnswerMemory<FailureSummary>(lasting: .seconds(300))
     private let distributions = AnswerMemory<[UInt64]>(lasting: .seconds(60))
     private let clusterMetrics = ClusterMetrics()

@@ -37,7 +37,7 @@ package final class DownloadProcess: Sendable {
     private let process: SpawnedProcess
     private let output: FileDescriptor
     private let errors: FileDescriptor
-    private let seat: Seats.Seat
+    private let permit: Permits.Permit
     /// The child's TMPDIR. A child that is killed cannot remove its own files.
     private let scratch: ScratchFolder
     private let reads = BlockingQueue("download")
@@ -45,9 +45,11 @@ package final class DownloadProcess: Sendable {
     /// Starts the child and waits for its first bytes, so that a refusal is an error and not a broken file.
     ///
     /// - Returns: the download, and the warnings that came before its first byte.
-    static func start(_ request: Request, _ context: OperationContext, _ seat: Seats.Seat) async throws -> Download {
+    static func start(_ request: Request, _ context: OperationContext, _ permit: Permits.Permit) async throws
+        -> Download
+    {
         let process = try await BlockingQueue("download").run {
-            try DownloadProcess(request, configuration: context.pinnedConfiguration ?? [], seat)
+            try DownloadProcess(request, configuration: context.pinnedConfiguration ?? [], permit)
         }
         let first = Mutex<[UInt8]?>(try await process.next())
         let warnings: [String] = await process.reads.run {
@@ -63,7 +65,7 @@ package final class DownloadProcess: Sendable {
             }, warnings: warnings)
     }
 
-    private init(_ request: Request, configuration: [UInt8], _ seat: Seats.Seat) throws {
+    private init(_ request: Request, configuration: [UInt8], _ permit: Permits.Permit) throws {
         let json = String(decoding: try JSONEncoder().encode(request), as: UTF8.self)
         let scratch = try ScratchFolder()
         var environment: [String: String] = ProcessInfo.processInfo.environment
@@ -80,7 +82,7 @@ package final class DownloadProcess: Sendable {
             throw OperationError("the export could not be started: \(error)", kind: .unavailable)
         }
         errors = ends.read
-        self.seat = seat
+        self.permit = permit
         self.scratch = scratch
     }
 

@@ -37,10 +37,10 @@ package final class DatagramSocket: Sendable {
 
     private struct State {
         var descriptor: CInt
-        /// A socket pair: `bell` is readable after something was written to `rope`. Neither blocks; a full one
+        /// A socket pair: `bell` is readable after something was written to `wakeDescriptor`. Neither blocks; a full one
         /// rings as well as another byte.
         var bell: CInt
-        var rope: CInt
+        var wakeDescriptor: CInt
         var userCount = 0
         var isClosing = false
         var statistics = DatagramStatistics()
@@ -81,7 +81,7 @@ package final class DatagramSocket: Sendable {
         guard socketpair(AF_UNIX, pairKind, 0, &bell) == 0 else { throw fail() }
         self.family = family
         localEndpoint = local
-        state = Mutex(State(descriptor: descriptor, bell: bell[0], rope: bell[1]))
+        state = Mutex(State(descriptor: descriptor, bell: bell[0], wakeDescriptor: bell[1]))
     }
 
     deinit { close() }
@@ -170,25 +170,25 @@ package final class DatagramSocket: Sendable {
     package func wake() {
         guard enter() != nil else { return }
         defer { leave() }
-        ring(state.withLock { $0.rope })
+        ring(state.withLock { $0.wakeDescriptor })
     }
 
     /// Ends `wait`; from now on nothing is sent or received. The port is free when the waiting thread has left.
     package func close() {
-        let rope = state.withLock { state -> CInt? in
+        let wakeDescriptor = state.withLock { state -> CInt? in
             guard !state.isClosing else { return nil }
             state.isClosing = true
             state.userCount += 1
-            return state.rope
+            return state.wakeDescriptor
         }
-        guard let rope else { return }
-        ring(rope)
+        guard let wakeDescriptor else { return }
+        ring(wakeDescriptor)
         leave()
     }
 
-    private func ring(_ rope: CInt) {
+    private func ring(_ wakeDescriptor: CInt) {
         var one: UInt8 = 1
-        _ = write(rope, &one, 1)
+        _ = write(wakeDescriptor, &one, 1)
     }
 
     // MARK: The descriptors' life
@@ -206,7 +206,7 @@ package final class DatagramSocket: Sendable {
         let unused = state.withLock { state -> [CInt] in
             state.userCount -= 1
             guard state.isClosing, state.userCount == 0 else { return [] }
-            return [state.descriptor, state.bell, state.rope]
+            return [state.descriptor, state.bell, state.wakeDescriptor]
         }
         for descriptor in unused { Glibc.close(descriptor) }
     }

@@ -239,10 +239,10 @@ package enum ResultCodec {
             message.notes.textOrigin = page.notes.textOrigin?.rawValue ?? ""
             message.notes.member = page.notes.member ?? ""
             message.notes.remark = page.notes.remark ?? ""
-            if let care = page.notes.care {
-                message.notes.care.scale = care.scale
-                message.notes.care.readings = UInt32(clamping: care.readings)
-                message.notes.care.droppedLines = UInt32(clamping: care.droppedLines)
+            if let enhancement = page.notes.enhancement {
+                message.notes.care.scale = enhancement.scale
+                message.notes.care.readings = UInt32(clamping: enhancement.readings)
+                message.notes.care.droppedLines = UInt32(clamping: enhancement.droppedLines)
             }
             if let reading = page.notes.secondReading { message.notes.secondReading = encode(reading) }
             message.notes.otherReadings = page.notes.otherReadings.prefix(Limits.pageReadingCount).map(encode)
@@ -265,7 +265,7 @@ package enum ResultCodec {
             notes: PageNotes(
                 damage: message.notes.damage.isEmpty ? nil : message.notes.damage,
                 isUnread: message.notes.unread, hasUnreadInk: message.notes.unreadInk,
-                care: message.notes.hasCare ? decode(message.notes.care) : nil,
+                enhancement: message.notes.hasCare ? decode(message.notes.care) : nil,
                 secondReading: message.notes.hasSecondReading ? decode(message.notes.secondReading) : nil,
                 otherReadings: message.notes.otherReadings.prefix(Limits.pageReadingCount).map(decode),
                 fallbackRequest: message.notes.hasDoubt
@@ -298,8 +298,8 @@ package enum ResultCodec {
     private static let greatestScale: Float = 64
 
     /// Figures that cannot be are left out: nothing depends on them.
-    private static func decode(_ message: Ocr_V1_CareMessage) -> PageCare {
-        PageCare(
+    private static func decode(_ message: Ocr_V1_CareMessage) -> PageEnhancement {
+        PageEnhancement(
             scale: message.scale > 0 && message.scale <= greatestScale ? message.scale : 1,
             readings: max(Int(message.readings), 1), droppedLines: Int(message.droppedLines))
     }

@@ -242,7 +242,7 @@ package final class Cluster: Sendable {
     private static let deliveryTimeout = Duration.seconds(10)
 
     /// One delivery of messages of this node's core.
-    package func deliver(_ messages: [CoordinationMessage], to peer: NodeID) async -> PeerPost.Answer {
+    package func deliver(_ messages: [CoordinationMessage], to peer: NodeID) async -> PeerSender.Answer {
         guard let endpoint = feed.endpoint(of: peer) else { return .failed }
         // Each chunk of a submission goes to all primaries.
         for case .admit in messages { clients.reserveConnections(feed.memberCount) }

@@ -33,9 +33,9 @@ package enum DirectoryCheck {
         logger.info("\(copyEvidence): checking whether node \(id) is running elsewhere")
         let cluster = ClusterIdentity(
             name: options.clusterName, shardCount: options.layout.count, protocolVersions: Cluster.protocolVersions)
-        let former: FormerSelf
+        let former: PreviousIdentity
         do throws(TransportFailure) {
-            former = try FormerSelf(id, cluster: cluster, keyring: keyring)
+            former = try PreviousIdentity(id, cluster: cluster, keyring: keyring)
         } catch {
             throw OperationError(error.message, hint: error.hint)
         }
@@ -55,7 +55,7 @@ package enum DirectoryCheck {
         _ options: NodeOptions, _ id: NodeID, runningAt endpoint: Endpoint, _ logger: Logger
     ) throws {
         do throws(LedgerError) {
-            _ = try LedgerHeir.takeOver(directory: options.dataDirectory)
+            _ = try LedgerAdoption.takeOver(directory: options.dataDirectory)
         } catch {
             guard error.kind == .corrupt else {
                 throw OperationError(ledger: error)

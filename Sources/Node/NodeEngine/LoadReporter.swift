@@ -55,7 +55,7 @@ package final class LoadReporter: Service {
             deadlineSeconds: departure.remainingSeconds)
         let cost = costs.own(at: .now)
         (metrics.costPerHour, metrics.costSoFar) = (cost.perHour, cost.spent)
-        gossip.postFromChore(.load(metrics))
+        gossip.postFromPeriodicTask(.load(metrics))
         let now = gossip.now
         let isDue = state.withLock { state in
             let isRecent = state.lastTick.map { now - $0 < Self.idleInterval } ?? false

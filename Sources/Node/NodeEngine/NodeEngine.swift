@@ -24,13 +24,13 @@ package struct NodeEngineParts: Sendable {
     /// Takes the place of worker processes; for measurements.
     package let makeExecutor: SlotExecutorFactory?
     /// Takes messages for other nodes.
-    package let post: PeerPost
+    package let post: PeerSender
     package let cluster: ClusterReference
     package let serviceState: LocalServiceState
     package let ending: NodeEnding
 
     package init(
-        options: NodeOptions, logger: Logger, makeExecutor: SlotExecutorFactory?, post: PeerPost,
+        options: NodeOptions, logger: Logger, makeExecutor: SlotExecutorFactory?, post: PeerSender,
         cluster: ClusterReference, serviceState: LocalServiceState, ending: NodeEnding
     ) {
         self.options = options
@@ -89,7 +89,7 @@ package struct NodeEngine: Sendable {
                         configuration: configuration(
                             parts, ledger, boot, engine.fallbackEngines, isAlone: isAlone)),
                     executor: engine.executor, close: { () throws(LedgerError) in try ledger.close(unlocks: false) },
-                    hasRoom: { DiskRoom.isThere(in: options.dataDirectory) },
+                    hasRoom: { FreeSpacePolicy.isThere(in: options.dataDirectory) },
                     abilities: { parts.makeExecutor == nil ? engine.abilities : NodeAbilities() })
             }
         } catch {

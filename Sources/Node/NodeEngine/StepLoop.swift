@@ -327,14 +327,14 @@ package final class StepLoop: Sendable {
 
     /// Begins or ends the time in which the ledger cannot be written. Whoever waits for a reply hears of it.
     package func note(failing error: LedgerError?) {
-        let (replies, isNews) = shared.withLock { shared in
-            let isNews = shared.failing?.kind != error?.kind
+        let (replies, isNew) = shared.withLock { shared in
+            let isNew = shared.failing?.kind != error?.kind
             shared.failing = error
             defer { if error != nil { shared.replies = [:] } }
-            return (error == nil ? [] : Array(shared.replies.values), isNews)
+            return (error == nil ? [] : Array(shared.replies.values), isNew)
         }
         if let error { for reply in replies { reply.resume(throwing: error) } }
-        if isNews { onFailing(error) }
+        if isNew { onFailing(error) }
     }
 
     /// Refuses what a client asks while nothing can be written; returns whether it was that.

@@ -19,7 +19,7 @@ final class ExitWatchdog: @unchecked Sendable {
     /// What a shutdown may take beyond its deadline: the last write to the sinks, closing the ledger, and the good-bye.
     static let grace: Duration = .seconds(10)
     /// How long an abandoned node tries to tell its peers and whoever follows its drain.
-    private static let farewellTimeout = Duration.seconds(4)
+    private static let leaveTimeout = Duration.seconds(4)
     /// Time for the last message to a follower to leave the process.
     private static let sendingTime = Duration.milliseconds(200)
 
@@ -30,7 +30,7 @@ final class ExitWatchdog: @unchecked Sendable {
     /// How the node has ended, once only its connections remain to be closed.
     private var conclusion: (@Sendable () -> OperationError?)?
     private var isDisarmed = false
-    private var hasSaidFarewell = false
+    private var hasAnnouncedLeave = false
 
     /// - Parameter exit: ends the process, with a failure or with status 0.
     init(_ parts: NodeParts, exit: @escaping @Sendable (OperationError?) -> Void) {
@@ -81,22 +81,22 @@ final class ExitWatchdog: @unchecked Sendable {
         let failure = ExitVerdict.failure(
             abandoning: departure, isIdle: parts.drainControl.purpose.isIdle, node: facts.name,
             directory: facts.dataDirectory)
-        sayFarewell(failure)
+        announceLeave(failure)
         exit(failure)
     }
 
-    private func sayFarewell(_ failure: OperationError) {
+    private func announceLeave(_ failure: OperationError) {
         let (departure, gossip) = (parts.ending.departure, parts.cluster.loop)
         let comesBack = departure.mode == .restart || parts.ending.startsAgain
         departure.abandon(failure)
         Task { [self] in
             await gossip.leave(comesBack: comesBack)
-            await departure.followersAreTold(within: Self.farewellTimeout)
-            change { hasSaidFarewell = true }
+            await departure.followersAreTold(within: Self.leaveTimeout)
+            change { hasAnnouncedLeave = true }
         }
         condition.lock()
-        let timeout = ContinuousClock.now + Self.farewellTimeout
-        while !hasSaidFarewell, condition.wait(until: timeout) {}
+        let timeout = ContinuousClock.now + Self.leaveTimeout
+        while !hasAnnouncedLeave, condition.wait(until: timeout) {}
         let sent = ContinuousClock.now + Self.sendingTime
         while condition.wait(until: sent) {}
         condition.unlock()

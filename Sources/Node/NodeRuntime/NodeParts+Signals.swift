@@ -25,8 +25,8 @@ extension NodeParts {
                 return executor.hasten()
             }
             let cancelCount = departure.cancelCount
-            let wish = DrainWish(deadline: options.stopDeadline, endsAtDeadline: true, reason: name)
-            Task { await drainControl.begin(wish) }
+            let parameters = DrainParameters(deadline: options.stopDeadline, endsAtDeadline: true, reason: name)
+            Task { await drainControl.begin(parameters) }
             // The deadline also holds against other orders with a later one.
             let delay = (options.stopDeadline + Self.enforcementDelay).inSeconds
             DispatchQueue.global().asyncAfter(deadline: .now() + delay) {

@@ -45,7 +45,7 @@ struct NodeParts: Sendable {
         let engine = try await NodeEngine.start(
             NodeEngineParts(
                 options: options, logger: logger, makeExecutor: makeExecutor,
-                post: PeerPost { await reference.value?.deliver($0, to: $1) ?? .failed }, cluster: reference,
+                post: PeerSender { await reference.value?.deliver($0, to: $1) ?? .failed }, cluster: reference,
                 serviceState: serviceState, ending: ending))
         let (loop, facts, reader, executor) = (engine.loop, engine.facts, engine.reader, engine.executor)
 

@@ -77,8 +77,8 @@ package final class PeerReception: Sendable {
                 present.malformed.add(1)
                 return GossipCodec.encode(.refused(.unavailable))
             }
-            if let asker = state.sender.facts?.endpoint,
-                present.address.obstacle(toward: asker, isOutgoing: false) != nil
+            if let requester = state.sender.facts?.endpoint,
+                present.address.obstacle(toward: requester, isOutgoing: false) != nil
             {
                 return GossipCodec.encode(.refused(.unavailable))
             }
@@ -118,7 +118,7 @@ package final class PeerReception: Sendable {
         answers.receive(PeerMethod.DeliverStream.self, isOpenEnded: true) { [self, busy] requests, peer in
             let service = try service
             for try await request in requests {
-                let answer = try await PeerPost.retryWhileBusy {
+                let answer = try await PeerSender.retryWhileBusy {
                     try service.deliver(request, from: peer).busy ? .busy : .taken
                 }
                 // What follows would be stale by the time there is room.
@@ -137,7 +137,7 @@ package final class PeerReception: Sendable {
         }
         answers.answer(PeerMethod.Contents.self) { [self] request, _ in
             let service = try service
-            let letter: ContentLetter
+            let letter: ContentMessage
             do {
                 letter = try ContentCodec.decode(request)
             } catch {

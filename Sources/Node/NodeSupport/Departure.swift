@@ -17,7 +17,7 @@ import Dispatch
 import Synchronization
 
 /// What somebody wants of a drain.
-package struct DrainWish: Sendable {
+package struct DrainParameters: Sendable {
     package var mode = DrainDirective.Mode.leave
     package var deadline: Duration
     /// Whether the process ends at the deadline whatever is left: a signal, `--force`.
@@ -86,7 +86,7 @@ package final class Departure: Sendable {
         var stage = Stage.serving
         var end: End?
         /// Of the drain under way, or of the one that the node ends with.
-        var wish: DrainWish?
+        var parameters: DrainParameters?
         var deadline: ContinuousClock.Instant?
         var wasCancelled = false
         /// Tells whoever works for a drain that it is another one's turn.
@@ -110,7 +110,7 @@ package final class Departure: Sendable {
     }
 
     /// So long nobody else has stayed before a node stops handing over: all of them are told to end at about the same time.
-    private static let lonelyTime = Duration.seconds(1)
+    private static let aloneTimeout = Duration.seconds(1)
 
     private let state = Mutex(State())
 
@@ -124,7 +124,7 @@ package final class Departure: Sendable {
         package let isNew: Bool
         package let number: Int
         /// With the deadline and the mode that count.
-        package let wish: DrainWish
+        package let parameters: DrainParameters
     }
 
     /// Begins a drain, or changes the one that is under way. `check` has to follow when the core knows of it.
@@ -132,21 +132,21 @@ package final class Departure: Sendable {
     /// - Parameters:
     ///   - remaining: nodes that stay; with none the caller asks for the end.
     ///   - spools: whether files are handed over, too.
-    package func begin(_ requested: DrainWish, remaining: Int, spools: Bool) -> Begun {
+    package func begin(_ requested: DrainParameters, remaining: Int, spools: Bool) -> Begun {
         state.withLock { state in
-            let before = state.wish
-            var wish = requested
+            let before = state.parameters
+            var parameters = requested
             if before != nil, requested.isUsualDeadline, let deadline = state.deadline {
-                wish.deadline = max(.zero, deadline - .now)
-                wish.isFinal = before?.isFinal == true
+                parameters.deadline = max(.zero, deadline - .now)
+                parameters.isFinal = before?.isFinal == true
             } else if before?.isFinal == true, let deadline = state.deadline {
-                wish.deadline = min(wish.deadline, max(.zero, deadline - .now))
-                wish.isFinal = true
+                parameters.deadline = min(parameters.deadline, max(.zero, deadline - .now))
+                parameters.isFinal = true
             }
             if let before {
-                wish.mode = before.mode
-                wish.endsAtDeadline = wish.endsAtDeadline || before.endsAtDeadline
-                if wish.reason.isEmpty { wish.reason = before.reason }
+                parameters.mode = before.mode
+                parameters.endsAtDeadline = parameters.endsAtDeadline || before.endsAtDeadline
+                if parameters.reason.isEmpty { parameters.reason = before.reason }
             } else {
                 state.number += 1
                 state.end = nil
@@ -155,15 +155,15 @@ package final class Departure: Sendable {
                 state.spooling = SpoolingProgress()
                 state.isSpooled = !spools || remaining == 0
             }
-            state.wish = wish
-            state.deadline = .now + wish.deadline
+            state.parameters = parameters
+            state.deadline = .now + parameters.deadline
             if remaining > 0 {
                 state.loneSince = nil
                 state.stage = max(state.stage, .draining)
             } else if state.end == nil {
                 state.end = .stopped
             }
-            return Begun(isNew: before == nil, number: state.number, wish: wish)
+            return Begun(isNew: before == nil, number: state.number, parameters: parameters)
         }
     }
 
@@ -172,7 +172,7 @@ package final class Departure: Sendable {
         let isCancelled = state.withLock { state in
             guard state.stage == .draining, state.end == nil else { return false }
             state.stage = .serving
-            state.wish = nil
+            state.parameters = nil
             state.deadline = nil
             state.core = nil
             state.wasCancelled = true
@@ -211,12 +211,12 @@ package final class Departure: Sendable {
 
     /// Takes the number of nodes that stay and could take over.
     package func note(remaining: Int) {
-        let isNews = state.withLock { state in
+        let isNew = state.withLock { state in
             guard (state.loneSince != nil) != (remaining == 0) else { return false }
             state.loneSince = remaining == 0 ? .now : nil
             return state.stage == .draining
         }
-        if isNews { check(after: Self.lonelyTime) }
+        if isNew { check(after: Self.aloneTimeout) }
     }
 
     /// Looks at once, and once more when the deadline has come.
@@ -234,17 +234,18 @@ package final class Departure: Sendable {
     /// Ends the drain when it can end, or has to.
     private func check() {
         let left: Duration? = state.withLock { state in
-            guard state.stage == .draining, state.end == nil, let wish = state.wish, let deadline = state.deadline
+            guard state.stage == .draining, state.end == nil, let parameters = state.parameters,
+                let deadline = state.deadline
             else { return nil }
             let isDone = state.core?.phase == .safe && state.isSpooled && state.spooling.filesLeft == 0
-            let isLone = state.loneSince.map { .now - $0 >= Self.lonelyTime } ?? false
+            let isLone = state.loneSince.map { .now - $0 >= Self.aloneTimeout } ?? false
             if isDone {
                 state.end = .safe
-            } else if isLone, wish.endsAtDeadline {
+            } else if isLone, parameters.endsAtDeadline {
                 // All others go as well, and take nothing: what is here stays on its disk, as when a node alone stops.
                 state.end = .stopped
                 return max(.zero, deadline - .now)
-            } else if deadline <= .now, wish.endsAtDeadline {
+            } else if deadline <= .now, parameters.endsAtDeadline {
                 state.end = .forced
             } else {
                 return nil
@@ -358,7 +359,7 @@ package final class Departure: Sendable {
 
 extension Departure {
     package var stage: Stage { state.withLock { $0.stage } }
-    package var isUnderWay: Bool { state.withLock { $0.wish != nil } }
+    package var isUnderWay: Bool { state.withLock { $0.parameters != nil } }
     package var wasCancelled: Bool { state.withLock { $0.wasCancelled } }
     /// Drains that were called off so far.
     package var cancelCount: Int { state.withLock { $0.cancelCount } }
@@ -366,8 +367,8 @@ extension Departure {
     package var abandonment: OperationError? { state.withLock { $0.abandonment } }
     /// How the drain ended; nil while it goes on.
     package var end: End? { state.withLock { $0.end } }
-    package var reason: String { state.withLock { $0.wish?.reason ?? "" } }
-    package var mode: DrainDirective.Mode? { state.withLock { $0.wish?.mode } }
+    package var reason: String { state.withLock { $0.parameters?.reason ?? "" } }
+    package var mode: DrainDirective.Mode? { state.withLock { $0.parameters?.mode } }
     package var spooling: SpoolingProgress { state.withLock { $0.spooling } }
     /// The core's figures, the last ones when the drain has ended; nil without one.
     package var progress: DrainProgress? { state.withLock { $0.core } }
@@ -399,7 +400,8 @@ extension Departure {
     /// The deadline has passed, something is left, and the node stays. One that ends at its deadline is about to.
     package var isOverdue: Bool {
         state.withLock { state in
-            state.end == nil && state.wish?.endsAtDeadline == false && (state.deadline.map { $0 <= .now } ?? false)
+            state.end == nil && state.parameters?.endsAtDeadline == false
+                && (state.deadline.map { $0 <= .now } ?? false)
         }
     }
 }

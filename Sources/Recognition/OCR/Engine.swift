@@ -147,12 +147,12 @@ final class Engine {
     ///
     /// - Throws: as `read`. After `timeout` the reading has the steps that were finished.
     func complete(
-        _ reading: PageReading, of page: borrowing DecodedPage, _ wish: ocr_completion, _ context: PageContext
+        _ reading: PageReading, of page: borrowing DecodedPage, _ requested: ocr_completion, _ context: PageContext
     ) throws(Failure) {
-        var wish: ocr_completion = wish
+        var requested: ocr_completion = requested
         let status: ocr_status = withRequest(
             for: page, number: context.number, profile: context.profile, remaining: context.remaining
-        ) { ocr_page_complete(&reading.page, handle, $0, &wish) }
+        ) { ocr_page_complete(&reading.page, handle, $0, &requested) }
         try Self.check(status, page, message: reading.message)
     }
 

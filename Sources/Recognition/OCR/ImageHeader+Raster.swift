@@ -97,15 +97,15 @@ extension ImageHeader {
         guard let kind = view.byte(1) else { return nil }
         var position = 2
         guard let width = pnmNumber(view, &position), let height = pnmNumber(view, &position) else { return nil }
-        let isTwoValued = kind == 0x31 || kind == 0x34
+        let isBitonal = kind == 0x31 || kind == 0x34
         let isGrey = kind == 0x32 || kind == 0x35
-        guard let maximum = isTwoValued ? 1 : pnmNumber(view, &position) else { return nil }
+        guard let maximum = isBitonal ? 1 : pnmNumber(view, &position) else { return nil }
         let sampleSize = maximum > 255 ? 2 : 1
         var header = ImageHeader(
-            width: width, height: height, decodedBitsPerPixel: isTwoValued ? 1 : isGrey ? 8 * sampleSize : 32)
+            width: width, height: height, decodedBitsPerPixel: isBitonal ? 1 : isGrey ? 8 * sampleSize : 32)
         // Only raw files may hold several images. Sides of 9 digits cannot overflow here.
         guard kind >= 0x34 else { return header }
-        position += 1 + height * (isTwoValued ? (width + 7) / 8 : width * sampleSize * (isGrey ? 1 : 3))
+        position += 1 + height * (isBitonal ? (width + 7) / 8 : width * sampleSize * (isGrey ? 1 : 3))
         while let byte = view.byte(position), byte == 0x20 || (0x09...0x0D).contains(byte) { position += 1 }
         header.hasMoreImages = view.byte(position) == 0x50 && (0x31...0x36).contains(view.byte(position + 1) ?? 0)
         return header

@@ -12,7 +12,7 @@ final class PageSurvey {
     /// Nil for a page that is not set in columns, or where they are not sought.
     private(set) var regions: PageRegions?
     /// Whether a page that lies sideways was seen to be set in columns.
-    var hasColumnsWhenTurned: Bool = false
+    var hasColumnsWhenRotated: Bool = false
     private let seeksColumns: Bool
 
     private static let noMemory: Failure = Failure(.outOfMemory, "no memory for a copy of the page")

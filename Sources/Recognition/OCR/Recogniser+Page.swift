@@ -99,7 +99,7 @@ extension Recogniser {
         used(engine)
         let original: OriginalPage? = keepsPicture ? OriginalPage(page) : nil
         let hasWords: Bool = existing?.hasVisibleText ?? false
-        let (reading, care, remark, survey) = try read(&page, with: engine, job, keepsLayout: hasWords)
+        let (reading, enhancement, remark, survey) = try read(&page, with: engine, job, keepsLayout: hasWords)
         var origin: PageNotes.TextOrigin?
         var hasLoss: Bool = false
         if hasWords, let existing {
@@ -116,7 +116,7 @@ extension Recogniser {
             hasLoss = extracts && overlay.hasLoss
         }
         var result: PageResult = reading.result(of: page, job.profile.coordinates)
-        (result.findings, result.notes.care) = (prepared.findings, care.isNone ? nil : care)
+        (result.findings, result.notes.enhancement) = (prepared.findings, enhancement.isNone ? nil : enhancement)
         (result.notes.remark, result.notes.textOrigin) = (remark, origin)
         if hasLoss {
             result.notes.add(
@@ -139,7 +139,7 @@ extension Recogniser {
         let remaining: Duration = ProcessorClock.now.duration(to: job.deadline)
         return (
             try engine.read(image, of: page, number: job.number, profile: job.profile, remaining: remaining),
-            PageCare(), nil, nil
+            PageEnhancement(), nil, nil
         )
     }
 

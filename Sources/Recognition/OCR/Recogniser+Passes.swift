@@ -10,7 +10,7 @@ import ClusterModel
 import PageLayout
 
 /// The reading of a page that counts, what was done for it, and the survey of the page as it lies now.
-typealias RecognisedPage = (reading: PageReading, care: PageCare, remark: String?, survey: PageSurvey?)
+typealias RecognisedPage = (reading: PageReading, enhancement: PageEnhancement, remark: String?, survey: PageSurvey?)
 
 /// One way to look at a page.
 private struct RecognitionPass {
@@ -81,8 +81,8 @@ extension Recogniser {
     func recognise(_ page: inout DecodedPage, _ context: PageContext) throws(Failure) -> RecognisedPage {
         guard context.profile.quality != .plain else {
             let pass: RecognitionPass = shrunk(RecognitionPass(), page, context)
-            let care = PageCare(scale: pass.scale ?? 1, readings: 1, droppedLines: 0)
-            return (try read(page, pass, context), care, nil, nil)
+            let enhancement = PageEnhancement(scale: pass.scale ?? 1, readings: 1, droppedLines: 0)
+            return (try read(page, pass, context), enhancement, nil, nil)
         }
         var best: BestReading = try firstReading(&page, context, seeksColumns: true)
         if let regions = best.survey.regions, regions.areFields(by: best.survey.layout(of: try best.reading.lines())) {
@@ -97,10 +97,10 @@ extension Recogniser {
             omission = omission ?? error
         }
         try best.reading.arrange(by: best.survey, of: page, number: context.number, profile: context.profile)
-        let care = PageCare(
+        let enhancement = PageEnhancement(
             scale: best.pass.scale ?? 1, readings: best.count, droppedLines: Int(best.reading.page.dropped_line_count))
         return (
-            best.reading, care,
+            best.reading, enhancement,
             omission.map {
                 "page \(context.number): some steps of --quality \(context.profile.quality.rawValue) were skipped: \($0.text)"
             }, best.survey
@@ -125,7 +125,7 @@ extension Recogniser {
             guard Rules.tableModes.contains(engine.mode(of: context.profile)) else { return (own, 0) }
             let levelling: Int = own.facts.is_sideways ? 1 : 0
             let level: PageSurvey = levelling == 0 ? own : try own.turned(quarterTurns: levelling)
-            own.hasColumnsWhenTurned = levelling != 0 && level.regions != nil
+            own.hasColumnsWhenRotated = levelling != 0 && level.regions != nil
             guard level.proposesTables, let more = try engine.sampleTables(level, of: page, context) else {
                 return (own, 0)
             }
@@ -169,11 +169,11 @@ extension Recogniser {
         }
         let mayTurn: Bool = !best.pass.usesTables && !context.profile.rotatesPages
         // Tesseract reads a page that lies on its left side, but its columns are only found upright.
-        let hasTurnedColumns: Bool = mayTurn && best.survey.hasColumnsWhenTurned
-        if hasTurnedColumns { try tryUpright(&page, context, margin: Rules.columnMargin, best: &best) }
+        let hasRotatedColumns: Bool = mayTurn && best.survey.hasColumnsWhenRotated
+        if hasRotatedColumns { try tryUpright(&page, context, margin: Rules.columnMargin, best: &best) }
         let isUnread: Bool = best.reading.page.has_ink
         guard best.reading.page.is_doubtful || isUnread else { return }
-        if best.confidence < Rules.turned || facts.is_sideways, mayTurn, !hasTurnedColumns {
+        if best.confidence < Rules.turned || facts.is_sideways, mayTurn, !hasRotatedColumns {
             try tryUpright(&page, context, best: &best)
         }
         let letters = Int(ocr_image_letter_height(best.survey.image(withoutTables: false)))
@@ -185,8 +185,8 @@ extension Recogniser {
         }
         // Thresholds only decide where Tesseract finds lines, and these have shown clear columns with nothing left over.
         if best.survey.regions != nil, !best.reading.page.has_ink { return }
-        let isTwoValued = page.image.map { ocr_image_is_two_valued($0) } ?? false
-        guard best.confidence < Rules.certain, pass.scale != nil || !isTwoValued else { return }
+        let isBitonal = page.image.map { ocr_image_is_two_valued($0) } ?? false
+        guard best.confidence < Rules.certain, pass.scale != nil || !isBitonal else { return }
         pass.hasLocalThresholds = true
         pass.resolution = resolution(pass, letters, context.profile)
         try tryPass(page, pass, context, margin: Rules.margin, best: &best)
@@ -233,13 +233,13 @@ extension Recogniser {
         _ page: borrowing DecodedPage, _ pass: RecognitionPass, _ context: PageContext
     ) throws(Failure) -> PageReading {
         guard context.remaining > .zero else { throw Failure(.timeout, "no time is left to read the page again") }
-        let isCareful = context.profile.quality != .plain
-        var wish = ocr_look()
-        wish.has_local_thresholds = pass.hasLocalThresholds
-        wish.is_fraktur = isCareful && context.hasFrakturModel
-        wish.certain_confidence = isCareful ? Float(Rules.certain) : 0
-        wish.tables = pass.usesTables ? pass.survey?.handle : nil
-        wish.page = page.image
+        let enhances = context.profile.quality != .plain
+        var parameters = ocr_look()
+        parameters.has_local_thresholds = pass.hasLocalThresholds
+        parameters.is_fraktur = enhances && context.hasFrakturModel
+        parameters.certain_confidence = enhances ? Float(Rules.certain) : 0
+        parameters.tables = pass.usesTables ? pass.survey?.handle : nil
+        parameters.page = page.image
         let source: OpaquePointer? = pass.survey?.image(withoutTables: pass.usesTables) ?? page.image
         return try withEngine(context) { engine throws(Failure) in
             let image = source.flatMap { source in
@@ -248,7 +248,7 @@ extension Recogniser {
             guard let image else { throw Failure(.outOfMemory, "no memory for a copy of the page") }
             return try engine.read(
                 image, of: page, number: context.number, profile: context.profile, remaining: context.remaining,
-                pass: wish,
+                pass: parameters,
                 resolution: pass.resolution)
         }
     }
@@ -258,11 +258,11 @@ extension Recogniser {
         let model: OpaquePointer? =
             context.profile.quality == .best && context.suitsLineModel ? try lineModel().handle : nil
         try withEngine(context) { engine throws(Failure) in
-            let wish = ocr_completion(
+            let parameters = ocr_completion(
                 survey: best.survey.handle, line_model: model,
                 seeks_lines: Rules.pageModes.contains(engine.mode(of: context.profile)),
                 is_fraktur: context.hasFrakturModel, keeps_accents: context.keepsAccents)
-            try engine.complete(best.reading, of: page, wish, context)
+            try engine.complete(best.reading, of: page, parameters, context)
         }
     }
 

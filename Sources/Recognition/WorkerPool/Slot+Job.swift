@@ -6,7 +6,7 @@ import Synchronization
 
 extension Slot {
     /// What became of the worker.
-    enum WorkerFate {
+    enum WorkerOutcome {
         case survived
         /// Buried; its job is answered.
         case ended
@@ -16,7 +16,7 @@ extension Slot {
 
     func work(
         _ assignment: Assignment, source: Result<OpenedSource, Failure>, on worker: WorkerChild
-    ) -> WorkerFate {
+    ) -> WorkerOutcome {
         let began = MonotonicClock.nanoseconds()
         let descriptor: CInt
         switch source {

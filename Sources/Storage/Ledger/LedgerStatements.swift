@@ -13,7 +13,7 @@ struct LedgerStatements {
     let insertBatch, insertLanguage, insertNode, addCounts, setMeta: SQLStatement
     let removedRecords: SQLStatement
     let insertOwed, deleteOwed, acknowledgeOwed, deleteOwedRecord, owedTo: SQLStatement
-    let creditors, stamps, noteOrigin, origin, originsOfBatch, deleteOrigin: SQLStatement
+    let pendingRecipients, stamps, noteOrigin, origin, originsOfBatch, deleteOrigin: SQLStatement
     let addUndelivered, endedOfBatch, deleteUndelivered, deleteUndeliveredOfBatch, isUndelivered,
         listUndelivered: SQLStatement
     let replaceResult: SQLStatement
@@ -99,7 +99,7 @@ struct LedgerStatements {
             CROSS JOIN records r ON r.sequence = o.record
             WHERE o.target = ? AND o.sequence > ? ORDER BY o.sequence LIMIT ?
             """)
-        creditors = try prepare("SELECT \(OutboxRow.columns) FROM outbox o WHERE o.record = ?")
+        pendingRecipients = try prepare("SELECT \(OutboxRow.columns) FROM outbox o WHERE o.record = ?")
 
         stamps = try prepare("SELECT \(columns) FROM records WHERE key >= ? AND key <= ? ORDER BY key LIMIT ?")
         noteOrigin = try prepare("INSERT OR IGNORE INTO origins(key, batch) VALUES (?, ?)")

@@ -193,7 +193,7 @@ extension SQLiteLedger {
         }
     }
 
-    package func creditors(of key: JobKey) throws(LedgerError) -> [NodeID] {
+    package func pendingRecipients(of key: JobKey) throws(LedgerError) -> [NodeID] {
         try reading { () throws(LedgerError) in
             guard let location = try location(of: key) else { return [] }
             return try owed(location.sequence, batch: location.batch).map { cache.nodes[Int($0.target) - 1] }.sorted()
@@ -203,7 +203,7 @@ extension SQLiteLedger {
     /// The outbox entries of a record.
     func owed(_ record: Int64, batch: Int) throws(LedgerError) -> [OutboxRow] {
         guard cache.batches[batch].owed > 0 else { return [] }
-        let statement = statements.creditors
+        let statement = statements.pendingRecipients
         statement.bind(1, record)
         defer { statement.reset() }
         var entries: [OutboxRow] = []

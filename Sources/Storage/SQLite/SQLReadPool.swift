@@ -11,19 +11,19 @@ package final class SQLReadPool: Sendable {
 
     private let path: String
     private let idle: Mutex<[Idle]> = Mutex([])
-    private let seats: DispatchSemaphore
+    private let permits: DispatchSemaphore
 
     /// Throws when the file is not a database. Further connections, up to `limit`, are opened on demand.
     package init(path: String, limit: Int) throws(LedgerError) {
         self.path = path
-        seats = DispatchSemaphore(value: limit)
+        permits = DispatchSemaphore(value: limit)
         _ = try read { connection throws(LedgerError) in try connection.integer("SELECT count(*) FROM sqlite_schema") }
     }
 
     /// Runs `body` on one snapshot of the database. Its statements must not outlive the call.
     package func read<Value>(_ body: (SQLConnection) throws(LedgerError) -> Value) throws(LedgerError) -> Value {
-        seats.wait()
-        defer { seats.signal() }
+        permits.wait()
+        defer { permits.signal() }
         let spare: Idle? = idle.withLock { $0.popLast() }
         let lent: Idle =
             if let spare { spare } else { Idle(connection: try SQLConnection(path: path, isReadOnly: true)) }

@@ -23,7 +23,7 @@ package struct Observation: Hashable, Sendable {
     var stamps: [RecordStamp] = []
     var outboxTargets: [OutboxTarget] = []
     /// Of every listed record.
-    var creditors: [[NodeID]] = []
+    var pendingRecipients: [[NodeID]] = []
     /// Of every key that a workload can know, batch by batch.
     var origins: [Bool] = []
     var undelivered: [JobKey] = []
@@ -100,7 +100,7 @@ package struct Observation: Hashable, Sendable {
         }
         outboxTargets = try ledger.outboxTargets().map { OutboxTarget(node: $0.target, count: $0.count) }
         for listing in stride(from: 0, to: listings.count, by: 5).map({ listings[$0] }) {
-            for listed in listing { creditors.append(try ledger.creditors(of: listed.record.key)) }
+            for listed in listing { pendingRecipients.append(try ledger.pendingRecipients(of: listed.record.key)) }
         }
         let workload = Workload(seed: 0)
         for batch in Workload.batchIDs {
@@ -154,9 +154,11 @@ package struct Observation: Hashable, Sendable {
         if outboxTargets != owing.map({ OutboxTarget(node: $0.0, count: $0.1.count) }) {
             found.append("the outbox targets are not counted right")
         }
-        for (listed, creditors) in zip(records, creditors) {
+        for (listed, pendingRecipients) in zip(records, pendingRecipients) {
             let owed = zip(Workload.targets, outboxes).filter { $0.1.contains { $0.key == listed.record.key } }
-            if creditors != owed.map(\.0) { found.append("creditors of \(listed.record.key): \(creditors)") }
+            if pendingRecipients != owed.map(\.0) {
+                found.append("creditors of \(listed.record.key): \(pendingRecipients)")
+            }
         }
         let sinks = Dictionary(batches.map { ($0.id, $0.sink) }, uniquingKeysWith: { first, _ in first })
         let ended = records.filter {

@@ -6,7 +6,7 @@ internal import NodeCore
 
 extension ClusterWorld {
     /// Why the cluster is not at rest yet; nil when it is.
-    func unrest() -> String? {
+    func reasonNotQuiescent() -> String? {
         if client.openCount > 0 { return "\(client.openCount) submissions are not confirmed" }
         let running = running
         guard let first = running.first?.core else { return "nobody runs" }
@@ -130,7 +130,7 @@ extension ClusterWorld {
         case .pending: complain("still pending")
         case .cancelled: if !job.mayBeCancelled { complain("nobody has cancelled it") }
         case .done:
-            if job.conduct == .failsForGood || job.conduct == .fails || job.conduct == .killsNode {
+            if job.behaviour == .failsForGood || job.behaviour == .fails || job.behaviour == .killsNode {
                 complain("it cannot succeed")
             }
             let keys = [record.key] + secondPasses(of: job).map(\.key)
@@ -139,9 +139,9 @@ extension ClusterWorld {
             }
             checkSecondPasses(of: job, record)
         case .failed:
-            guard !job.hasMetFailingMachine || !settings.hasPassingSickness else { return }
+            guard !job.hasMetFailingMachine || !settings.hasPassingDegradation else { return }
             switch record.lastFailure?.failure.code {
-            case .undecodable: if job.conduct != .failsForGood { complain("it is no bad file") }
+            case .undecodable: if job.behaviour != .failsForGood { complain("it is no bad file") }
             case .workerKilled:
                 if job.transientFailures < Int(settings.maximumFailures) {
                     complain("it has failed \(job.transientFailures) times only")
@@ -168,7 +168,7 @@ extension ClusterWorld {
     /// A job that has not begun anew has the best result of all its passes. Simulated results are the better the greater
     /// they are.
     private func checkSecondPasses(of job: SimulatedJob, _ record: Record) {
-        guard !NextEpoch.hasBegunAnew(record.epoch), !job.isFirstMissing,
+        guard !NextEpoch.hasRestarted(record.epoch), !job.isFirstMissing,
             let digest = record.resultDigest
         else {
             return

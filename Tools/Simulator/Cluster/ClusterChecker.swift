@@ -196,7 +196,7 @@ extension ClusterWorld {
     }
 
     private func isOwed(_ key: JobKey, by node: ClusterNode) -> Bool {
-        do throws(LedgerError) { return try !node.disk.creditors(of: key).isEmpty } catch {
+        do throws(LedgerError) { return try !node.disk.pendingRecipients(of: key).isEmpty } catch {
             violate(.ledger, "\(node.name) cannot read: \(error)")
             return true
         }

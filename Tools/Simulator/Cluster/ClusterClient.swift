@@ -10,7 +10,7 @@ final class SubmissionTask {
     let language: String
     /// Another number is another content of the same files.
     let version: Int64
-    let conducts: [Conduct]
+    let behaviours: [Behaviour]
     let durations: [Duration]
     /// The batch of which these are recognised again, as far as they are done.
     let improves: BatchID?
@@ -18,7 +18,7 @@ final class SubmissionTask {
     var isDone = false
 
     init(
-        name: String, numbers: Range<Int>, language: String, version: Int64, conducts: [Conduct],
+        name: String, numbers: Range<Int>, language: String, version: Int64, behaviours: [Behaviour],
         durations: [Duration], improves: BatchID? = nil
     ) {
         self.improves = improves
@@ -26,7 +26,7 @@ final class SubmissionTask {
         self.numbers = numbers
         self.language = language
         self.version = version
-        self.conducts = conducts
+        self.behaviours = behaviours
         self.durations = durations
     }
 }
@@ -86,7 +86,7 @@ extension ClusterWorld {
             task.isDone = true
             return
         }
-        let open = client.gateway.map { [$0] } ?? open.filter { !$0.isSick }
+        let open = client.gateway.map { [$0] } ?? open.filter { !$0.isDegraded }
         guard !open.isEmpty else { return after(.seconds(2)) { $0.goOn(with: task) } }
         let node = open[chance.number(below: open.count)]
         let draft: BatchDraft = draft(task.name, language: task.language, improves: task.improves)
@@ -110,7 +110,7 @@ extension ClusterWorld {
                 priority: 0, fingerprint: SourceFingerprint(byteCount: 1, modifiedNanoseconds: task.version))
             jobs.add(
                 SimulatedJob(
-                    key: key, batch: batch.id, conduct: task.conducts[position], duration: task.durations[position],
+                    key: key, batch: batch.id, behaviour: task.behaviours[position], duration: task.durations[position],
                     language: task.language, first: first,
                     mayBeGone: client.removals.contains(batch.id)
                         || batch.improves.map(client.removals.contains) ?? false),
@@ -141,7 +141,7 @@ extension ClusterWorld {
                 world.submit(
                     SubmissionTask(
                         name: "\(task.name).redo-\(language)", numbers: task.numbers, language: language,
-                        version: task.version, conducts: task.conducts.map { _ in .succeeds },
+                        version: task.version, behaviours: task.behaviours.map { _ in .succeeds },
                         durations: task.durations, improves: batch.id))
             }
         }

@@ -36,7 +36,7 @@ package final class ClusterNode {
     /// It is part of the cluster, or has looked for it in vain for a while: from then on the core is told of members.
     var isJoined = false
     /// What the core was told of the members.
-    var news = MemberNews()
+    var memberChanges = MemberChangeTracker()
     /// The next step crashes before its commit.
     var crashesBeforeCommit = false
     /// The next step crashes after so many of its effects.
@@ -50,8 +50,8 @@ package final class ClusterNode {
     weak var world: World?
     /// The ledger has failed: the process waits for space.
     var hasFailed = false
-    /// It has a `Sickness`, and clients avoid it.
-    var isSick: Bool = false
+    /// It has a `Degradation`, and clients avoid it.
+    var isDegraded: Bool = false
     /// Its workers fail every job.
     var isBroken: Bool = false
     /// How every job fails on a machine that passes the test page.
@@ -138,7 +138,7 @@ package final class ClusterNode {
         outboxes = [:]
         isJoined = false
         isViewStale = false
-        news = MemberNews()
+        memberChanges = MemberChangeTracker()
         crashesBeforeCommit = false
         crashesAfterEffects = nil
         drain = nil

@@ -18,15 +18,15 @@ package struct ClusterPlan: Sendable {
     package var requestsSecondPasses = false
     /// See `ClusterSettings.excusesMoves`.
     package var excusesMoves = true
-    /// Whether people and machines do what they are not asked to (`Fault.blunders`), with files on web servers. Not by default,
+    /// Whether people and machines do what they are not asked to (`Fault.operatorErrors`), with files on web servers. Not by default,
     /// for the same reason.
-    package var hasBlunders = false
+    package var hasOperatorErrors = false
     /// Whether the cluster is watched, when all is at rest, until everybody who is gone must have been replaced.
     package var outlastsAbsences = false
     /// The fleet grows and shrinks tenfold and loses any number of disks, and every answer is checked (FleetDriver).
     package var isFleet = false
     /// Whether sicknesses come and go among the other faults of `kinds`, instead of one being alone.
-    private var hasPassingSickness: Bool = false
+    private var hasPassingDegradation: Bool = false
     /// Phase two is over by then.
     package var healingBound = Duration.seconds(400)
 
@@ -38,7 +38,7 @@ package struct ClusterPlan: Sendable {
         guard seed % 20 != 1 else { return kinds = [.merge] }
         (writesToSinks, isFleet) = (true, seed % 10 == 0)
         guard !isFleet else { return }
-        (startsWatches, requestsSecondPasses, hasBlunders, hasPassingSickness) = (true, true, true, true)
+        (startsWatches, requestsSecondPasses, hasOperatorErrors, hasPassingDegradation) = (true, true, true, true)
         kinds = Fault.allCases.filter { $0 != .merge }
     }
 
@@ -53,17 +53,17 @@ package struct ClusterPlan: Sendable {
         case stalledDisk, changedAddress, brokenMachine, failingMachine, overload, merge
         case storeDown, refusedNode, refusedPDFs, lostSegment, lostOriginal
 
-        package static let blunders: [Fault] = [
+        package static let operatorErrors: [Fault] = [
             .copiedDisk, .tightDisk, .silentHost, .farHost, .lackedLanguage, .proof,
         ]
         /// A run has only one of these, and no other fault (SicknessDriver, MergeDriver).
-        package static let sicknesses: [Fault] = [
+        package static let degradations: [Fault] = [
             .tcpDown, .udpDown, .largeMessages, .oneWayCut, .pairCut, .badLinks, .stalledDisk, .changedAddress,
             .brokenMachine, .failingMachine, .overload, .merge,
         ]
         /// These need sinks.
         package static let ofStores: [Fault] = [.storeDown, .refusedNode, .refusedPDFs, .lostSegment, .lostOriginal]
-        static let usual = allCases.filter { !(blunders + sicknesses + ofStores).contains($0) }
+        static let usual = allCases.filter { !(operatorErrors + degradations + ofStores).contains($0) }
     }
 
     package struct Outcome: Sendable {
@@ -94,16 +94,16 @@ package struct ClusterPlan: Sendable {
 
     package func run(trace: ((ClusterWorld, ClusterNode, String) -> Void)? = nil) -> Outcome {
         var chance = Chance(seed: seed)
-        let sickness = drawSickness()
-        let settings = sickness.map { drawSettings(for: $0, &chance) } ?? drawSettings(&chance)
+        let degradation = drawDegradation()
+        let settings = degradation.map { drawSettings(for: $0, &chance) } ?? drawSettings(&chance)
         let world = ClusterWorld(seed: seed, settings: settings)
         defer { world.world.close() }
         world.onTrace = trace
         world.world.eventLimit = Self.eventLimit
         var outcome =
-            switch sickness {
+            switch degradation {
             case .merge?: MergeDriver(world: world, chance: chance).run(healingBound)
-            case let kind?: SicknessDriver(world: world, chance: chance, kind: kind).run(healingBound)
+            case let kind?: DegradationDriver(world: world, chance: chance, kind: kind).run(healingBound)
             case nil: isFleet ? FleetDriver(world: world, chance: chance).run(healingBound) : drive(world, chance)
             }
         if world.stepCount >= Self.stepLimit || world.world.eventCount >= Self.eventLimit {
@@ -123,14 +123,14 @@ package struct ClusterPlan: Sendable {
     }
 
     private func drive(_ world: ClusterWorld, _ chance: Chance) -> Outcome {
-        var driver = FaultDriver(world: world, chance: chance, kinds: kinds, hasBlunders: hasBlunders)
+        var driver = FaultDriver(world: world, chance: chance, kinds: kinds, hasOperatorErrors: hasOperatorErrors)
         driver.prepare()
         driver.injectAll()
         driver.heal()
         var outcome = Outcome()
         outcome.secondsToRest = driver.settle(within: healingBound)?.inSeconds
         if outcome.secondsToRest == nil {
-            world.violate(.rest, world.unrest() ?? "at rest too late")
+            world.violate(.rest, world.reasonNotQuiescent() ?? "at rest too late")
         } else {
             if outlastsAbsences { driver.run(for: world.settings.timing.replaceAfter + .seconds(8)) }
             world.checkRest()
@@ -140,17 +140,17 @@ package struct ClusterPlan: Sendable {
     }
 
     /// The kinds take turns, so that a seed gives the same run when its kind is named alone.
-    private func drawSickness() -> Fault? {
-        guard !hasPassingSickness, let named = kinds?.filter(Fault.sicknesses.contains), !named.isEmpty else {
+    private func drawDegradation() -> Fault? {
+        guard !hasPassingDegradation, let named = kinds?.filter(Fault.degradations.contains), !named.isEmpty else {
             return nil
         }
         return named[Int(seed % UInt64(named.count))]
     }
 
     /// A small cluster with the timing of a real one.
-    private func drawSettings(for sickness: Fault, _ chance: inout Chance) -> ClusterSettings {
+    private func drawSettings(for degradation: Fault, _ chance: inout Chance) -> ClusterSettings {
         var settings = ClusterSettings()
-        let least = max(nodes.lowerBound, sickness == .merge ? 2 : sickness == .badLinks ? 4 : 3)
+        let least = max(nodes.lowerBound, degradation == .merge ? 2 : degradation == .badLinks ? 4 : 3)
         let span = max(1, nodes.upperBound - least + 1)
         settings.nodeCount = least + chance.number(below: min(span, chance.happens(0.9) ? 3 : 7))
         settings.replicas = chance.happens(0.7) ? 3 : 2
@@ -160,8 +160,8 @@ package struct ClusterPlan: Sendable {
         settings.commitMean = chance.uniform(.microseconds(200), .milliseconds(8))
         settings.timing = CoordinatorTiming()
         settings.sabotage = sabotage
-        settings.deliversInCalls = sickness != .merge
-        if sickness == .merge { settings.strangerCount = 1 + chance.number(below: settings.nodeCount - 1) }
+        settings.deliversInCalls = degradation != .merge
+        if degradation == .merge { settings.strangerCount = 1 + chance.number(below: settings.nodeCount - 1) }
         return settings
     }
 
@@ -184,8 +184,8 @@ package struct ClusterPlan: Sendable {
         settings.startsWatches = startsWatches
         settings.writesToSinks = writesToSinks || kinds?.contains(where: Fault.ofStores.contains) == true
         settings.deliversPDFs = settings.writesToSinks && seed % 3 != 0
-        (settings.hasPassingSickness, settings.deliversInCalls) = (
-            hasPassingSickness, hasPassingSickness && seed % 2 == 0
+        (settings.hasPassingDegradation, settings.deliversInCalls) = (
+            hasPassingDegradation, hasPassingDegradation && seed % 2 == 0
         )
         settings.requestsSecondPasses = requestsSecondPasses
         settings.excusesMoves = excusesMoves
@@ -195,7 +195,7 @@ package struct ClusterPlan: Sendable {
             settings.layout = ShardLayout(exponent: 1 + chance.number(below: 4))
             settings.timing.replaceAfter = chance.uniform(.seconds(8), .seconds(16))
         }
-        if hasBlunders || kinds?.contains(where: Fault.blunders.contains) == true {
+        if hasOperatorErrors || kinds?.contains(where: Fault.operatorErrors.contains) == true {
             settings.fetchCount = 2 + chance.number(below: 7)
             settings.hostCount = 1 + chance.number(below: 3)
         }

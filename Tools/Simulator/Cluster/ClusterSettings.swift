@@ -43,7 +43,7 @@ package struct ClusterSettings: Sendable {
     /// Messages travel in calls, which may hang (ClusterWorld+Deliveries), instead of one by one.
     package var deliversInCalls: Bool = false
     /// Sicknesses come and go among the other faults.
-    package var hasPassingSickness: Bool = false
+    package var hasPassingDegradation: Bool = false
     package var sabotage: Set<Sabotage> = []
 
     package init() {

@@ -14,23 +14,23 @@ struct SimulatedAnswer {
 }
 
 extension ClusterWorld {
-    /// Asks the members that `asker` takes for alive, all at the same moment. Nil if it does not know the batch.
-    func answer(about batch: BatchID, from asker: ClusterNode) -> SimulatedAnswer? {
+    /// Asks the members that `requester` takes for alive, all at the same moment. Nil if it does not know the batch.
+    func answer(about batch: BatchID, from requester: ClusterNode) -> SimulatedAnswer? {
         do throws(LedgerError) {
-            guard let placement = asker.core?.placement, try asker.disk.batch(batch)?.isRemoved == false else {
+            guard let placement = requester.core?.placement, try requester.disk.batch(batch)?.isRemoved == false else {
                 return nil
             }
-            return try survey(batch, asker, placement)
+            return try survey(batch, requester, placement)
         } catch {
-            violate(.ledger, "\(asker.name) cannot read: \(error)")
+            violate(.ledger, "\(requester.name) cannot read: \(error)")
             return nil
         }
     }
 
     private func survey(
-        _ batch: BatchID, _ asker: ClusterNode, _ placement: Placement
+        _ batch: BatchID, _ requester: ClusterNode, _ placement: Placement
     ) throws(LedgerError) -> SimulatedAnswer {
-        let answering = open.filter { isInReach($0, of: asker) && !world.isHeldUp($0.member) || $0 === asker }
+        let answering = open.filter { isInReach($0, of: requester) && !world.isHeldUp($0.member) || $0 === requester }
         var shards: [NodeID: ShardReport] = [:]
         for node in answering {
             guard let snapshot = node.core?.snapshot else { continue }
@@ -55,8 +55,9 @@ extension ClusterWorld {
             if pending.contains(where: { asked.contains($0.record.key) }) { isIdle = false }
         }
         let audit = ClusterAudit(
-            choice: choice, asker: asker.id, reports: reports, isAnybodySilent: reports.count < placement.alive.count)
-        let unfinished = try asker.disk.inventory(of: batch).orderedSubmissions.filter(\.isUnfinished)
+            choice: choice, requester: requester.id, reports: reports,
+            isAnybodySilent: reports.count < placement.alive.count)
+        let unfinished = try requester.disk.inventory(of: batch).orderedSubmissions.filter(\.isUnfinished)
         return SimulatedAnswer(
             completeness: Completeness(audit.evidence(of: batch, isIdle: isIdle, unfinished: unfinished, boots: boots)),
             waivers: audit.waivers(of: batch), choice: choice, heardSubmissions: heard)
@@ -93,10 +94,13 @@ extension ClusterWorld {
 
     /// A cluster at rest that has lost nothing must say that it is complete.
     func checkNoFalseAlarm() {
-        guard let asker = open.first else { return }
-        for batch in batches(of: asker) where !client.removals.contains(where: { batch.id.name.hasPrefix($0.name) }) {
-            guard let answer = answer(about: batch.id, from: asker), answer.completeness != .complete else { continue }
-            violate(.answer, "nothing of \(batch.id) is lost, and \(asker.name) says \(answer.completeness)")
+        guard let requester = open.first else { return }
+        for batch in batches(of: requester) where !client.removals.contains(where: { batch.id.name.hasPrefix($0.name) })
+        {
+            guard let answer = answer(about: batch.id, from: requester), answer.completeness != .complete else {
+                continue
+            }
+            violate(.answer, "nothing of \(batch.id) is lost, and \(requester.name) says \(answer.completeness)")
         }
     }
 }

@@ -1,4 +1,4 @@
-// Messages between coordinators as `PeerPost` carries them: one call to a peer at a time, with everything that has gathered
+// Messages between coordinators as `PeerSender` carries them: one call to a peer at a time, with everything that has gathered
 // meanwhile. A call that hangs therefore holds up the messages behind it, which matters when a link half works.
 
 internal import ClusterModel
@@ -35,7 +35,7 @@ extension ClusterWorld {
         after(arrives || isRefused ? .nanoseconds(world.latency()) : Self.deliveryTimeout) { world in
             if arrives, target.life == targetLife {
                 for message in messages { world.take(.message(message, from: node.id), by: target) }
-            } else if world.settings.hasPassingSickness {
+            } else if world.settings.hasPassingDegradation {
                 // Those that have waited behind the call may come too late as well.
                 for message in messages + (node.outboxes[target.index]?.messages ?? []) { world.noteLost(message) }
             }

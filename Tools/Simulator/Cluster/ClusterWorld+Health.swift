@@ -11,7 +11,7 @@ extension ClusterWorld {
 
     /// Runs the health core and announces its verdict. Call once a second.
     func reviewHealth(of node: ClusterNode, links: LinkReport) {
-        guard !settings.sabotage.contains(.keepSickPrimaries) else { return }
+        guard !settings.sabotage.contains(.keepDegradedPrimaries) else { return }
         let isInStep = node.stalledStep != nil || node.busyUntil > now
         var signs = VitalSigns(runningStep: isInStep ? node.stepNumber : nil, links: links)
         signs.isStarved = node.member.core.isStarved

@@ -44,7 +44,7 @@ extension ClusterWorld {
         if let failure = node.jobFailure { return .failure(failure) }
         if node.lacked.contains(language) { return .failure(Failure(.languageUnavailable, language)) }
         if node.sourcesReturn > now { return .failure(Failure(.sourceUnreachable, "nobody has it")) }
-        switch job.conduct {
+        switch job.behaviour {
         case .failsForGood: return .failure(Failure(.undecodable, "not an image"))
         case .fails: return transient
         case .failsAtFirst(let count) where job.transientFailures < count: return transient
@@ -73,7 +73,9 @@ extension ClusterWorld {
             }
             end(slot, of: node, .returned)
         case .failure(let failure):
-            if failure.detail == Sickness.failureDetail { jobs.edit(assignment.key) { $0.hasMetFailingMachine = true } }
+            if failure.detail == Degradation.failureDetail {
+                jobs.edit(assignment.key) { $0.hasMetFailingMachine = true }
+            }
             if !failure.code.maySucceedElsewhere { jobs.edit(assignment.key) { $0.transientFailures += 1 } }
             end(slot, of: node, .failed(failure))
         case .result:

@@ -35,7 +35,7 @@ package final class ClusterWorld {
     var client = ClusterClient()
     var store = SimulatedStore()
     /// The one that is among the other faults now.
-    var sickness: Sickness?
+    var degradation: Degradation?
     let tables = PlacementTables()
     /// Until when a web server says nothing.
     var silentUntil: [Int: Instant] = [:]
@@ -103,7 +103,9 @@ package final class ClusterWorld {
         guard node.isViewStale, node.isJoined, node.core != nil else { return }
         node.isViewStale = false
         if node.openSince == nil { node.openSince = now }
-        if let news = node.news.take(node.member.core.members, at: node.member.local(now)) { take(news, by: node) }
+        if let inputs = node.memberChanges.take(node.member.core.members, at: node.member.local(now)) {
+            take(inputs, by: node)
+        }
     }
 
     /// Once a second: the own load to the others, theirs to the core.
@@ -123,7 +125,7 @@ package final class ClusterWorld {
         // Not every change is an event: a suspicion of a later incarnation brings a dead member back.
         node.isViewStale = true
         tellMembers(node)
-        let loads = MemberNews.loads(node.member.core.members, at: node.member.local(now))
+        let loads = MemberChangeTracker.loads(node.member.core.members, at: node.member.local(now))
         if !loads.isEmpty { take(.loads(loads, stretch: node.member.core.gossipStretch), by: node) }
     }
 

@@ -13,7 +13,7 @@ struct FaultDriver {
 
     private var languages = ["deu"]
 
-    init(world: ClusterWorld, chance: Chance, kinds: [ClusterPlan.Fault]?, hasBlunders: Bool) {
+    init(world: ClusterWorld, chance: Chance, kinds: [ClusterPlan.Fault]?, hasOperatorErrors: Bool) {
         self.world = world
         self.chance = chance
         if let kinds {
@@ -24,7 +24,7 @@ struct FaultDriver {
             let share = self.chance.uniform(.milliseconds(100), .milliseconds(700)).inSeconds
             var drawn: [ClusterPlan.Fault] = []
             let all =
-                ClusterPlan.Fault.usual + (hasBlunders ? ClusterPlan.Fault.blunders : [])
+                ClusterPlan.Fault.usual + (hasOperatorErrors ? ClusterPlan.Fault.operatorErrors : [])
                 + (world.settings.writesToSinks ? ClusterPlan.Fault.ofStores : [])
             for kind in all where self.chance.happens(share) { drawn.append(kind) }
             self.kinds = drawn
@@ -75,10 +75,10 @@ struct FaultDriver {
         if isNew { nextName += 1 }
         let numbers = nextNumber..<nextNumber + count
         nextNumber += count
-        var conducts: [Conduct] = []
+        var behaviours: [Behaviour] = []
         var durations: [Duration] = []
         for _ in numbers {
-            conducts.append(conduct())
+            behaviours.append(behaviour())
             // Heavy tail: most take less than a second, a few half a minute.
             var duration = chance.exponential(mean: .milliseconds(400)) + .milliseconds(5)
             if chance.happens(0.05) { duration = duration * 10 }
@@ -87,11 +87,11 @@ struct FaultDriver {
         return SubmissionTask(
             name: name ?? "batch\(nextName)", numbers: numbers,
             language: languages.count == 1 ? "deu" : languages[nextName % languages.count], version: 1,
-            conducts: conducts,
+            behaviours: behaviours,
             durations: durations)
     }
 
-    private mutating func conduct() -> Conduct {
+    private mutating func behaviour() -> Behaviour {
         guard chance.happens(0.1) else { return .succeeds }
         switch chance.number(below: 5) {
         case 0: return .failsForGood
@@ -216,7 +216,7 @@ struct FaultDriver {
             return blunder(kind, node, duration)
         case _ where ClusterPlan.Fault.ofStores.contains(kind):
             return world.injectStoreFault(kind, at: node, for: duration)
-        case _ where ClusterPlan.Fault.sicknesses.contains(kind): return sicken(kind, for: duration)
+        case _ where ClusterPlan.Fault.degradations.contains(kind): return degrade(kind, for: duration)
         default: return change(kind)
         }
     }
@@ -256,14 +256,14 @@ struct FaultDriver {
         }
     }
 
-    private mutating func sicken(_ kind: ClusterPlan.Fault, for duration: Duration) -> String? {
-        guard world.running.count >= 3, world.sickness == nil else { return nil }
+    private mutating func degrade(_ kind: ClusterPlan.Fault, for duration: Duration) -> String? {
+        guard world.running.count >= 3, world.degradation == nil else { return nil }
         world.openWindow(for: duration + .seconds(30))
-        let sickness = Sickness(kind, in: world, chance: &chance)
+        let degradation = Degradation(kind, in: world, chance: &chance)
         world.client.gateway = nil
-        world.sickness = sickness
-        world.after(duration) { $0.sickness.take()?.end(in: $0) }
-        return "\(sickness.text) for \(duration.inSeconds.text(1)) s"
+        world.degradation = degradation
+        world.after(duration) { $0.degradation.take()?.end(in: $0) }
+        return "\(degradation.text) for \(duration.inSeconds.text(1)) s"
     }
 
     private mutating func join() -> ClusterNode {
@@ -354,7 +354,7 @@ struct FaultDriver {
             world.submit(
                 SubmissionTask(
                     name: task.name, numbers: task.numbers, language: task.language, version: version,
-                    conducts: task.conducts, durations: task.durations, improves: task.improves))
+                    behaviours: task.behaviours, durations: task.durations, improves: task.improves))
         default: return nil
         }
         return "through \(node.name)"
@@ -365,7 +365,7 @@ struct FaultDriver {
     func heal() {
         world.silentUntil = [:]
         world.healStore()
-        world.sickness.take()?.end(in: world)
+        world.degradation.take()?.end(in: world)
         // What nobody can read would wait for ever: somebody installs it on one machine.
         world.nodes.first { !$0.isGone && $0.drain != .leave }?.lacked.removeAll()
         world.world.restorePaths()
@@ -404,7 +404,7 @@ struct FaultDriver {
             world.world.run(for: .seconds(2))
             world.checkWait()
             world.checkAbsences()
-            if world.unrest() == nil, world.closeSinks() { return world.now - start }
+            if world.reasonNotQuiescent() == nil, world.closeSinks() { return world.now - start }
         }
         return nil
     }

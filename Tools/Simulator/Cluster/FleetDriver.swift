@@ -41,7 +41,7 @@ final class FleetDriver {
             if chance.happens(0.5) { submit() }
         }
         watch(for: .seconds(2))
-        let healer = FaultDriver(world: world, chance: chance, kinds: [], hasBlunders: false)
+        let healer = FaultDriver(world: world, chance: chance, kinds: [], hasOperatorErrors: false)
         healer.heal()
         let start = world.now
         guard settle(within: healingBound) else { return outcome }
@@ -155,14 +155,14 @@ final class FleetDriver {
         let end = world.now + duration
         while world.now < end, world.stepCount < ClusterPlan.stepLimit {
             world.world.run(for: min(Self.questionInterval, end - world.now))
-            guard let asker = pick(world.open), let batch = pick(batches) else { continue }
-            _ = check(batch, asker)
+            guard let requester = pick(world.open), let batch = pick(batches) else { continue }
+            _ = check(batch, requester)
         }
     }
 
     /// A complete answer must export every job of every submission that any of the answering nodes has heard of.
-    private func check(_ batch: BatchID, _ asker: ClusterNode) -> SimulatedAnswer? {
-        guard let answer = world.answer(about: batch, from: asker) else { return nil }
+    private func check(_ batch: BatchID, _ requester: ClusterNode) -> SimulatedAnswer? {
+        guard let answer = world.answer(about: batch, from: requester) else { return nil }
         outcome.answerCount += 1
         if case .short = answer.completeness { outcome.shortCount += 1 }
         guard answer.completeness == .complete else { return answer }
@@ -173,7 +173,7 @@ final class FleetDriver {
             guard !missing.isEmpty || !submission.hasReachedEnd else { continue }
             world.violate(
                 .answer,
-                "\(asker.name) says that \(batch) is complete without \(missing.count) jobs of submission \(submission.id): "
+                "\(requester.name) says that \(batch) is complete without \(missing.count) jobs of submission \(submission.id): "
                     + missing.prefix(5).map { ClusterText.text($0) }.joined(separator: " "))
         }
         return answer
@@ -183,18 +183,20 @@ final class FleetDriver {
         let start = world.now
         while world.now - start < bound, world.stepCount < ClusterPlan.stepLimit {
             watch(for: .seconds(2))
-            if !submissions.contains(where: \.isRunning), world.unrest() == nil, world.closeSinks() { return true }
+            if !submissions.contains(where: \.isRunning), world.reasonNotQuiescent() == nil, world.closeSinks() {
+                return true
+            }
         }
-        world.violate(.rest, world.unrest() ?? "a submission does not end")
+        world.violate(.rest, world.reasonNotQuiescent() ?? "a submission does not end")
         return false
     }
 
     /// With every job present, only an unfinished submission or an unproven restoration may keep an answer incomplete.
     private func checkQuietWithoutLoss() {
-        guard let asker = world.open.first else { return }
+        guard let requester = world.open.first else { return }
         for batch in batches where world.nodes.allSatisfy({ !$0.isGone }) {
-            guard let answer = check(batch, asker), case .short(let count) = answer.completeness else { continue }
-            world.violate(.answer, "no disk was lost, and \(asker.name) says that \(batch) is short by \(count)")
+            guard let answer = check(batch, requester), case .short(let count) = answer.completeness else { continue }
+            world.violate(.answer, "no disk was lost, and \(requester.name) says that \(batch) is short by \(count)")
         }
     }
 
@@ -216,18 +218,19 @@ final class FleetDriver {
 
     /// Everything was submitted again. Only in a large cell may the proof fail; an operator then accepts the shortfall.
     private func checkRestored(_ healingBound: Duration) {
-        guard let asker = pick(world.open) else { return }
+        guard let requester = pick(world.open) else { return }
         for batch in batches {
-            guard let answer = check(batch, asker), answer.completeness != .complete else { continue }
+            guard let answer = check(batch, requester), answer.completeness != .complete else { continue }
             let keys = submissions.filter { $0.batch == batch }.flatMap(\.keys)
             let isExcused = answer.waivers.cells.keys.allSatisfy { cell in
                 keys.count { world.settings.layout.shard(of: $0) == cell.shard } > Self.exactCellCount
             }
             if isExcused, !answer.waivers.isEmpty {
-                world.ask(asker, .change) { .announce($0, batch, answer.waivers) }
-                guard settle(within: healingBound), check(batch, asker)?.completeness != .complete else { continue }
+                world.ask(requester, .change) { .announce($0, batch, answer.waivers) }
+                guard settle(within: healingBound), check(batch, requester)?.completeness != .complete else { continue }
             }
-            world.violate(.answer, "all of \(batch) was submitted again, and \(asker.name) says \(answer.completeness)")
+            world.violate(
+                .answer, "all of \(batch) was submitted again, and \(requester.name) says \(answer.completeness)")
         }
     }
 }

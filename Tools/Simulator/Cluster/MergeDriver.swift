@@ -50,9 +50,9 @@ final class MergeDriver {
         checkPauses()
         // One order reaches both histories from now on.
         if histories.contains(where: \.isPaused) { _ = ask(pick(world.open)) { .setClusterPaused($0, false) } }
-        let healer = FaultDriver(world: world, chance: chance, kinds: [], hasBlunders: false)
+        let healer = FaultDriver(world: world, chance: chance, kinds: [], hasOperatorErrors: false)
         guard healer.settle(within: healingBound) != nil else {
-            world.violate(.rest, world.unrest() ?? "at rest too late")
+            world.violate(.rest, world.reasonNotQuiescent() ?? "at rest too late")
             return outcome
         }
         outcome.secondsToRest = (world.now - start).inSeconds
@@ -200,7 +200,7 @@ extension ClusterWorld {
         let key = JobRegistry.key(batch, number)
         jobs.add(
             SimulatedJob(
-                key: key, batch: batch, conduct: .succeeds, duration: .milliseconds(20 + number % 7 * 60),
+                key: key, batch: batch, behaviour: .succeeds, duration: .milliseconds(20 + number % 7 * 60),
                 language: "deu", mayBeGone: false),
             key: key)
         return Submission(

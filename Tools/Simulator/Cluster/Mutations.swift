@@ -44,7 +44,7 @@ package struct Mutation: Sendable {
         case .ignoreQuality: Mutation(sabotage, [.partition], 2...5, requestsSecondPasses: true)
         case .admitWithoutMarks, .admitWithoutCohorts: Mutation(sabotage, nil, 2...3)
         case .removeByName, .shareLineage: Mutation(sabotage, [.merge], 2...4)
-        case .keepSickPrimaries: Mutation(sabotage, [.tcpDown, .largeMessages, .pairCut, .stalledDisk], 3...5)
+        case .keepDegradedPrimaries: Mutation(sabotage, [.tcpDown, .largeMessages, .pairCut, .stalledDisk], 3...5)
         case .blameOwnLinks: Mutation(sabotage, [.tcpDown, .badLinks], 3...5)
         case .keepOldAddress: Mutation(sabotage, [.changedAddress], 3...5)
         case .retryAnywhere: Mutation(sabotage, [.failingMachine], 3...5)

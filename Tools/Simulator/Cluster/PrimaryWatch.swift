@@ -20,7 +20,7 @@ struct PrimaryWatch {
     }
 
     private let world: ClusterWorld
-    private let sickness: Sickness
+    private let degradation: Degradation
     private let start: Instant
     private var views: [View] = []
     private var isRecovered: Bool = false
@@ -28,9 +28,9 @@ struct PrimaryWatch {
     private(set) var detection: Duration?
 
     /// Call at the moment of the fault.
-    init(_ sickness: Sickness, in world: ClusterWorld) {
+    init(_ degradation: Degradation, in world: ClusterWorld) {
         self.world = world
-        self.sickness = sickness
+        self.degradation = degradation
         start = world.now
         let shards = (0..<world.settings.layout.count).map { ShardIndex($0) }
         for observer in world.nodes {
@@ -70,7 +70,7 @@ struct PrimaryWatch {
         }) {
             world.violate(.eviction, "\(both.observer.name) passes over both ends of one bad link")
         }
-        guard sickness.needsPassingOver, detection == nil, !ofSuspects.isEmpty else { return }
+        guard degradation.needsPassingOver, detection == nil, !ofSuspects.isEmpty else { return }
         // A path that drops only large packets holds nothing up until one is sent.
         guard let start = world.world.cuts.largePackets.isEmpty ? start : world.firstOversizeLoss else { return }
         if let late = ofSuspects.first(where: { !$0.isPassedOver }) {
@@ -80,7 +80,7 @@ struct PrimaryWatch {
         detection = world.now - start
     }
 
-    private func isSuspect(_ node: ClusterNode) -> Bool { sickness.suspects.contains { $0 === node } }
+    private func isSuspect(_ node: ClusterNode) -> Bool { degradation.suspects.contains { $0 === node } }
 
     private static func text(_ view: View) -> String { "\(view.observer.name) passes over \(view.subject.name)" }
 }

@@ -99,15 +99,15 @@ final class SimulatedDisk: Ledger {
     private func overwrite(
         _ old: Record, _ incoming: Record, _ result: StoredResult?
     ) throws(LedgerError) -> MergeEffect {
-        let creditors = try ledger.creditors(of: old.key)
-        for target in creditors {
+        let pendingRecipients = try ledger.pendingRecipients(of: old.key)
+        for target in pendingRecipients {
             for entry in try ledger.outbox(to: target, afterSequence: 0, limit: .max) where entry.key == old.key {
                 _ = try ledger.acknowledge(entry)
             }
         }
         _ = try ledger.drop([old.stamp])
         let effect = try ledger.merge(incoming, result: result)
-        for target in creditors { try ledger.owe(old.key, to: target) }
+        for target in pendingRecipients { try ledger.owe(old.key, to: target) }
         return MergeEffect(old: old, new: effect.new, position: effect.position)
     }
 
@@ -201,13 +201,13 @@ final class SimulatedDisk: Ledger {
 
     func acknowledge(_ entry: OutboxEntry) throws(LedgerError) -> Bool {
         let isPaid = try ledger.acknowledge(entry)
-        if isPaid, try ledger.creditors(of: entry.key).isEmpty { notes.settled.append(entry.key) }
+        if isPaid, try ledger.pendingRecipients(of: entry.key).isEmpty { notes.settled.append(entry.key) }
         return isPaid
     }
 
     func outboxCount(_ batch: BatchID?) throws(LedgerError) -> Int { try ledger.outboxCount(batch) }
     func outboxTargets() throws(LedgerError) -> [(target: NodeID, count: Int)] { try ledger.outboxTargets() }
-    func creditors(of key: JobKey) throws(LedgerError) -> [NodeID] { try ledger.creditors(of: key) }
+    func pendingRecipients(of key: JobKey) throws(LedgerError) -> [NodeID] { try ledger.pendingRecipients(of: key) }
 
     // MARK: Settings
 

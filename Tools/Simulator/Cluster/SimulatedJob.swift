@@ -3,7 +3,7 @@
 internal import ClusterModel
 
 /// What a worker makes of a job.
-enum Conduct: Hashable {
+enum Behaviour: Hashable {
     case succeeds
     case failsForGood
     /// That many starts end in a transient failure.
@@ -27,7 +27,7 @@ struct Promise {
 struct SimulatedJob {
     let key: JobKey
     let batch: BatchID
-    let conduct: Conduct
+    let behaviour: Behaviour
     let duration: Duration
     /// With which it was submitted.
     let language: String
@@ -72,12 +72,12 @@ struct SimulatedJob {
     var results: [UInt32: Int] = [:]
 
     init(
-        key: JobKey, batch: BatchID, conduct: Conduct, duration: Duration, language: String, first: JobKey? = nil,
+        key: JobKey, batch: BatchID, behaviour: Behaviour, duration: Duration, language: String, first: JobKey? = nil,
         mayBeGone: Bool
     ) {
         self.key = key
         self.batch = batch
-        self.conduct = conduct
+        self.behaviour = behaviour
         self.duration = duration
         self.language = language
         self.first = first

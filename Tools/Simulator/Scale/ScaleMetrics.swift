@@ -69,7 +69,7 @@ package struct ScaleMetrics: Sendable {
     package static let ratioTarget = 1.03
     package static let duplicateTarget = 0.001
     /// The makespan with sick machines, relative to that of the healthy ones alone.
-    package static let sickRatioTarget: Double = 1.05
+    package static let degradedRatioTarget: Double = 1.05
 
     /// The targets that were missed, and what must never happen, in a few words each.
     ///

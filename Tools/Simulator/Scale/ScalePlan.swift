@@ -5,7 +5,7 @@ internal import ClusterModel
 /// A cluster and its work.
 package struct ScalePlan: Sendable, CustomStringConvertible {
     /// How a machine that keeps gossiping fails to serve.
-    package enum Sickness: Hashable, Sendable, CaseIterable {
+    package enum Degradation: Hashable, Sendable, CaseIterable {
         /// No coordination message reaches or leaves it.
         case tcpDown
         /// Its first commit never returns.
@@ -18,7 +18,7 @@ package struct ScalePlan: Sendable, CustomStringConvertible {
         /// Work that a slot does in a second.
         package var speed: Double
         /// What is wrong with it for the whole run.
-        package var sickness: Sickness?
+        package var degradation: Degradation?
 
         package init(slots: Int, speed: Double = 1) {
             self.slots = slots
@@ -66,8 +66,8 @@ package struct ScalePlan: Sendable, CustomStringConvertible {
     /// docs/internals/membership.md has them.
     static let freshLoads = 6
     /// How long a change is on its way to each node: joins, leaves and drains; deaths.
-    static let news: (Duration, Duration) = (.milliseconds(300), .milliseconds(1_200))
-    static let deathNews: (Duration, Duration) = (.milliseconds(4_000), .milliseconds(6_500))
+    static let propagationTime: (Duration, Duration) = (.milliseconds(300), .milliseconds(1_200))
+    static let deathDetectionTime: (Duration, Duration) = (.milliseconds(4_000), .milliseconds(6_500))
     /// Nodes that start leave their shards alone for a moment; clients come afterwards, and the time counts from there.
     static let start = Instant.origin + .seconds(3)
     /// From the notice to the end of a machine, and what its node is told of it.
@@ -117,12 +117,12 @@ package struct ScalePlan: Sendable, CustomStringConvertible {
     }
 
     /// `count` of the machines are sick for the whole run. The healthy ones and the clients are those of an `even` plan.
-    package static func sick(nodes: Int, slots: Int, jobs: Int, count: Int, seed: UInt64 = 1) -> ScalePlan {
+    package static func degraded(nodes: Int, slots: Int, jobs: Int, count: Int, seed: UInt64 = 1) -> ScalePlan {
         var plan = even(nodes: nodes - count, slots: slots, jobs: jobs, seed: seed)
         plan.name = "\(count) machines sick"
         for number in 0..<count {
             var machine = Machine(slots: slots)
-            machine.sickness = Sickness.allCases[number % Sickness.allCases.count]
+            machine.degradation = Degradation.allCases[number % Degradation.allCases.count]
             plan.machines.append(machine)
         }
         return plan

@@ -16,10 +16,10 @@ extension ScaleWorld {
         guard let verdict = node.health.review(signs, members: views, at: now) else { return }
         if node.serviceState != .draining { node.serviceState = verdict.isPassedOver ? .failing : .serving }
         if verdict.isPassedOver, !wasPassedOver {
-            if node.machine.sickness == nil { metrics.evictions += 1 } else { metrics.passedOver += 1 }
+            if node.machine.degradation == nil { metrics.evictions += 1 } else { metrics.passedOver += 1 }
             metrics.lastPassedOver = now - ScalePlan.start
         }
-        spread(ScalePlan.news)
+        spread(ScalePlan.propagationTime)
     }
 
     /// A node hears the current list of members.

@@ -46,7 +46,7 @@ extension ScaleWorld {
         let node = serving[chance.number(below: serving.count)]
         node.serviceState = .draining
         node.noticeTime = now
-        spread(ScalePlan.news)
+        spread(ScalePlan.propagationTime)
         queue.insert(.cutOff(node.index), at: now + ScalePlan.notice)
         try hand(.drain(DrainDirective(mode: .leave, deadline: ScalePlan.drainDeadline)), to: node)
     }
@@ -54,14 +54,14 @@ extension ScaleWorld {
     /// The drain has ended: the process leaves, and another machine comes.
     func leave(_ node: ScaleNode) {
         metrics.drains.add((now - (node.noticeTime ?? now)).inSeconds)
-        replace(node, ScalePlan.news)
+        replace(node, ScalePlan.propagationTime)
     }
 
     /// The machine ends whether it is safe or not.
     func cutOff(_ node: ScaleNode) {
         guard !node.isGone else { return }
         metrics.cutOff += 1
-        replace(node, ScalePlan.deathNews)
+        replace(node, ScalePlan.deathDetectionTime)
     }
 
     private func replace(_ node: ScaleNode, _ delay: (Duration, Duration)) {
@@ -72,7 +72,7 @@ extension ScaleWorld {
         metrics.replaced += 1
         spread(delay)
         let fresh = addNode(node.machine)
-        spread(ScalePlan.news)
+        spread(ScalePlan.propagationTime)
         queue.insert(.hearLoads(fresh.index), at: now + chance.uniform(.zero, .seconds(1)))
         for (index, client) in clients.enumerated() where client.node == node.index {
             clients[index].node = fresh.index

@@ -9,7 +9,7 @@ internal import Membership
 internal import Synchronization
 
 /// Placement tables, made once for all nodes that have the same members.
-private final class TableShelf: Sendable {
+private final class TableCache: Sendable {
     private let tables = Mutex<[[PlacementMember]: PlacementTable]>([:])
 
     func table(_ members: [PlacementMember], _ replicas: Int, _ layout: ShardLayout) -> PlacementTable {
@@ -48,7 +48,7 @@ package final class ScaleWorld {
     let plan: ScalePlan
     let mix: JobMix
     let batch: BatchID
-    private let shelf = TableShelf()
+    private let tableCache = TableCache()
     var nodes: [ScaleNode] = []
     var queue = EventQueue<Event>()
     var chance: Chance
@@ -87,8 +87,8 @@ package final class ScaleWorld {
         var configuration = CoordinatorConfiguration(
             node: id, slotCount: machine.slots, replicas: ScalePlan.replicas, isAlone: false,
             seed: plan.seed &+ UInt64(nodes.count))
-        let shelf = shelf
-        configuration.makeTable = { shelf.table($0, $1, $2) }
+        let tableCache = tableCache
+        configuration.makeTable = { tableCache.table($0, $1, $2) }
         configuration.makeKey = { [mix] in mix.key(of: $1, $2) }
         let node = ScaleNode(index: nodes.count, machine: machine, configuration: configuration)
         nodes.append(node)
@@ -134,7 +134,7 @@ package final class ScaleWorld {
             .openBatch(
                 RequestID(0), BatchDraft(name: batch.name, profile: .standard, language: "eng", createdSeconds: 0)))
         // Sick machines come last, and have no clients.
-        let healthyCount = plan.machines.count { $0.sickness == nil }
+        let healthyCount = plan.machines.count { $0.degradation == nil }
         for client in 0..<plan.clientCount {
             clients.append(
                 Client(
@@ -199,7 +199,7 @@ package final class ScaleWorld {
         metrics.steps += 1
         node.isStepping = true
         node.stepNumber += 1
-        if changes > 0, node.machine.sickness == .stalledDisk { return }
+        if changes > 0, node.machine.degradation == .stalledDisk { return }
         var duration = changes == 0 ? ScalePlan.idleStep : ScalePlan.commit + ScalePlan.row * changes
         if plan.stepDelay > .zero { duration += chance.exponential(mean: plan.stepDelay) }
         queue.insert(.committed(node.index), at: now + duration)
@@ -243,8 +243,8 @@ package final class ScaleWorld {
                 if grant.jobs.isEmpty { metrics.refusals += 1 }
             }
             let receiver = ScaleNode.index(peer)
-            guard nodes.indices.contains(receiver), node.machine.sickness != .tcpDown,
-                nodes[receiver].machine.sickness != .tcpDown
+            guard nodes.indices.contains(receiver), node.machine.degradation != .tcpDown,
+                nodes[receiver].machine.degradation != .tcpDown
             else { return }
             let time = now + chance.uniform(ScalePlan.latency, ScalePlan.latency * 3 / 2)
             queue.insert(.message(message, from: node.index, to: receiver), at: time)
@@ -327,7 +327,7 @@ package final class ScaleWorld {
     /// Compares what lies in the ledgers with what should.
     private func inspect() throws(LedgerError) {
         var copies = 0
-        for node in nodes where !node.isGone && node.machine.sickness == nil {
+        for node in nodes where !node.isGone && node.machine.degradation == nil {
             let counts = try node.ledger.counts(batch)
             metrics.pendingLeft += counts.pending
             copies += counts.total

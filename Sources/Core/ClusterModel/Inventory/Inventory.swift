@@ -74,7 +74,7 @@ package struct Inventory: Hashable, Sendable {
     }
 
     /// What `other` would learn from this inventory.
-    package func news(for other: Inventory) -> Inventory {
+    package func changes(for other: Inventory) -> Inventory {
         var copy = other
         return copy.merge(self)
     }

@@ -146,7 +146,7 @@ package struct Adoption: Sendable {
     private func part(_ pages: PageRange, of head: Record, _ known: Known?, like entry: Submission) -> Submission {
         var specification = entry.specification
         specification.pages = pages
-        if NextEpoch.hasBegunAnew(head.epoch) { specification.language = head.specification.language }
+        if NextEpoch.hasRestarted(head.epoch) { specification.language = head.specification.language }
         // The start of the first part's block of epochs: a better result of that part says nothing about the others.
         let epoch = NextEpoch.changedFile(after: head.epoch) - NextEpoch.changedFile(after: 0)
         return submission(specification, epoch: epoch, known, like: entry)

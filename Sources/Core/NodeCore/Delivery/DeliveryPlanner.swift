@@ -103,7 +103,7 @@ package struct DeliveryPlanner: Sendable {
         var wanted: [(delivery: DeliveryTask, grace: Duration)] = []
         var standbyBacklogs: [Standby: Backlog] = [:]
         for entry in waiting {
-            wanted += wishes(entry, snapshot, isLeaving: isLeaving, &standbyBacklogs, at: now)
+            wanted += candidateTasks(entry, snapshot, isLeaving: isLeaving, &standbyBacklogs, at: now)
         }
         seen = standbyBacklogs
         standbys.keep { standbyBacklogs[$0] != nil }
@@ -144,7 +144,7 @@ package struct DeliveryPlanner: Sendable {
     }
 
     /// The orders that one batch needs, each with the time that it should wait.
-    private mutating func wishes(
+    private mutating func candidateTasks(
         _ entry: UndeliveredBatch, _ snapshot: CoordinatorSnapshot, isLeaving: Bool,
         _ standbyBacklogs: inout [Standby: Backlog],
         at now: Instant
@@ -189,19 +189,20 @@ package struct DeliveryPlanner: Sendable {
             own.count += backlog.count
         }
         let tracker: PDFDeliveryTracker = self[id]
-        var wishes: [(delivery: DeliveryTask, grace: Duration)] = []
+        var candidateTasks: [(delivery: DeliveryTask, grace: Duration)] = []
         if isLeaving {
             let isRested: Bool = lastText[id].map { now - $0 >= Self.drainRest } ?? true
             let delivery = DeliveryTask(kind: .text, batch: entry.batch, shards: .all(placement.layout))
-            wishes.append((delivery, isRested ? .zero : timing.timeout))
+            candidateTasks.append((delivery, isRested ? .zero : timing.timeout))
         } else if own.count > 0 {
             let isFull: Bool = own.count - tracker.writtenCount >= Limits.segmentRecordCount
-            wishes.append((DeliveryTask(kind: .text, batch: entry.batch, shards: own.shards), isFull ? .zero : grace))
+            candidateTasks.append(
+                (DeliveryTask(kind: .text, batch: entry.batch, shards: own.shards), isFull ? .zero : grace))
         }
         if own.count > 0, entry.batch.profile.outputs.contains(.pdfLayer) {
             let delivery = DeliveryTask(kind: .pdfs, batch: entry.batch, shards: own.shards)
-            wishes.append((delivery, own.count > tracker.deliveredPDFCount ? .zero : Self.searchInterval))
+            candidateTasks.append((delivery, own.count > tracker.deliveredPDFCount ? .zero : Self.searchInterval))
         }
-        return wishes
+        return candidateTasks
     }
 }

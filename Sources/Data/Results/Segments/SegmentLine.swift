@@ -145,9 +145,9 @@ struct SegmentFields: Decodable {
             case droppedLines = "dropped_lines"
         }
 
-        var care: PageCare? {
+        var enhancement: PageEnhancement? {
             guard let readScale, let readings, let droppedLines else { return nil }
-            return PageCare(scale: readScale, readings: readings, droppedLines: droppedLines)
+            return PageEnhancement(scale: readScale, readings: readings, droppedLines: droppedLines)
         }
 
         var findings: PageFindings? {
@@ -250,7 +250,7 @@ struct SegmentFields: Decodable {
                 let page = read.page
                 var notes = PageNotes(
                     damage: page.damage, isUnread: page.unread == true, hasUnreadInk: page.unreadInk == true,
-                    care: page.care)
+                    enhancement: page.enhancement)
                 notes.take(read.readings)
                 notes.textOrigin = page.textOrigin.flatMap(PageNotes.TextOrigin.init)
                 (notes.member, notes.remark) = (page.member, page.remark)

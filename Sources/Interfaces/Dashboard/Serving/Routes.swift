@@ -155,7 +155,7 @@ struct Routes: Sendable {
 
     /// Server-sent events: the overview now, and at every change.
     private func events() async throws -> Response {
-        guard let news = feed.follow() else {
+        guard let changes = feed.follow() else {
             throw OperationError("too many dashboard tabs are open", hint: "close some", kind: .unavailable)
         }
         let first = try await feed.recent()
@@ -165,7 +165,7 @@ struct Routes: Sendable {
                 // The browser comes back by itself, after so many milliseconds.
                 try await writer.write(ByteBuffer(string: "retry: 2000\n"))
                 try await writer.write(contentsOf: Self.event(first))
-                for await overview in news.cancelOnGracefulShutdown() {
+                for await overview in changes.cancelOnGracefulShutdown() {
                     try await writer.write(contentsOf: Self.event(overview))
                 }
                 try await writer.finish(nil)

@@ -58,21 +58,21 @@ extension API {
     /// Each takes a seat while it runs.
     var routes: [Route] {
         (recognitionRoutes + batchRoutes + jobRoutes + probeRoutes + commandLineRoutes).map { route in
-            var seated: Route = route
-            seated.handle = { call in
+            var limited: Route = route
+            limited.handle = { call in
                 do {
-                    let seat: Seats.Seat? = try seats(for: route)?.take()
-                    defer { withExtendedLifetime(seat) {} }
+                    let permit: Permits.Permit? = try permits(for: route)?.take()
+                    defer { withExtendedLifetime(permit) {} }
                     return try await route.handle(call)
                 } catch {
                     throw OperationError(from: error)
                 }
             }
-            return seated
+            return limited
         }
     }
 
-    private func seats(for route: Route) -> Seats? {
+    private func permits(for route: Route) -> Permits? {
         switch route.body {
         case .none: route.role == nil ? nil : queries
         case .json, .file, .files: transfers

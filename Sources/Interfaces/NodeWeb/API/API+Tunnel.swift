@@ -39,9 +39,9 @@ extension API {
         }
         if role == .operating { try call.role.requireOperator() }
         // The seat of the request ends with its header, and this one with its body.
-        let seat: Seats.Seat = try queries.take()
+        let permit: Permits.Permit = try queries.take()
         let body = ResponseBody { writer in
-            defer { withExtendedLifetime(seat) {} }
+            defer { withExtendedLifetime(permit) {} }
             let frames = Conduit<ByteBuffer>(limit: 4)
             let progress = ReadProgress()
             let tasks = [

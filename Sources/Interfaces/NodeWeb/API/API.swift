@@ -32,11 +32,11 @@ struct API: Sendable {
 
     // Together they leave some of the server's 256 connections to the dashboard and the probes.
     /// Requests with files, and submissions.
-    let transfers = Seats(96, of: "uploads and recognitions")
+    let transfers = Permits(96, of: "uploads and recognitions")
     /// Long polls, lists and remote commands.
-    let queries = Seats(112, of: "queries")
+    let queries = Permits(112, of: "queries")
     /// Each is a child process.
-    let documents = Seats(16, of: "document downloads")
+    let documents = Permits(16, of: "document downloads")
 
     private static let readinessTimeout: Duration = .seconds(1)
 

@@ -21,7 +21,7 @@ final class IncomingFile: Sendable {
     let path: SourceReference
     /// What the caller calls it, without folders and control characters.
     let name: String
-    private let state: Mutex<(descriptor: SystemPackage.FileDescriptor?, room: [Seats.Seat])>
+    private let state: Mutex<(descriptor: SystemPackage.FileDescriptor?, room: [Permits.Permit])>
 
     fileprivate init(path: String, name: String?) throws(Errno) {
         self.path = SourceReference(path: path)
@@ -42,7 +42,7 @@ final class IncomingFile: Sendable {
 
     var isEmpty: Bool { state.withLock { $0.room.isEmpty } }
 
-    fileprivate func append(_ bytes: [UInt8], room: Seats.Seat) throws(Errno) {
+    fileprivate func append(_ bytes: [UInt8], room: Permits.Permit) throws(Errno) {
         try state.withLock { state throws(Errno) in
             state.room.append(room)
             try state.descriptor?.write(all: bytes)
@@ -57,7 +57,7 @@ final class IncomingFiles: Sendable {
     /// Of the body of one request.
     let byteLimit: Int
     private let folder: String
-    private let room: Seats
+    private let room: Permits
     private let count = Atomic<UInt64>(0)
 
     /// What a form may have besides its files.
@@ -76,7 +76,7 @@ final class IncomingFiles: Sendable {
     init(in dataDirectory: String, byteLimit: Int) async throws {
         self.byteLimit = byteLimit
         folder = dataDirectory + "/incoming"
-        room = Seats(max(Self.totalByteLimit, 2 * byteLimit), of: "bytes of uploads")
+        room = Permits(max(Self.totalByteLimit, 2 * byteLimit), of: "bytes of uploads")
         try await BlockingQueue("incoming").run { [folder] in
             do throws(Errno) {
                 try Files.makeFolder(folder, permissions: 0o700)

@@ -18,7 +18,7 @@ protocol RecordConsumer: AnyObject, Sendable {
 }
 
 extension OperationContext {
-    /// Passes every job of a batch to `consumer`, through a `FileSieve`. Returns only if the stream was whole.
+    /// Passes every job of a batch to `consumer`, through a `StalePageFilter`. Returns only if the stream was whole.
     func readRecords(_ request: Ocr_V1_ExportRequest, from admin: AdminClient, into consumer: some RecordConsumer)
         async throws
     {
@@ -26,7 +26,7 @@ extension OperationContext {
             request.after.firstPage > 0 || !request.after.job.isEmpty
             ? try await admin.firstPart(of: request.after.source, in: request.batch) : nil
         let sinkHeader: Ocr_V1_ExportHeader? = try await admin.export(request) { response in
-            var sieve = FileSieve()
+            var sieve = StalePageFilter()
             // A stream that resumes within a file does not repeat the part that tells its version.
             if let first { _ = sieve.pass(first) }
             var rows: UInt64 = 0
@@ -67,7 +67,7 @@ extension OperationContext {
         let results = try await SinkResults(
             at: sink, batch: batch, context: self, expected: expected, isNatural: isNatural, check: consumer.check)
         try consumer.begin(results)
-        var sieve = FileSieve()
+        var sieve = StalePageFilter()
         while let record = try results.merge.next() { try await consumer.take(sieve.pass(record)) }
     }
 

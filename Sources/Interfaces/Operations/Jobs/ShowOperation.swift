@@ -70,14 +70,14 @@ extension OperationContext {
     package func show(_ target: JobTarget, in batch: String?, withTexts: Bool) async throws -> [ShownFile] {
         try await withNode { admin in
             var files: [ShownFile] = []
-            var sieve = FileSieve()
+            var sieve = StalePageFilter()
             for detail in try await admin.jobs(of: target, in: batch, withResults: true) {
                 let record = try ExportRecord(checking: Ocr_V1_ExportRow(detail))
                 if files.last?.batch != record.batch || record.page == nil {
                     let named = record.page == nil ? nil : try await admin.batches(.init()).batch(named: record.batch)
                     files.append(
                         ShownFile(isOneJob: record.job == target.id, isSecondPass: named?.hasImproves ?? false))
-                    sieve = FileSieve()
+                    sieve = StalePageFilter()
                 }
                 files[files.count - 1].jobs.append((detail, record))
                 let current: ExportRecord = record.job == target.id ? record : sieve.pass(record)

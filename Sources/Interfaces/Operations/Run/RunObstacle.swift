@@ -46,7 +46,7 @@ struct RunObstacle {
 }
 
 /// Why a run was given up, with the cause in words.
-enum RunHindrance: Sendable {
+enum RunAbortReason: Sendable {
     /// A source or a second reader.
     case unavailable(String)
     /// A model that is missing or damaged, workers that cannot start, or an option that no node knows.
@@ -65,7 +65,7 @@ struct RunObstacles: Sendable {
 
     /// Says what keeps the batch from its end, and returns it when nothing has ended for as long as `timeout`, or at
     /// once if a fault of the machines affects all that is left.
-    func watch(_ admin: AdminClient) async throws -> RunHindrance {
+    func watch(_ admin: AdminClient) async throws -> RunAbortReason {
         var ended: UInt64 = 0
         var since = ContinuousClock.now
         var said: String?

@@ -339,8 +339,8 @@ private final class RunOperation: Sendable {
         }
     }
 
-    private func failure(_ hindrance: RunHindrance, pending: UInt64) -> OperationError {
-        switch hindrance {
+    private func failure(_ abortReason: RunAbortReason, pending: UInt64) -> OperationError {
+        switch abortReason {
         case .unavailable(let cause): failure(cause, pending: pending)
         case .machine(let problem):
             OperationError(problem.text, hint: "\(problem.action); then rerun the command", kind: .incomplete)
@@ -383,10 +383,10 @@ private final class RunOperation: Sendable {
 
     /// Waits for the end of the batch and writes results meanwhile. Returns why it does not come, where nobody should wait for it
     /// any longer.
-    private func follow(_ batch: String, _ writer: RunWriter, _ admin: AdminClient) async throws -> RunHindrance? {
+    private func follow(_ batch: String, _ writer: RunWriter, _ admin: AdminClient) async throws -> RunAbortReason? {
         let obstacles = RunObstacles(batch: batch, timeout: request.timeout, report: context.report)
         defer { context.report(.phaseEnded) }
-        return try await withThrowingTaskGroup(of: RunHindrance?.self) { group in
+        return try await withThrowingTaskGroup(of: RunAbortReason?.self) { group in
             group.addTask { [self] in
                 try await awaitEnd(batch, writer, admin)
                 return nil

@@ -135,11 +135,11 @@ struct DrainCall: Sendable {
         _ response: StreamingClientResponse<Ocr_V1_DrainProgress>
     ) async throws -> Ocr_V1_DrainProgress? {
         var last: Ocr_V1_DrainProgress?
-        var news = DrainNews()
+        var progressFilter = DrainProgressFilter()
         do {
             for try await progress in response.messages {
                 if progress.node.isEmpty { last = progress }
-                show(progress, isNews: news.isNews(progress))
+                show(progress, isNew: progressFilter.isNew(progress))
             }
         } catch  where last?.finished == true {
             // A node whose shutdown hangs exits right after its verdict.
@@ -147,7 +147,7 @@ struct DrainCall: Sendable {
         return last
     }
 
-    private func show(_ progress: Ocr_V1_DrainProgress, isNews: Bool) {
+    private func show(_ progress: Ocr_V1_DrainProgress, isNew: Bool) {
         if isJSON {
             Output.resultLine(document(progress).line)
             return
@@ -165,7 +165,7 @@ struct DrainCall: Sendable {
             : "\(HumanText.count(progress.jobsLeft)) jobs and \(HumanText.count(progress.resultsLeft)) results only on this node"
                 + (progress.filesLeft > 0 ? ", \(HumanText.count(progress.filesLeft)) files" : "")
         let text = "\(progress.phase): \(progress.running) running, \(rest)\(left)"
-        if Terminal.isInteractive(STDERR_FILENO) { Output.draw(text) } else if isNews { Output.message(text) }
+        if Terminal.isInteractive(STDERR_FILENO) { Output.draw(text) } else if isNew { Output.message(text) }
     }
 
     private func document(_ progress: Ocr_V1_DrainProgress) -> JSONValue {
@@ -185,12 +185,12 @@ struct DrainCall: Sendable {
 }
 
 /// What of a drain's progress is worth a line in a log: another phase, and a sign of life now and then.
-private struct DrainNews {
+private struct DrainProgressFilter {
     private static let interval = Duration.seconds(5)
     private var phase = ""
     private var latest = ContinuousClock.now
 
-    mutating func isNews(_ progress: Ocr_V1_DrainProgress) -> Bool {
+    mutating func isNew(_ progress: Ocr_V1_DrainProgress) -> Bool {
         guard progress.phase != phase || .now - latest >= Self.interval else { return false }
         phase = progress.phase
         latest = .now

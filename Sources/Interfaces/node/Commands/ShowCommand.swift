@@ -207,13 +207,16 @@ package struct ShowCommand: AsyncParsableCommand {
     }
 
     /// "enlarged 2 ×", "read 3 times", "3 lines of dirt left out".
-    private static func care(_ care: PageCare) -> [String] {
+    private static func enhancement(_ enhancement: PageEnhancement) -> [String] {
         var parts: [String] = []
-        if care.scale > 1 { parts.append("enlarged \(Int(care.scale.rounded())) ×") }
-        if care.scale < 1 { parts.append("reduced to \(Int((care.scale * 100).rounded())) %") }
-        if care.readings > 1 { parts.append(care.readings == 2 ? "read again" : "read \(care.readings) times") }
-        if care.droppedLines > 0 {
-            parts.append("\(care.droppedLines) \(care.droppedLines == 1 ? "line" : "lines") of noise removed")
+        if enhancement.scale > 1 { parts.append("enlarged \(Int(enhancement.scale.rounded())) ×") }
+        if enhancement.scale < 1 { parts.append("reduced to \(Int((enhancement.scale * 100).rounded())) %") }
+        if enhancement.readings > 1 {
+            parts.append(enhancement.readings == 2 ? "read again" : "read \(enhancement.readings) times")
+        }
+        if enhancement.droppedLines > 0 {
+            parts.append(
+                "\(enhancement.droppedLines) \(enhancement.droppedLines == 1 ? "line" : "lines") of noise removed")
         }
         return parts
     }
@@ -227,7 +230,7 @@ package struct ShowCommand: AsyncParsableCommand {
                 if findings.skewDegrees != 0 { parts.append("deskewed by \(findings.skewDegrees)°") }
                 if let script = findings.script { parts.append("script \(script)") }
             }
-            if let care = page.notes.care { parts += Self.care(care) }
+            if let enhancement = page.notes.enhancement { parts += Self.enhancement(enhancement) }
             parts += Self.readings(page.notes)
             return parts.isEmpty ? nil : ("page \(first + index)", parts.joined(separator: ", "))
         }

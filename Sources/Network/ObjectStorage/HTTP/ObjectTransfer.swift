@@ -90,7 +90,7 @@ package final class ObjectTransfer: @unchecked Sendable {
                     close()
                     return nil
                 }
-                fault = StoreFault(CutShort(received: offset, said: total))
+                fault = StoreFault(TruncatedBody(received: offset, said: total))
             } catch let error as StoreError {
                 close()
                 throw error

@@ -203,7 +203,7 @@ package final class StoreClient: Sendable {
                     }
                 }
                 if let said = opened.contentLength, said != bytes.count {
-                    throw CutShort(received: Int64(bytes.count), said: said)
+                    throw TruncatedBody(received: Int64(bytes.count), said: said)
                 }
                 guard let verdict = origin.verdict(ofWhole: bytes) else {
                     run.succeed(gates.budget(opened.endpoint))
@@ -243,7 +243,7 @@ package final class StoreClient: Sendable {
             guard let turn = await gates.enter(prepared.endpoint) else {
                 throw StoreError(.cancelled, "\(origin.name): cancelled")
             }
-            if let end = gates.pauseEnd(of: prepared.endpoint, at: options.retry.now()), run.isNews(pauseEnd: end) {
+            if let end = gates.pauseEnd(of: prepared.endpoint, at: options.retry.now()), run.isNew(pauseEnd: end) {
                 _ = consume turn
                 try await run.sitOut(until: end, of: origin.name, at: prepared.endpoint)
                 continue
@@ -283,7 +283,7 @@ package final class StoreClient: Sendable {
 }
 
 /// A body that ended before its announced end.
-struct CutShort: Error {
+struct TruncatedBody: Error {
     let received: Int64
     let said: Int64
 }
@@ -310,7 +310,7 @@ struct StoreFault: Sendable {
 
     private static func text(_ error: any Error) -> (String, isTimeout: Bool) {
         switch error {
-        case let error as CutShort:
+        case let error as TruncatedBody:
             return ("the transfer ended after \(error.received) of \(error.said) bytes", false)
         case let error as HTTPClientError:
             switch error {
@@ -390,7 +390,7 @@ struct RetryRun: Sendable {
         }
     }
 
-    func isNews(pauseEnd end: ContinuousClock.Instant) -> Bool { pauseEnd.map { $0 < end } ?? true }
+    func isNew(pauseEnd end: ContinuousClock.Instant) -> Bool { pauseEnd.map { $0 < end } ?? true }
 
     /// Waits until a server wants to be asked again, or throws when that is too far off.
     mutating func sitOut(

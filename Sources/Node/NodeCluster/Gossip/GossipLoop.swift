@@ -51,10 +51,10 @@ struct MemberNames {
 /// Runs a `Membership` core on its own OS thread.
 package final class GossipLoop: Sendable {
     /// Work for every second. It runs on the gossip thread and must not wait.
-    package typealias Chore = @Sendable (Membership) -> Void
+    package typealias PeriodicTask = @Sendable (Membership) -> Void
 
     private enum Item: Sendable {
-        case chore(Chore)
+        case periodicTask(PeriodicTask)
         case input(MembershipInput)
         case keyring(Keyring)
         /// Called with nil when the loop has ended.
@@ -74,7 +74,7 @@ package final class GossipLoop: Sendable {
     private static let turnDatagramCount = 4_096
 
     /// Chores run in the first turn after the lower bound, so as a rule with a probe and without a wake-up of their own.
-    private static let choreInterval: ClosedRange<Duration> = .milliseconds(800)...(.milliseconds(1_200))
+    private static let periodicTaskInterval: ClosedRange<Duration> = .milliseconds(800)...(.milliseconds(1_200))
 
     private let socket: DatagramSocket
     private let hooks: GossipHooks
@@ -112,10 +112,10 @@ package final class GossipLoop: Sendable {
     package func replace(keyring: Keyring) { put(.keyring(keyring)) }
 
     /// Runs a chore at once, and then about every second until the loop ends.
-    package func add(chore: @escaping Chore) { put(.chore(chore)) }
+    package func add(periodicTask: @escaping PeriodicTask) { put(.periodicTask(periodicTask)) }
 
     /// As `post`, for a chore: the loop is awake.
-    package func postFromChore(_ input: MembershipInput) { shared.withLock { $0.items.append(.input(input)) } }
+    package func postFromPeriodicTask(_ input: MembershipInput) { shared.withLock { $0.items.append(.input(input)) } }
 
     private func put(_ item: Item) {
         shared.withLock { if !$0.hasEnded { $0.items.append(item) } }
@@ -198,8 +198,8 @@ package final class GossipLoop: Sendable {
         defer { buffer.deallocate() }
         // Addresses whose latest datagram was sealed with another key than the one in use.
         var lagging: [Endpoint: ClusterKey] = [:]
-        var chores: [Chore] = []
-        var lastChores = now
+        var periodicTasks: [PeriodicTask] = []
+        var lastPeriodicTasks = now
         while true {
             for item in shared.withLock({ shared in
                 defer { shared.items = [] }
@@ -213,9 +213,9 @@ package final class GossipLoop: Sendable {
                     primary = keyring.primary
                     lagging = [:]
                 case .inspect(let read): read((core, counts))
-                case .chore(let chore):
-                    chores.append(chore)
-                    chore(core)
+                case .periodicTask(let periodicTask):
+                    periodicTasks.append(periodicTask)
+                    periodicTask(core)
                 }
             }
             receive(into: buffer, &core, &counts, &opener, &effects) { source, key in
@@ -232,12 +232,12 @@ package final class GossipLoop: Sendable {
             if isChanged { hooks.onMembers(core.members) }
             effects.removeAll(keepingCapacity: true)
             hooks.onTurn(core, time)
-            if time - lastChores >= Self.choreInterval.lowerBound {
-                lastChores = time
-                for chore in chores { chore(core) }
+            if time - lastPeriodicTasks >= Self.periodicTaskInterval.lowerBound {
+                lastPeriodicTasks = time
+                for periodicTask in periodicTasks { periodicTask(core) }
             }
             guard shared.withLock({ $0.items.isEmpty }) else { continue }
-            let latest = lastChores + Self.choreInterval.upperBound
+            let latest = lastPeriodicTasks + Self.periodicTaskInterval.upperBound
             socket.wait(timeout: max(.zero, min(core.nextDeadline ?? latest, latest) - now))
         }
     }

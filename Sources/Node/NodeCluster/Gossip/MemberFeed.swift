@@ -18,9 +18,9 @@ package final class MemberFeed: Sendable {
     private struct State {
         var views: [NodeID: MemberView] = [:]
         var isOpen: Bool
-        var news = MemberNews()
+        var memberChanges = MemberChangeTracker()
         /// The membership core's digest and count of load news at the latest refresh, and when that was.
-        var refreshed: (digest: UInt64, loadNews: UInt64, at: Instant)?
+        var refreshed: (digest: UInt64, loadUpdates: UInt64, at: Instant)?
         var isStopped = false
     }
 
@@ -65,12 +65,12 @@ package final class MemberFeed: Sendable {
     private func refresh(_ core: Membership) {
         let time = now()
         let isDue = state.withLock { state in
-            if let last = state.refreshed, last.digest == core.digest, last.loadNews == core.loadNewsCount,
-                time - last.at < Self.idleInterval, !state.news.isHoldingBack
+            if let last = state.refreshed, last.digest == core.digest, last.loadUpdates == core.loadUpdateCount,
+                time - last.at < Self.idleInterval, !state.memberChanges.isHoldingBack
             {
                 return false
             }
-            state.refreshed = (core.digest, core.loadNewsCount, time)
+            state.refreshed = (core.digest, core.loadUpdateCount, time)
             return !state.isStopped
         }
         guard isDue else { return }
@@ -80,7 +80,7 @@ package final class MemberFeed: Sendable {
             guard let metrics = member.load?.metrics else { continue }
             costs.note(MachineCost(perHour: metrics.costPerHour, spent: metrics.costSoFar), of: member.identity.id)
         }
-        tell(.loads(MemberNews.loads(members, at: time), stretch: core.gossipStretch))
+        tell(.loads(MemberChangeTracker.loads(members, at: time), stretch: core.gossipStretch))
     }
 
     /// The first join has succeeded, or was looked for for long enough.
@@ -102,7 +102,9 @@ package final class MemberFeed: Sendable {
         // Told under the lock: two threads must not tell in another order than they have looked.
         state.withLock { state in
             guard state.isOpen, !state.views.isEmpty else { return }
-            if let news = state.news.take(Array(state.views.values), at: now()) { tell(news) }
+            if let memberChanges = state.memberChanges.take(Array(state.views.values), at: now()) {
+                tell(memberChanges)
+            }
         }
     }
 

@@ -5,7 +5,7 @@ import FoundationEssentials
 import Wire
 
 package enum ContentCodec {
-    package static func encode(_ letter: ContentLetter) -> Ocr_V1_ContentsRequest {
+    package static func encode(_ letter: ContentMessage) -> Ocr_V1_ContentsRequest {
         var message = Ocr_V1_ContentsRequest()
         message.wanted = letter.wanted.map { Data($0.bits.bytes) }
         message.notes = letter.notes.map(encode)
@@ -13,7 +13,7 @@ package enum ContentCodec {
     }
 
     /// Throws for more than `Limits.contentCallCount` of either kind, and for keys of another length.
-    package static func decode(_ message: Ocr_V1_ContentsRequest) throws -> ContentLetter {
+    package static func decode(_ message: Ocr_V1_ContentsRequest) throws -> ContentMessage {
         guard message.wanted.count <= Limits.contentCallCount, message.notes.count <= Limits.contentCallCount else {
             throw OperationError.badUsage("at most \(Limits.contentCallCount) content digests are allowed per call")
         }
@@ -22,7 +22,7 @@ package enum ContentCodec {
         guard wanted.count == message.wanted.count, notes.count == message.notes.count else {
             throw OperationError.badUsage("invalid content or job keys")
         }
-        return ContentLetter(wanted: wanted, notes: notes)
+        return ContentMessage(wanted: wanted, notes: notes)
     }
 
     package static func encode(found: [ContentNote]) -> Ocr_V1_ContentsResponse {

@@ -27,7 +27,7 @@ struct DeduplicationParts: Sendable {
     private static let holderCount = 2
 
     func dependencies(names: ModelNames) -> DeduplicationDependencies {
-        let post = ContentPost { await call($0, $1) }
+        let post = ContentSender { await call($0, $1) }
         return DeduplicationDependencies(
             node: node, engine: Recogniser.engineVersion, models: { names.models(of: $0, profile: $1) },
             learn: { names.learn($0, of: $1, profile: $2) }, home: { home(of: $0) },
@@ -42,7 +42,7 @@ struct DeduplicationParts: Sendable {
         loop.snapshot.flatMap { content.home(among: $0.placement.alive) }
     }
 
-    private func call(_ letter: ContentLetter, _ peer: NodeID) async -> [ContentNote]? {
+    private func call(_ letter: ContentMessage, _ peer: NodeID) async -> [ContentNote]? {
         guard let cluster = cluster.value, let endpoint = cluster.feed.endpoint(of: peer) else { return nil }
         let answer = await cluster.clients.ask(
             PeerMethod.Contents.self, ContentCodec.encode(letter), at: endpoint, member: peer, timeout: Self.callTimeout

@@ -179,7 +179,7 @@ package final class Deduplicator: @unchecked Sendable {
 
     /// An assignment has ended, however. Its result, where it has one, is what the next job with the same image gets.
     func ended(_ assignment: Assignment, _ outcome: WorkOutcome) {
-        var news: (content: ContentKey, result: KnownResult, isOwn: Bool)?
+        var changes: (content: ContentKey, result: KnownResult, isOwn: Bool)?
         if case .recognised(let stored) = outcome, let result = try? ResultCodec.decode(stored.body),
             // What could not be read once may be read another time.
             result.unreadPageCount == 0
@@ -187,7 +187,7 @@ package final class Deduplicator: @unchecked Sendable {
             let (pages, language) = (assignment.specification.pages, assignment.specification.language)
             let known = KnownResult(
                 job: assignment.key, pages: pages, language: language, recordDigest: stored.digest, body: stored.body)
-            news = (ContentKeys.key(of: result, pages: pages, language: language), known, result.reused == nil)
+            changes = (ContentKeys.key(of: result, pages: pages, language: language), known, result.reused == nil)
             if result.reused == nil { dependencies.learn(result.models, language, assignment.profile) }
         }
         locked {
@@ -195,15 +195,15 @@ package final class Deduplicator: @unchecked Sendable {
                 foundByteCount -= entry.found?.body.count ?? 0
                 if entry.isFirst, let content = entry.content { underWay.remove(content) }
             }
-            if let news {
-                recent.note(news.content, news.result)
-                index.note(news.content, news.result.job)
+            if let changes {
+                recent.note(changes.content, changes.result)
+                index.note(changes.content, changes.result.job)
             }
             condition.broadcast()
         }
-        if let news { journal?.append(ContentNote(content: news.content, job: news.result.job)) }
-        if let news, news.isOwn, let home = dependencies.home(news.content), home != dependencies.node {
-            dependencies.tell(ContentNote(content: news.content, job: news.result.job), home)
+        if let changes { journal?.append(ContentNote(content: changes.content, job: changes.result.job)) }
+        if let changes, changes.isOwn, let home = dependencies.home(changes.content), home != dependencies.node {
+            dependencies.tell(ContentNote(content: changes.content, job: changes.result.job), home)
         }
     }
 
@@ -226,7 +226,7 @@ package final class Deduplicator: @unchecked Sendable {
     // MARK: Other nodes
 
     /// The answer to another node's questions; what it tells is remembered.
-    package func answer(_ letter: ContentLetter) -> [ContentNote] {
+    package func answer(_ letter: ContentMessage) -> [ContentNote] {
         locked {
             for note in letter.notes { index.note(note.content, note.job) }
             return letter.wanted.compactMap { content in

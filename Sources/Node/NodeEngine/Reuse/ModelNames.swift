@@ -14,12 +14,12 @@ package final class ModelNames: Sendable {
 
     private struct State {
         /// As results said: a model may bring others that the specification does not name.
-        var learned: [Wish: String] = [:]
-        var computed: [Wish: Computed] = [:]
+        var learned: [Requirement: String] = [:]
+        var computed: [Requirement: Computed] = [:]
         var lineModel: (location: LineModelLocation, digest: String)?
     }
 
-    private struct Wish: Hashable {
+    private struct Requirement: Hashable {
         let language: String
         let set: Profile.ModelSet
     }
@@ -64,7 +64,7 @@ package final class ModelNames: Sendable {
             guard let directory = directory(of: set) else { return nil }
             return models(LanguageCandidates.names(language, in: directory), set, withDetector: true)
         }
-        if let learned = state.withLock({ $0.learned[Wish(language: language, set: set)] }) {
+        if let learned = state.withLock({ $0.learned[Requirement(language: language, set: set)] }) {
             return profile.needsDetector ? models([], set, withDetector: true).map { "\(learned),\($0)" } : learned
         }
         return LanguageSpecification.names(in: language).flatMap {
@@ -75,10 +75,10 @@ package final class ModelNames: Sendable {
     /// The detector of orientation and script is always that of the ordinary models.
     private func models(_ names: [String], _ set: Profile.ModelSet, withDetector: Bool) -> String? {
         var parts: [String] = []
-        let wishes = names.map { Wish(language: $0, set: set) }
-        for wish in wishes + (withDetector ? [Wish(language: "osd", set: .fast)] : []) {
-            guard let digest = digest(of: wish) else { return nil }
-            parts.append("\(wish.language):\(digest)")
+        let requirements = names.map { Requirement(language: $0, set: set) }
+        for requirement in requirements + (withDetector ? [Requirement(language: "osd", set: .fast)] : []) {
+            guard let digest = digest(of: requirement) else { return nil }
+            parts.append("\(requirement.language):\(digest)")
         }
         return parts.joined(separator: ",")
     }
@@ -91,22 +91,22 @@ package final class ModelNames: Sendable {
         let models: String = models.split(separator: ",").dropLast(otherCount).joined(separator: ",")
         state.withLock { state in
             if state.learned.count >= Self.learnedCount { state.learned = [:] }
-            state.learned[Wish(language: language, set: profile.models)] = models
+            state.learned[Requirement(language: language, set: profile.models)] = models
         }
     }
 
     /// The digest of one model; nil when it is not there. Blocks while it is read.
     package func digest(of language: String, _ set: Profile.ModelSet) -> String? {
-        digest(of: Wish(language: language, set: set))
+        digest(of: Requirement(language: language, set: set))
     }
 
-    private func digest(of wish: Wish) -> String? {
-        guard let directory = directory(of: wish.set),
-            let facts = ModelDirectory.facts(of: wish.language, in: directory)
+    private func digest(of requirement: Requirement) -> String? {
+        guard let directory = directory(of: requirement.set),
+            let facts = ModelDirectory.facts(of: requirement.language, in: directory)
         else { return nil }
-        if let known = state.withLock({ $0.computed[wish] }), known.facts == facts { return known.digest }
-        guard let digest = try? ModelDirectory.digest(of: wish.language, in: directory) else { return nil }
-        state.withLock { $0.computed[wish] = Computed(facts: facts, digest: digest) }
+        if let known = state.withLock({ $0.computed[requirement] }), known.facts == facts { return known.digest }
+        guard let digest = try? ModelDirectory.digest(of: requirement.language, in: directory) else { return nil }
+        state.withLock { $0.computed[requirement] = Computed(facts: facts, digest: digest) }
         return digest
     }
 }

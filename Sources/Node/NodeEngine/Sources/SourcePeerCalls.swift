@@ -43,7 +43,7 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
                 switch chunk.kind {
                 case .header(let header): isWanted = consumer.begin(try SourceDescription(header))
                 case .bytes(let bytes): isWanted = bytes.withUnsafeBytes { consumer.take($0) }
-                case nil: throw SenselessMessage()
+                case nil: throw InvalidMessage()
                 }
                 guard isWanted else { throw NoMoreWanted() }
             }
@@ -177,14 +177,14 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
 
 /// The consumer, or the sender, wants no more of a stream.
 private struct NoMoreWanted: Error {}
-private struct SenselessMessage: Error {}
+private struct InvalidMessage: Error {}
 
 extension SourceDescription {
     /// Throws for a size that cannot be or a digest of a wrong length.
     fileprivate init(_ header: Ocr_V1_SourceHeader) throws {
-        guard let byteCount = Int64(exactly: header.byteCount) else { throw SenselessMessage() }
+        guard let byteCount = Int64(exactly: header.byteCount) else { throw InvalidMessage() }
         let digest = header.hasSha256 ? SourceDigest(bytes: Array(header.sha256)) : nil
-        if header.hasSha256, digest == nil { throw SenselessMessage() }
+        if header.hasSha256, digest == nil { throw InvalidMessage() }
         self.init(byteCount: byteCount, modifiedNanoseconds: header.modifiedNanoseconds, digest: digest)
     }
 }

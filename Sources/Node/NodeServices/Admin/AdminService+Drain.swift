@@ -39,7 +39,7 @@ extension AdminService {
             if request.dryRun { return try await write(try await forecast(request, refusal)) }
             if let refusal { throw refusal }
             await drainControl.begin(
-                DrainWish(
+                DrainParameters(
                     mode: request.restart ? .restart : .leave, deadline: deadline(of: request),
                     endsAtDeadline: request.force,
                     isUsualDeadline: !request.hasDeadlineMs, reason: request.reason),

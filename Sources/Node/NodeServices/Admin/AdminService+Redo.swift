@@ -10,7 +10,7 @@ import NodeSupport
 import Wire
 
 /// What somebody wants to have recognised again, and how.
-package struct RedoWish: Hashable, Sendable {
+package struct RedoParameters: Hashable, Sendable {
     package let belowConfidence: Float
     /// Nil: each job keeps its own.
     package let language: String?
@@ -80,8 +80,8 @@ extension AdminService {
             let reading = try await admissions.read(language: request.language, models: .fast)
             if reading.complaint == nil { request.language = reading.specification }
         }
-        let wish = try RedoWish(request)
-        guard request.jobs.isEmpty else { return try await redo(request.jobs, wish, request.dryRun, response) }
+        let parameters = try RedoParameters(request)
+        guard request.jobs.isEmpty else { return try await redo(request.jobs, parameters, request.dryRun, response) }
         let named = try await own.batches(named: request.hasBatch ? request.batch : nil)
         if request.hasBatch, let batch = named.first, let first = batch.improves {
             throw OperationError.refused(
@@ -90,24 +90,29 @@ extension AdminService {
         }
         let firsts = named.filter { $0.improves == nil }
         for batch in firsts {
-            if let reader = wish.reader { try await require(reader: reader, language: wish.language ?? batch.language) }
-            try await checkModels(for: wish, of: batch)
+            if let reader = parameters.reader {
+                try await require(reader: reader, language: parameters.language ?? batch.language)
+            }
+            try await checkModels(for: parameters, of: batch)
         }
-        for batch in firsts where wish.language != nil || request.hasBatch || firsts.count == 1 || wish.usesBestModels {
-            let language = wish.language ?? batch.language
-            if let complaint = try await admissions.complaint(about: language, models: wish.profile(of: batch).models) {
+        for batch in firsts
+        where parameters.language != nil || request.hasBatch || firsts.count == 1 || parameters.usesBestModels {
+            let language = parameters.language ?? batch.language
+            if let complaint = try await admissions.complaint(
+                about: language, models: parameters.profile(of: batch).models)
+            {
                 throw OperationError.refused("language-not-installed", complaint.message, hint: complaint.hint)
             }
         }
         let survey = try await questions.survey()
         guard survey.coversAllShards else { throw questions.incomplete(survey, "nothing was changed") }
         for first in firsts {
-            var pass = try await SecondPass(of: first, wish, isDryRun: request.dryRun, self)
+            var pass = try await SecondPass(of: first, parameters, isDryRun: request.dryRun, self)
             var part = Ocr_V1_PeerExportRequest()
             part.batch = first.id.name
             part.generation = first.id.generation
             part.outcomes = [Outcome.done.name]
-            part.belowConfidence = wish.belowConfidence
+            part.belowConfidence = parameters.belowConfidence
             try await questions.merged(part, questions.chosenNodes(survey)) { row in
                 if try await pass.take(row) { try await response.write(pass.progress) }
             }
@@ -118,15 +123,15 @@ extension AdminService {
     }
 
     /// Throws where this node lacks a model that the wish needs besides those of its languages.
-    func checkModels(for wish: RedoWish, of first: Batch) async throws {
-        if wish.changesPages { try await admissions.requireModels(for: wish.profile(of: first)) }
+    func checkModels(for parameters: RedoParameters, of first: Batch) async throws {
+        if parameters.changesPages { try await admissions.requireModels(for: parameters.profile(of: first)) }
     }
 }
 
 /// The submission of one batch's poor results, a chunk at a time.
 struct SecondPass {
     private let first: Batch
-    private let wish: RedoWish
+    private let parameters: RedoParameters
     private let profile: Profile
     private let isDryRun: Bool
     private let service: AdminService
@@ -136,16 +141,17 @@ struct SecondPass {
     private var complaints: [String: String] = [:]
     var progress = Ocr_V1_RedoProgress()
 
-    init(of first: Batch, _ wish: RedoWish, isDryRun: Bool, _ service: AdminService) async throws {
+    init(of first: Batch, _ parameters: RedoParameters, isDryRun: Bool, _ service: AdminService) async throws {
         self.first = first
-        self.wish = wish
+        self.parameters = parameters
         self.isDryRun = isDryRun
         self.service = service
-        profile = wish.profile(of: first)
+        profile = parameters.profile(of: first)
         try await service.admissions.requireReleases(for: profile)
         progress.batch = first.id.name
-        progress.secondBatch = wish.name(of: first)
-        second = try await service.own.secondPasses(of: [first.id]).last { $0.id.name == wish.name(of: first) }?.id
+        progress.secondBatch = parameters.name(of: first)
+        second = try await service.own.secondPasses(of: [first.id]).last { $0.id.name == parameters.name(of: first) }?
+            .id
     }
 
     /// Takes a job; returns whether a chunk was submitted.
@@ -163,7 +169,7 @@ struct SecondPass {
     mutating func take(_ job: JobSpecification, filePageCount: Int?) async throws -> Bool {
         var specification = job
         progress.found += 1
-        let language = wish.language ?? specification.language
+        let language = parameters.language ?? specification.language
         guard language != specification.language || profile != first.jobProfile else {
             progress.same += 1
             return false
@@ -220,7 +226,7 @@ struct SecondPass {
 
     private func open() async throws -> BatchID {
         let draft = BatchDraft(
-            name: wish.name(of: first), profile: profile, language: wish.language ?? first.language,
+            name: parameters.name(of: first), profile: profile, language: parameters.language ?? first.language,
             createdSeconds: Int64(Date().timeIntervalSince1970), improves: first.id)
         switch try await service.changes.reply({ .openBatch($0, draft) }) {
         case .batch(.opened(let batch, _)): return batch.id

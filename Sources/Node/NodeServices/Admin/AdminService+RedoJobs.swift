@@ -10,7 +10,8 @@ extension AdminService {
     /// Has named jobs recognised again, whatever their confidence. Each joins the second pass of its batch that was made in the same
     /// way.
     package func redo(
-        _ jobs: [String], _ wish: RedoWish, _ isDryRun: Bool, _ response: GRPCCore.RPCWriter<Ocr_V1_RedoProgress>
+        _ jobs: [String], _ parameters: RedoParameters, _ isDryRun: Bool,
+        _ response: GRPCCore.RPCWriter<Ocr_V1_RedoProgress>
     ) async throws {
         guard jobs.count <= Limits.lookUpCount else {
             throw OperationError.badUsage("at most \(Limits.lookUpCount) jobs can be specified at once")
@@ -28,12 +29,14 @@ extension AdminService {
             guard first.improves == nil else {
                 throw OperationError.refused("second-pass", "the batch \(name) is a second pass itself")
             }
-            try await checkModels(for: wish, of: first)
-            let language = wish.language ?? details[0].line.language
-            if let complaint = try await admissions.complaint(about: language, models: wish.profile(of: first).models) {
+            try await checkModels(for: parameters, of: first)
+            let language = parameters.language ?? details[0].line.language
+            if let complaint = try await admissions.complaint(
+                about: language, models: parameters.profile(of: first).models)
+            {
                 throw OperationError.refused("language-not-installed", complaint.message, hint: complaint.hint)
             }
-            var pass = try await SecondPass(of: first, wish, isDryRun: isDryRun, self)
+            var pass = try await SecondPass(of: first, parameters, isDryRun: isDryRun, self)
             for detail in details {
                 let result = try? ResultCodec.decode(Array(detail.result), withOutputs: false)
                 _ = try await pass.take(

@@ -60,7 +60,7 @@ package final class CloudNotices: Service {
             // A machine that is taken away does not come back with its data.
             if drainControl.departure.mode == .restart { _ = drainControl.cancel() }
             await drainControl.begin(
-                DrainWish(
+                DrainParameters(
                     deadline: settings.deadline(within: left), endsAtDeadline: true, isFinal: true,
                     reason: notice.reason))
         case .caution(let text):

@@ -73,7 +73,7 @@ package final class DrainControl: Sendable {
     }
 
     /// Begins a drain, or changes the deadline of the one that is under way. Without another node it stops the process.
-    package func begin(_ requested: DrainWish, purpose: DeparturePurpose = DeparturePurpose()) async {
+    package func begin(_ requested: DrainParameters, purpose: DeparturePurpose = DeparturePurpose()) async {
         self.requested.withLock { current in
             if purpose.stopsCluster { current.purpose.stopsCluster = true }
             if purpose.isIdle { current.purpose.isIdle = true }
@@ -81,17 +81,17 @@ package final class DrainControl: Sendable {
         let remaining = await remainingNodes()
         let spooling = requested.mode == .leave ? self.spooling : nil
         let begun = departure.begin(requested, remaining: remaining, spools: spooling != nil)
-        let deadline = begun.wish.deadline
+        let deadline = begun.parameters.deadline
         let reason = requested.reason.isEmpty ? "" : ": \(requested.reason)"
         guard remaining > 0 else {
             logger.info("stopping within \(deadline)\(reason)")
             departure.request(within: deadline)
             return
         }
-        loop.post(.drain(DrainDirective(mode: begun.wish.mode, deadline: deadline)))
+        loop.post(.drain(DrainDirective(mode: begun.parameters.mode, deadline: deadline)))
         if begun.isNew {
             logger.info("draining within \(deadline), \(remaining) nodes remain\(reason)")
-            if begun.wish.mode == .leave { serviceState.note(isDraining: true) }
+            if begun.parameters.mode == .leave { serviceState.note(isDraining: true) }
             if let spooling { Task { await spool(spooling, begun.number, within: deadline) } }
         }
         departure.checkAtDeadline()

@@ -22,7 +22,7 @@ extension ClusterQuestions {
     }
 
     /// What comes from one of them, by its number.
-    private enum SearchNews: Sendable {
+    private enum SearchEvent: Sendable {
         case indexing(node: Int, missing: UInt64)
         case end(node: Int, SearchPart)
     }
@@ -147,7 +147,7 @@ extension ClusterQuestions {
         tell: (UInt64) async throws -> Void
     ) async throws -> [SearchPart] {
         var lists: [SearchPart] = Array(repeating: SearchPart(), count: nodes.count)
-        let (news, maker) = AsyncStream.makeStream(of: SearchNews.self)
+        let (changes, maker) = AsyncStream.makeStream(of: SearchEvent.self)
         try await withThrowingTaskGroup(of: Void.self) { group in
             for (index, (node, shards)) in nodes.enumerated() {
                 var part = request
@@ -180,7 +180,7 @@ extension ClusterQuestions {
             var missing = Array(repeating: 0 as UInt64, count: nodes.count)
             var toldAt: ContinuousClock.Instant?
             var open = Set(nodes.indices)
-            for await item in news {
+            for await item in changes {
                 switch item {
                 case .end(let node, let list):
                     // The first news of an end are those that count.

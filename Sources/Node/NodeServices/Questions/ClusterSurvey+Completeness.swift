@@ -132,7 +132,7 @@ extension ClusterQuestions {
         // Submissions record the boot that their process started with, which membership may have raised since.
         for (id, report) in survey.nodes { survey.boots[id] = Boot(report.node.boot) }
         let audit = ClusterAudit(
-            choice: survey.choice, asker: facts.id, reports: accounts,
+            choice: survey.choice, requester: facts.id, reports: accounts,
             isAnybodySilent: present.contains { survey.nodes[$0.identity.id] == nil }, earlier: earlier)
         let reader = own.reader
         let known = try await own.reads.run { try reader.batches() }

@@ -184,9 +184,9 @@ actor PrefixListing {
 
     private func checkpoint(isUrgent: Bool) {
         let error = errors.min { $0.key < $1.key }?.value ?? ""
-        let isNews = isUrgent && error != cursor.totals.error
+        let isNew = isUrgent && error != cursor.totals.error
         cursor.totals.error = error
-        guard isNews || ContinuousClock.now - lastCheckpoint >= dependencies.checkpointInterval else { return }
+        guard isNew || ContinuousClock.now - lastCheckpoint >= dependencies.checkpointInterval else { return }
         lastCheckpoint = .now
         dependencies.checkpoint(cursor)
     }

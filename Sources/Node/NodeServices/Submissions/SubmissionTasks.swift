@@ -143,8 +143,8 @@ final class SubmissionTasks: Sendable {
                 state.nextAudit = nil
                 state.audit = Task { await audit(admissions) }
             }
-            let mayHaveNews = state.digest != snapshot.inventoryDigest || state.isWaiting
-            guard hasChanged || mayHaveNews && now - state.lastRead >= Self.readInterval else { return false }
+            let mayHaveChanged = state.digest != snapshot.inventoryDigest || state.isWaiting
+            guard hasChanged || mayHaveChanged && now - state.lastRead >= Self.readInterval else { return false }
             state.digest = snapshot.inventoryDigest
             state.lastRead = now
             return true

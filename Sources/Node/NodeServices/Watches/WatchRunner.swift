@@ -125,16 +125,16 @@ final class FolderRunner: WatchRunner, FolderWatchTarget {
         return answer.isSafe
     }
 
-    func note(_ news: FolderWatchState) {
+    func note(_ changes: FolderWatchState) {
         let hasScanned = state.withLock { state in
-            let hasScanned = news.scanCount > state.scanCount
+            let hasScanned = changes.scanCount > state.scanCount
             if hasScanned { state.lastScan = .now }
-            state.scanCount = news.scanCount
-            state.unsettled = news.unsettled
-            state.note = news.note
-            state.error = news.error.isEmpty ? "" : "\(watch.source.text) \(news.error)"
+            state.scanCount = changes.scanCount
+            state.unsettled = changes.unsettled
+            state.note = changes.note
+            state.error = changes.error.isEmpty ? "" : "\(watch.source.text) \(changes.error)"
             return hasScanned
         }
-        if hasScanned, let folder = news.folder { onFolder(folder) }
+        if hasScanned, let folder = changes.folder { onFolder(folder) }
     }
 }

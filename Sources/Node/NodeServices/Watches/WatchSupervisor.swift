@@ -150,12 +150,12 @@ package final class WatchSupervisor: Sendable {
                 "watch \(watch.id) started on this node for batch \(watch.batch) [\(watch.source.text)]",
                 metadata: ["watch": "\(watch.id)", "batch": "\(watch.batch.name)"])
         } catch {
-            let isNews = state.withLock { state in
+            let isNew = state.withLock { state in
                 state.starts.fail(watch.id, at: now)
                 defer { state.failures[watch.id] = error.description }
                 return state.failures[watch.id] != error.description
             }
-            if isNews {
+            if isNew {
                 logger.warning(
                     "watch \(watch.id) cannot run: \(error) [\(watch.source.text)]",
                     metadata: ["watch": "\(watch.id)", "batch": "\(watch.batch.name)"])

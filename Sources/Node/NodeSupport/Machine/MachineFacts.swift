@@ -2,7 +2,7 @@
 //
 // Three things look alike from inside. A copied machine image, a restored backup and a disk that was moved all find files that
 // were last used elsewhere; only in the first case does the node still run there. Whether it does the others know
-// (`FormerSelf`); this file only says when they have to be asked.
+// (`PreviousIdentity`); this file only says when they have to be asked.
 
 import CShims
 import ClusterModel

@@ -5,7 +5,7 @@ import ClusterModel
 import Glibc
 import SQLite
 
-package enum LedgerHeir {
+package enum LedgerAdoption {
     /// Puts a new, random node id into the ledger of a data directory. Records, debts and bodies stay as they are.
     ///
     /// Returns false when there is no ledger. Throws `locked` while a node uses the directory, `corrupt`, `diskFull`, `ioError`;

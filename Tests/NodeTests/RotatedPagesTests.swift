@@ -5,7 +5,7 @@ import TestHarness
 import Testing
 
 @Suite(.waits)
-struct LyingPagesTests {
+struct RotatedPagesTests {
     private static let onItsSide = TestPaths.repository + "/Tests/Fixtures/images/eng_sideways.png"
     private static let french = TestPaths.repository + "/Samples/fra_typescript.jpg"
 

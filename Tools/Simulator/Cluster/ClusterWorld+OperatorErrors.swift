@@ -13,7 +13,7 @@ extension ClusterWorld {
     private static let steadyTime = Duration.seconds(15)
     private static let relapseCount = 2
     /// After a death or a start others need so long to know of it; who is paused meanwhile hears later.
-    private static let newsTime = Duration.seconds(70)
+    private static let propagationTime = Duration.seconds(70)
     /// A member is replaced so much later at most than his absence, as this node knows it, has lasted.
     private static let replacementDelay = Duration.seconds(4)
     /// How long a job may lie in a thief's own queue, which was granted when he still had its language.
@@ -183,7 +183,7 @@ extension ClusterWorld {
                 let isLate =
                     node.member.local(now) - view.since > settings.timing.replaceAfter + Self.replacementDelay
                     || checker.openWindows == 0
-                        && now - max(since, openSince) > settings.timing.replaceAfter + Self.newsTime
+                        && now - max(since, openSince) > settings.timing.replaceAfter + Self.propagationTime
                 guard isLate else { continue }
                 violate(
                     .absence, "\(node.name) still waits for \(gone.name), gone for \((now - since).inSeconds.text(0)) s"

@@ -7,7 +7,7 @@ import Testing
 
 /// What is found out about a page before it is recognised: its way up, its skew, its language.
 @Suite("A page that lies wrongly", .serialized, .computes)
-struct LyingPageTests {
+struct RotatedPageTests {
     let recogniser: Recogniser
 
     init() throws {
@@ -27,11 +27,11 @@ struct LyingPageTests {
         let image = try Samples.fixture("eng_sideways.png")
         let plain = Profile(outputs: Self.turning.outputs)
         let expected = try recognise(
-            recogniser, try LyingPage.file(of: image, quarterTurns: 3), profile: plain
+            recogniser, try RotatedPage.file(of: image, quarterTurns: 3), profile: plain
         ).get()
         #expect(expected.pages.first?.text.contains("reading room") == true)
         for turns in 0..<4 {
-            let file = try LyingPage.file(of: image, quarterTurns: turns)
+            let file = try RotatedPage.file(of: image, quarterTurns: turns)
             let recognition = try recognise(recogniser, file, profile: Self.turning).get()
             let page = try #require(recognition.pages.first)
             #expect(page.rotationDegrees == (270 - 90 * turns + 360) % 360)
@@ -66,18 +66,18 @@ struct LyingPageTests {
     }
 
     @Test("askew is levelled", arguments: [-5, 2, 6] as [Float])
-    func askew(degrees: Float) throws {
-        let upright = try LyingPage.file(of: try Samples.fixture("eng_sideways.png"), quarterTurns: 3)
+    func skewed(degrees: Float) throws {
+        let upright = try RotatedPage.file(of: try Samples.fixture("eng_sideways.png"), quarterTurns: 3)
         let profile = Profile(rotatesPages: true, deskews: true)
         let level = try page(upright, profile: profile)
         #expect(level.findings?.skewDegrees == 0)
-        let askew = try page(try LyingPage.file(of: upright, degrees: degrees), profile: profile)
-        let findings = try #require(askew.findings)
+        let skewed = try page(try RotatedPage.file(of: upright, degrees: degrees), profile: profile)
+        let findings = try #require(skewed.findings)
         #expect(abs(findings.skewDegrees + degrees) < 0.2, "\(findings)")
         let expected = CharacterErrorRate.normalised(level.text)
         #expect(
-            CharacterErrorRate.distance(expected, CharacterErrorRate.normalised(askew.text), limit: 6) != nil,
-            "\(askew.text)")
+            CharacterErrorRate.distance(expected, CharacterErrorRate.normalised(skewed.text), limit: 6) != nil,
+            "\(skewed.text)")
     }
 
     @Test("needs the detector's model, and says which package has it")

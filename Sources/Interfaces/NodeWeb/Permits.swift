@@ -4,18 +4,18 @@ import ClusterModel
 import Synchronization
 
 /// A number of units, such as requests or bytes. Nobody waits for one.
-final class Seats: Sendable {
+final class Permits: Sendable {
     /// Given back with its last reference.
-    final class Seat: Sendable {
-        private let seats: Seats
+    final class Permit: Sendable {
+        private let permits: Permits
         private let count: Int
 
-        fileprivate init(_ seats: Seats, _ count: Int) {
-            self.seats = seats
+        fileprivate init(_ permits: Permits, _ count: Int) {
+            self.permits = permits
             self.count = count
         }
 
-        deinit { seats.taken.withLock { $0 -= count } }
+        deinit { permits.taken.withLock { $0 -= count } }
     }
 
     private let limit: Int
@@ -29,7 +29,7 @@ final class Seats: Sendable {
     }
 
     /// Throws an error with the code "overloaded" if too few are free.
-    func take(_ count: Int = 1) throws(OperationError) -> Seat {
+    func take(_ count: Int = 1) throws(OperationError) -> Permit {
         let isFree: Bool = taken.withLock { taken in
             guard taken + count <= limit else { return false }
             taken += count
@@ -39,6 +39,6 @@ final class Seats: Sendable {
             throw OperationError(
                 "too many \(name) in progress", hint: "wait for them to finish", kind: .unavailable, code: "overloaded")
         }
-        return Seat(self, count)
+        return Permit(self, count)
     }
 }

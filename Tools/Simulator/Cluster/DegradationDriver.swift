@@ -5,7 +5,7 @@ internal import ClusterModel
 internal import Coordination
 
 /// Drives one world through one sickness.
-final class SicknessDriver {
+final class DegradationDriver {
     /// From the last submission until all work has finished: a lease of the sick node may have to expire first.
     private static let progressBound: Duration = .seconds(90)
     /// From the end of the fault until the node leads its shards again.
@@ -41,26 +41,26 @@ final class SicknessDriver {
         // The sick node may take itself for the primary of anything.
         world.checker.openWindows += 1
         world.checker.allowDuplicates(world.pendingCount())
-        let sickness = Sickness(kind, in: world, chance: &chance)
-        note("\(kind.rawValue) \(sickness.text)")
-        var watch = PrimaryWatch(sickness, in: world)
+        let degradation = Degradation(kind, in: world, chance: &chance)
+        note("\(kind.rawValue) \(degradation.text)")
+        var watch = PrimaryWatch(degradation, in: world)
         work(for: chance.uniform(.seconds(32), chance.happens(0.15) ? .seconds(150) : .seconds(45)), &watch)
         outcome.secondsToPassOver = watch.detection?.inSeconds
-        if !wait(within: Self.progressBound, &watch, until: { _ in unfinished(sickness) == nil }) {
-            world.violate(.progress, unfinished(sickness) ?? "work finished too late")
+        if !wait(within: Self.progressBound, &watch, until: { _ in unfinished(degradation) == nil }) {
+            world.violate(.progress, unfinished(degradation) ?? "work finished too late")
         }
         guard world.violations.isEmpty, chance.happens(0.6) else { return outcome }
 
         note("recovers")
-        sickness.end(in: world)
+        degradation.end(in: world)
         watch.noteRecovery()
         let start = world.now
         if !wait(within: Self.returnBound, &watch, until: { $0.passedOver == nil }) {
             world.violate(.recovery, "after the recovery, \(watch.passedOver ?? "")")
         }
         work(for: .seconds(8), &watch)
-        guard wait(within: healingBound, &watch, until: { _ in world.unrest() == nil }) else {
-            world.violate(.rest, world.unrest() ?? "at rest too late")
+        guard wait(within: healingBound, &watch, until: { _ in world.reasonNotQuiescent() == nil }) else {
+            world.violate(.rest, world.reasonNotQuiescent() ?? "at rest too late")
             return outcome
         }
         outcome.secondsToRest = (world.now - start).inSeconds
@@ -75,7 +75,8 @@ final class SicknessDriver {
         nextNumber = numbers.upperBound
         world.submit(
             SubmissionTask(
-                name: "batch", numbers: numbers, language: "deu", version: 1, conducts: numbers.map { _ in .succeeds },
+                name: "batch", numbers: numbers, language: "deu", version: 1,
+                behaviours: numbers.map { _ in .succeeds },
                 durations: numbers.map { _ in chance.exponential(mean: .milliseconds(400)) + .milliseconds(5) }))
     }
 
@@ -100,15 +101,15 @@ final class SicknessDriver {
     }
 
     /// Why `wait` would not return at a healthy node; nil when it would.
-    private func unfinished(_ sickness: Sickness) -> String? {
+    private func unfinished(_ degradation: Degradation) -> String? {
         if world.client.openCount > 0 { return "\(world.client.openCount) submissions are not confirmed" }
-        guard let placement = world.nodes.first(where: { !$0.isSick })?.core?.placement else { return nil }
+        guard let placement = world.nodes.first(where: { !$0.isDegraded })?.core?.placement else { return nil }
         for job in world.jobs.jobs {
             guard let primary = placement.primary(of: job.key).flatMap({ world.byID[$0] }) else {
                 return "\(ClusterText.text(job.key)) has no primary"
             }
             let record = world.record(job.key, on: primary)
-            if let record, record.outcome == .failed || record.failures > sickness.excusedFailures {
+            if let record, record.outcome == .failed || record.failures > degradation.excusedFailures {
                 world.violate(.outcome, "\(ClusterText.text(record)) is sound, and was blamed for a machine's fault")
                 return nil
             }

@@ -7,7 +7,7 @@ import Transport
 import Wire
 
 /// The node to which a data directory belongs, as the others know it.
-struct FormerSelf: Sendable {
+struct PreviousIdentity: Sendable {
     enum Answer: Hashable, Sendable {
         /// It runs at that address.
         case runs(Endpoint)

@@ -6,7 +6,7 @@ import Simulator
 import TestHarness
 import Testing
 
-@Suite(.computes) struct SicknessTests {
+@Suite(.computes) struct DegradationTests {
     private static let seeds: ClosedRange<UInt64> = 1...(Tier.isLong ? 500 : 6)
 
     private func run(_ kind: ClusterPlan.Fault, seed: UInt64, sabotage: Set<Sabotage> = []) -> ClusterPlan.Outcome {
@@ -16,7 +16,7 @@ import Testing
         return plan.run()
     }
 
-    @Test(.bothTiers, arguments: ClusterPlan.Fault.sicknesses)
+    @Test(.bothTiers, arguments: ClusterPlan.Fault.degradations)
     func `all work finishes, and no healthy node is passed over`(_ kind: ClusterPlan.Fault) {
         var jobCount = 0
         for seed in Self.seeds.prefix(Tier.size(2, system: .max)) {
@@ -49,8 +49,8 @@ import Testing
     }
 
     private static let breaks: [(Sabotage, ClusterPlan.Fault, ClusterViolation.Checker)] = [
-        (.keepSickPrimaries, .tcpDown, .detection), (.keepSickPrimaries, .largeMessages, .detection),
-        (.keepSickPrimaries, .stalledDisk, .detection), (.keepSickPrimaries, .pairCut, .progress),
+        (.keepDegradedPrimaries, .tcpDown, .detection), (.keepDegradedPrimaries, .largeMessages, .detection),
+        (.keepDegradedPrimaries, .stalledDisk, .detection), (.keepDegradedPrimaries, .pairCut, .progress),
         (.keepOldAddress, .changedAddress, .recovery), (.blameJobs, .brokenMachine, .outcome),
         (.retryAnywhere, .failingMachine, .outcome),
         (.removeByName, .merge, .merge), (.shareLineage, .merge, .pause), (.blameOwnLinks, .tcpDown, .eviction),
@@ -77,14 +77,14 @@ import Testing
     @Test(.systemTier)
     func `two sick nodes cost little more than their own slots`() throws {
         let healthy = try measure(.even(nodes: 8, slots: 1, jobs: 3_000))
-        let sick = try measure(.sick(nodes: 10, slots: 1, jobs: 3_000, count: 2))
-        #expect(healthy.hasEnded && sick.hasEnded && sick.pendingLeft == 0 && sick.copiesOff == 0)
-        #expect(sick.passedOver == 2 && sick.evictions == 0)
-        #expect(sick.makespan.inSeconds <= healthy.makespan.inSeconds * ScaleMetrics.sickRatioTarget)
+        let degraded = try measure(.degraded(nodes: 10, slots: 1, jobs: 3_000, count: 2))
+        #expect(healthy.hasEnded && degraded.hasEnded && degraded.pendingLeft == 0 && degraded.copiesOff == 0)
+        #expect(degraded.passedOver == 2 && degraded.evictions == 0)
+        #expect(degraded.makespan.inSeconds <= healthy.makespan.inSeconds * ScaleMetrics.degradedRatioTarget)
     }
 
     @Test func `without the health core two sick nodes hold up the work for ever`() throws {
-        #expect(try !measure(.sick(nodes: 6, slots: 8, jobs: 100, count: 2), passesOver: false).hasEnded)
+        #expect(try !measure(.degraded(nodes: 6, slots: 8, jobs: 100, count: 2), passesOver: false).hasEnded)
     }
 
     @Test func `a healthy overloaded cluster passes over nobody`() throws {

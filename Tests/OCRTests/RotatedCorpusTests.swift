@@ -8,7 +8,7 @@ import Testing
 /// Character error rates of pages that lie on their side or head. Small pages, each turned once; with OCR_LONG=1 larger
 /// ones too, turned each way.
 @Suite("A turned page of the corpus", .serialized, .computes)
-struct TurnedCorpusTests {
+struct RotatedCorpusTests {
     private struct Page {
         let name: String
         let language: String
@@ -85,12 +85,12 @@ struct TurnedCorpusTests {
                 // Nobody notes which way up it is: the one that has the fewest errors.
                 expected = try #require(
                     try (0..<4).map {
-                        try errors(in: try LyingPage.file(of: page.image, quarterTurns: $0), of: page)
+                        try errors(in: try RotatedPage.file(of: page.image, quarterTurns: $0), of: page)
                     }.min())
             } else {
-                expected = try errors(in: try LyingPage.file(of: page.image), of: page)
+                expected = try errors(in: try RotatedPage.file(of: page.image), of: page)
                 images = try (Tier.isLong ? [1, 2, 3] : [index % 3 + 1]).map {
-                    try LyingPage.file(of: page.image, quarterTurns: $0)
+                    try RotatedPage.file(of: page.image, quarterTurns: $0)
                 }
             }
             for (turn, image) in images.enumerated() {

@@ -13,7 +13,7 @@ import Synchronization
 import Transport
 
 /// What became of the messages since the start.
-package struct PostCounts: Sendable {
+package struct SenderCounts: Sendable {
     var delivered = 0
     var deliveries = 0
     /// Dropped because a queue was full, nobody knew where the peer is, or a call failed.
@@ -21,8 +21,8 @@ package struct PostCounts: Sendable {
 }
 
 /// Queues and delivers messages, by peer.
-package final class PeerPost: Sendable {
-    struct Letter: Sendable {
+package final class PeerSender: Sendable {
+    struct QueuedMessage: Sendable {
         let message: CoordinationMessage
         let byteCount: Int
     }
@@ -33,7 +33,7 @@ package final class PeerPost: Sendable {
     }
 
     private struct Outbox {
-        var letters: [Letter] = []
+        var letters: [QueuedMessage] = []
         var byteCount = 0
         /// Link probes go with the next delivery, however long the queue is. One of each kind.
         var probes: [CoordinationMessage] = []
@@ -42,7 +42,7 @@ package final class PeerPost: Sendable {
 
     private struct State {
         var outboxes: [NodeID: Outbox] = [:]
-        var counts = PostCounts()
+        var counts = SenderCounts()
     }
 
     private let state = Mutex(State())
@@ -56,11 +56,11 @@ package final class PeerPost: Sendable {
         self.deliver = deliver
     }
 
-    package var counts: PostCounts { state.withLock { $0.counts } }
+    package var counts: SenderCounts { state.withLock { $0.counts } }
 
     /// Queues messages together, so that they share a call. Called on the step loop's thread.
     package func post(_ messages: [CoordinationMessage], to peer: NodeID) {
-        let letters = messages.map { Letter(message: $0, byteCount: $0.approximateByteCount) }
+        let letters = messages.map { QueuedMessage(message: $0, byteCount: $0.approximateByteCount) }
         let starts = state.withLock { state in
             for letter in letters {
                 if !letter.message.isLinkProbe {

@@ -6,7 +6,7 @@ package import Coordination
 package import Membership
 
 /// What a coordination core has been told of the members.
-package struct MemberNews: Sendable {
+package struct MemberChangeTracker: Sendable {
     /// Each change recomputes the placement and starts comparisons with new partners. While a large cluster forms, arrivals
     /// are therefore collected for this long per member. Other changes are never held back.
     private static let arrivalPausePerMember: Duration = .milliseconds(20)

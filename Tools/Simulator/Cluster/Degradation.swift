@@ -4,7 +4,7 @@ internal import ClusterModel
 internal import Membership
 
 /// One fault that has been injected into a world.
-struct Sickness {
+struct Degradation {
     /// Of the failures of `failingMachine`.
     static let failureDetail: String = "only here"
 
@@ -66,7 +66,7 @@ struct Sickness {
             (suspects, needsPassingOver, text) = ([], false, "everywhere")
         default: preconditionFailure("\(kind) is no sickness")
         }
-        for suspect in suspects { suspect.isSick = true }
+        for suspect in suspects { suspect.isDegraded = true }
     }
 
     /// Repairs the fault. A changed address stays.
@@ -74,7 +74,7 @@ struct Sickness {
         cluster.world.restorePaths()
         cluster.world.stall(nil)
         for node in cluster.nodes {
-            node.isSick = false
+            node.isDegraded = false
             node.isBroken = false
             node.jobFailure = nil
             node.lacked.removeAll()
@@ -83,7 +83,7 @@ struct Sickness {
         }
     }
 
-    private static func path(_ from: ClusterNode, _ to: ClusterNode) -> Int { Cuts.path(from.index, to.index) }
+    private static func path(_ from: ClusterNode, _ to: ClusterNode) -> Int { Partitions.path(from.index, to.index) }
 
     /// The paths to the node, those from it, or both.
     private mutating func paths(

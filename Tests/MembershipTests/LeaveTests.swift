@@ -6,7 +6,7 @@ import Testing
 
 @testable import Membership
 
-@Suite(.computes) struct FarewellTests {
+@Suite(.computes) struct LeaveTests {
     @Test(arguments: [MembershipInput.leave, .leaveForRestart])
     func `is confirmed over TCP before the end when no datagram arrives`(input: MembershipInput) {
         var world = World(count: 5)

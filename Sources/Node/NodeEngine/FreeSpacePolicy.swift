@@ -3,7 +3,7 @@
 import ClusterModel
 import Glibc
 
-enum DiskRoom {
+enum FreeSpacePolicy {
     /// Takes and gives back `Limits.ledgerRoomByteCount` bytes: that knows of quotas, too. Blocks for a moment.
     static func isThere(in directory: String) -> Bool {
         let path = directory + "/room-probe"

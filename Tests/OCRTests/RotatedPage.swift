@@ -8,7 +8,7 @@ import Testing
 
 @testable import OCR
 
-enum LyingPage {
+enum RotatedPage {
     /// The first page of an image as a PGM file, turned clockwise by quarter turns and then by some degrees, and scaled.
     static func file(of image: Data, quarterTurns: Int = 0, degrees: Float = 0, scale: Float = 1) throws -> Data {
         try image.withUnsafeBytes { bytes in

@@ -19,12 +19,12 @@ package struct ContentNote: Hashable, Sendable {
 }
 
 /// What goes to a peer in one call.
-package struct ContentLetter: Hashable, Sendable {
+package struct ContentMessage: Hashable, Sendable {
     var wanted: [ContentKey] = []
     package var notes: [ContentNote] = []
 }
 
-final class ContentPost: Sendable {
+final class ContentSender: Sendable {
     private struct Box {
         var questions: [Question] = []
         var notes: [ContentNote] = []
@@ -35,7 +35,7 @@ final class ContentPost: Sendable {
     }
 
     private let boxes = Mutex<[NodeID: Box]>([:])
-    private let call: @Sendable (ContentLetter, NodeID) async -> [ContentNote]?
+    private let call: @Sendable (ContentMessage, NodeID) async -> [ContentNote]?
     private let timeout: Duration
     private let quiet: Duration
 
@@ -48,7 +48,7 @@ final class ContentPost: Sendable {
     ///   - call: makes one call, bounded in time; nil when it was not answered.
     init(
         timeout: Duration = .milliseconds(50), quiet: Duration = .seconds(5),
-        call: @escaping @Sendable (ContentLetter, NodeID) async -> [ContentNote]?
+        call: @escaping @Sendable (ContentMessage, NodeID) async -> [ContentNote]?
     ) {
         self.timeout = timeout
         self.quiet = quiet
@@ -125,7 +125,7 @@ final class ContentPost: Sendable {
     }
 
     /// The next letter; nil, and nobody calls any more, when nothing waits.
-    private func take(for peer: NodeID) -> (ContentLetter, [Question])? {
+    private func take(for peer: NodeID) -> (ContentMessage, [Question])? {
         boxes.withLock { boxes in
             guard var box = boxes[peer] else { return nil }
             defer { boxes[peer] = box }
@@ -139,7 +139,7 @@ final class ContentPost: Sendable {
             let notes = Array(box.notes.prefix(Limits.contentCallCount))
             box.questions.removeFirst(questions.count)
             box.notes.removeFirst(notes.count)
-            return (ContentLetter(wanted: questions.map(\.content), notes: notes), questions)
+            return (ContentMessage(wanted: questions.map(\.content), notes: notes), questions)
         }
     }
 }
