@@ -14,7 +14,7 @@ enum SourceTree {
         let lines: [Substring]
         /// What stands before a line comment. Good enough for words; block comments and texts are not told apart.
         let code: [Substring]
-        private let text: String
+        let text: String
 
         init(path: String, text: String) {
             self.path = path
