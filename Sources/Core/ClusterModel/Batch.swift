@@ -1,4 +1,4 @@
-// A named set of jobs submitted with one profile, replicated to every node.
+// A batch: a named set of jobs that share one profile. Every node holds a replica of every batch.
 
 /// A batch: last writer wins by (version, writer); a removed one stays as a tombstone (ARCHITECTURE.md#records).
 package struct Batch: Hashable, Sendable {
@@ -34,14 +34,16 @@ package struct Batch: Hashable, Sendable {
         self.improves = improves
     }
 
-    /// What its jobs are done with. The second reader belongs to those of a second pass: the first reading is Tesseract's.
+    /// The profile with which the batch's jobs run. Only a second pass uses the fallback engine: the first pass is
+    /// always Tesseract's.
     package var jobProfile: Profile {
         var profile = profile
         if improves == nil { profile.reader = nil }
         return profile
     }
 
-    /// The second pass that gives a batch's doubtful pages to a reader, as `node redo` calls it, too.
+    /// The name of the second-pass batch that sends the low-confidence pages of `batch` to the fallback engine
+    /// `reader`. `node redo` uses the same name.
     package static func readerPass(of batch: String, reader: String) -> String { "\(batch).redo-\(reader)" }
 
     /// The later write of one batch; ties go to the greater node id. The batch is removed once all its creations are.

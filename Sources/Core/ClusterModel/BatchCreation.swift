@@ -3,7 +3,7 @@
 // Nodes that do not know of each other may create a batch with the same name and options. Those creations are one batch,
 // which is live until each of them is removed (an observed-remove set).
 
-/// Where and when the removal of a batch was ordered.
+/// Where and when the removal of a batch was requested.
 package struct BatchRemoval: Hashable, Sendable {
     /// Seconds since 1970; 0 if the release that removed the batch did not record it.
     package let seconds: Int64

@@ -1,4 +1,4 @@
-// Paths are bytes here; the system takes them with a zero at their end.
+// Passes a path, which this project keeps as raw bytes, to a C function that expects a NUL-terminated string.
 
 package enum CPath {
     /// Calls `body` with the path as the system's functions take it; the pointer holds only for that call.

@@ -1,4 +1,5 @@
-// Times without a calendar library: what services write, what a signature needs, what an export says.
+// UTC date conversion, parsing and formatting without a calendar library, for the timestamps in responses of cloud
+// services, request signatures and exports.
 
 /// A second of the proleptic Gregorian calendar, UTC. The algorithms are Howard Hinnant's ("chrono-compatible low-level
 /// date algorithms").

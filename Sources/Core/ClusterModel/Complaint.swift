@@ -1,4 +1,4 @@
-// Errors for people: what is wrong, and what to do next.
+// A generic error for users, with a message that says what is wrong and a hint that says what to do next.
 
 /// Why something was refused or broke off. Callers treat errors of one `Topic` unlike those of another, by exit code for
 /// example: each has a name of its own (`SubmissionError`, `ExportError`, `SinkError`), and all are this type.

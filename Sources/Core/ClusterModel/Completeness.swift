@@ -1,4 +1,5 @@
-// The one decision behind every "complete": whether an answer accounts for everything that was submitted.
+// Decides whether an answer about batches accounts for every job that was submitted. Every report of "complete" comes
+// from this one decision.
 
 /// Whether an answer covers every job of its batches. It says nothing about how far those jobs have progressed.
 package enum Completeness: Hashable, Sendable {

@@ -1,5 +1,5 @@
-// What decides a recognition, as one value: two jobs with equal content keys have equal results
-// (ARCHITECTURE.md#invariants).
+// The cache key for deduplication. It covers every input of a recognition, so two jobs with equal content keys have
+// equal results (ARCHITECTURE.md#invariants).
 
 /// 128 bits of SHA-256 over a source's bytes and everything else that its recognition depends on (target Wire:
 /// `ContentKeys`).

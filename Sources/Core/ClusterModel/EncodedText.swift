@@ -1,4 +1,4 @@
-// Text that marks its encoding, as editors of Windows save it: UTF-8 with a byte-order mark, and UTF-16.
+// Converts text files as Windows editors save them (UTF-8 with a byte-order mark, or UTF-16) to plain UTF-8.
 
 /// Small files that people write: configurations, keys.
 package enum EncodedText {

@@ -1,4 +1,4 @@
-// Where a node can be reached: a numeric address and a port. UDP and TCP use the same number.
+// The network address of a node: a numeric IP address and a port. UDP and TCP use the same port number.
 
 /// An IPv4 or IPv6 address with a port. Host names are resolved by the shell before they get here.
 package struct Endpoint: Hashable, Comparable, Sendable, CustomStringConvertible {

@@ -1,5 +1,6 @@
-// The order of exports. Each node gives the jobs of its shards in this order, and the exporter merges their streams: so
-// it is total, and depends on nothing that differs between nodes (arrival does).
+// The sort order of exports. Each node streams the jobs of its shards in this order, and the exporter merges the
+// streams. The order must therefore be total, and independent of anything that differs between nodes, such as arrival
+// order.
 
 /// Where a job stands in an export of its batch: by source, then pages (a whole file before parts of it), then key.
 package struct ExportPosition: Hashable, Comparable, Sendable {

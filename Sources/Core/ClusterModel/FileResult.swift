@@ -1,5 +1,6 @@
-// One file, as users think of it. The cluster stores jobs that cover page ranges, and keeps those of a file's earlier
-// versions. Every exit status, HTTP status, manifest and webhook derives from the verdicts here.
+// Combines the jobs of one file into one verdict. Users think in files, but the cluster stores jobs that cover page
+// ranges, and keeps those of a file's earlier versions. Every exit status, HTTP status, manifest and webhook derives
+// from these verdicts.
 
 /// How a file stands, from best to worst. The verdict on several files is the worst of theirs.
 package enum FileVerdict: Int, Hashable, Comparable, CaseIterable, Codable, Sendable {
@@ -98,7 +99,7 @@ package struct FileResult: Hashable, Sendable {
             return true
         }
         if let now = first.version, let then = part.version { return now != then }
-        // A job begins anew for another version or another language. A first part that is done has restarted the others.
+        // A job restarts for another version or another language. A first part that is done has restarted the others.
         return first.outcome != .done && first.language == part.language
             && part.epoch / Limits.epochBlockSize < first.epoch / Limits.epochBlockSize
     }

@@ -1,4 +1,4 @@
-// Bytes as people and file names have them.
+// Converts between bytes and lower-case hexadecimal text, for messages and file names.
 
 /// Bytes as pairs of hexadecimal digits.
 package enum HexText {

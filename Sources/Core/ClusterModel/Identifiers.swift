@@ -1,7 +1,7 @@
-// Identities of the cluster: nodes, jobs, shards, batches.
+// The identifiers of nodes, jobs, shards and batches.
 //
-// Every identity is a value of fixed size with a total order, so that cores can keep them in sorted collections and
-// behave the same in every process (`Hasher` values never reach a wire or a disk).
+// Every identifier is a value of bounded size with a total order, so that cores can keep them in sorted collections and
+// behave the same in every process. `Hasher` values are never sent or stored.
 
 /// 128 bits with the order of their big-endian bytes; the storage of node ids, job keys and result digests.
 package struct Bits128: Hashable, Comparable, Sendable {

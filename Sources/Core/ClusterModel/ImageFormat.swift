@@ -1,5 +1,5 @@
-// What a file is: for whoever decodes it, by its first bytes alone, since names lie, and Tesseract takes what it does not
-// know for a list of file names. Whoever looks for images in a folder believes a name that ends like one.
+// Identifies the format of an input file. Decoding goes by the first bytes alone, because names can be wrong and
+// Tesseract treats an unknown format as a list of file names. A folder scan goes by the file name extension.
 
 /// A format that can be decoded.
 package enum ImageFormat: String, Hashable, CaseIterable, Sendable {
@@ -41,7 +41,7 @@ package enum ImageFormat: String, Hashable, CaseIterable, Sendable {
 
     /// A PDF begins within so many bytes: a web server's script may have put others before it, and readers accept them.
     package static let documentSearchCount = 1_024
-    /// First bytes of a file that `sniff` looks at.
+    /// First bytes of a file that `sniff` examines.
     package static let sniffByteCount = documentSearchCount + documentMark.count - 1
     private static let documentMark = Array("%PDF-".utf8)
 

@@ -1,4 +1,5 @@
-// Time as the cores know it: a monotonic count of nanoseconds that the shell or the simulator passes in.
+// Time in the cores: a monotonic count of nanoseconds that the shell or the simulator passes in. Cores never read a
+// clock.
 
 /// A point of monotonic time. Instants of two processes cannot be compared.
 package struct Instant: Hashable, Comparable, Sendable {

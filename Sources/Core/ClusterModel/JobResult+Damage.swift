@@ -1,4 +1,5 @@
-// What a record keeps of the problems of its result.
+// Summarises the problems of a result (damaged or unread pages, a missing PDF) as the short text that the job's record
+// stores.
 
 extension JobResult {
     /// Leaves most of a record's `Limits.failureDetailByteCount` to its unread pages.

@@ -1,4 +1,5 @@
-// What a recognition gives.
+// The result of recognising a job: the text, statistics and other outputs of its pages, and the encoded form that is
+// stored and replicated.
 
 /// What was found out about a page before it was recognised. Only where the profile or the language `auto` asks for it.
 package struct PageFindings: Hashable, Sendable {
@@ -63,7 +64,7 @@ package struct PageResult: Hashable, Sendable {
         self.notes = notes
     }
 
-    /// The place of a page that could not be read, in a file whose other pages were.
+    /// The placeholder for a page that could not be read, in a file whose other pages were.
     package static func unread(_ failure: Failure) -> PageResult {
         PageResult(
             text: "", confidence: nil, wordCount: 0, width: 0, height: 0, dpi: 0, rotationDegrees: 0, isBlank: true,
@@ -119,8 +120,8 @@ package struct JobResult: Hashable, Sendable {
     package var reused: JobKey?
     /// What the profile asks for besides the text, in the order of `Profile.Output`, each kind once.
     package var outputs: [OutputBody]
-    /// Digest of the whole result where this is a remainder: figures without texts and outputs, which are in the sink of
-    /// the batch. Nil for a whole one.
+    /// The digest of the whole result if this is a stub, which keeps only the statistics because the texts and outputs
+    /// are in the batch's sink. Nil for a whole result.
     package var wholeDigest: Bits128?
 
     package init(
@@ -167,7 +168,7 @@ package struct JobResult: Hashable, Sendable {
     /// Pages that could not be read.
     package var unreadPageCount: Int { pages.count { $0.notes.isUnread } }
 
-    /// Pages whose text is a second reader's.
+    /// The number of pages whose text comes from a fallback engine.
     package var fallbackPageCount: Int { pages.count { $0.notes.secondReading?.isKept ?? false } }
 
     /// What of the pages is damaged, each with its number in the file where there are several; nil where nothing is.
@@ -181,7 +182,7 @@ package struct JobResult: Hashable, Sendable {
         return parts.isEmpty ? nil : parts.joined(separator: "; ")
     }
 
-    /// The pages to review, by their places in `pages`: those whose `reviewConfidence` is lower.
+    /// The pages whose `reviewConfidence` is below `limit`, each with its index in `pages` and that confidence.
     package func lowConfidencePages(below limit: Float) -> [(index: Int, confidence: Float)] {
         pages.enumerated().compactMap { index, page in
             page.reviewConfidence.flatMap { $0 < limit ? (index: index, confidence: $0) : nil }
@@ -209,9 +210,9 @@ extension JobResult {
     /// certainty is not better read than before.
     private static let leastWordShare = 4
 
-    /// Whether this result of a second pass is to replace the first one: the same bytes and pages, with fewer that
-    /// could not be read, with more that a second reader read better, with words where ink gave none, or recognised with
-    /// more confidence. Looks at figures only: the texts may have left the cluster.
+    /// Whether this second-pass result should replace `first`. It must cover the same bytes and pages, and have fewer
+    /// unread pages, more pages from a fallback engine, words where ink gave none, or a higher confidence. Compares
+    /// only statistics, because the texts may have left the cluster.
     package func isBetter(than first: JobResult) -> Bool {
         guard sourceSHA256 == first.sourceSHA256, pages.count == first.pages.count else { return false }
         guard unreadPageCount == first.unreadPageCount else { return unreadPageCount < first.unreadPageCount }
@@ -228,7 +229,7 @@ extension JobResult {
 
 /// A result as the ledger stores and peers exchange it: the encoded bytes and the digest over what recognition decided.
 package struct StoredResult: Hashable, Sendable {
-    /// First 128 bits of SHA-256 over the pages' text and figures, engine, models and profile: equal for equal
+    /// First 128 bits of SHA-256 over the pages' text and statistics, engine, models and profile: equal for equal
     /// recognitions, whichever node made them.
     package let digest: Bits128
     /// `Results.ResultCodec` encoding of the `JobResult`; at most `Limits.resultByteCount`.

@@ -1,4 +1,5 @@
-// The languages of a job, as Tesseract takes them and as people write them.
+// Validates and normalises the language specification of a job, from what users type ("deu, eng") to Tesseract's form
+// ("deu+eng").
 
 /// "deu+eng": the models of a job, in the order in which Tesseract gets them. "auto": the one that a page is in, among all
 /// that are installed; "auto+deu+eng": among these.

@@ -1,4 +1,5 @@
-// The ledger as the Coordination core sees it: synchronous, inside one transaction that the shell opens and commits.
+// The interface to the ledger, the node's database of jobs and results. The Coordination core calls it synchronously,
+// inside one transaction that the shell opens and commits.
 //
 // Implementations: `SQLiteLedger` and `InMemoryLedger`, tested against each other.
 //
@@ -46,7 +47,7 @@ package struct QueuePosition: Hashable, Comparable, Sendable {
     }
 }
 
-/// A pending record and its place in the queue.
+/// A pending record and its position in the queue.
 package struct QueuedRecord: Hashable, Sendable {
     package let position: QueuePosition
     package let record: Record
@@ -99,8 +100,8 @@ package protocol Ledger: AnyObject {
 
     /// The record of a job, nil if there is none.
     func record(_ key: JobKey) throws(LedgerError) -> Record?
-    /// Tells that these jobs of a batch are about to be looked for and merged, so that a ledger may know in advance which of
-    /// them it lacks. Changes nothing.
+    /// Tells that these jobs of a batch are about to be looked up and merged, so that a ledger may know in advance
+    /// which of them it lacks. Changes nothing.
     func expect(_ keys: [JobKey], of batch: BatchID)
     /// The stored result of a done record, nil if it has none.
     func result(_ key: JobKey) throws(LedgerError) -> StoredResult?
@@ -158,16 +159,20 @@ package protocol Ledger: AnyObject {
 
     // MARK: Sinks
 
-    // A record of a batch with a sink is *unsunk* from the transaction in which it ends, or gets another result, until
-    // `markDelivered`, or until it is pending again. Whatever the way by which it came: so what is not unsunk is in the sink.
+    // A record of a batch with a sink is *undelivered* from the transaction in which it ends or gets another result,
+    // until `markDelivered` or until it is pending again. This holds however the record arrived, so an ended record
+    // that is not undelivered is in the sink.
 
-    /// Unsunk records in order of arrival, `sequence` strictly after the given one.
+    /// Up to `limit` records that have ended but are not yet in their sinks, in order of arrival, strictly after
+    /// `afterSequence`.
     func undelivered(afterSequence: Int64, limit: Int) throws(LedgerError) -> [(sequence: Int64, key: JobKey)]
-    /// How many there are.
+    /// The number of records that have ended but are not yet in their sinks.
     func undeliveredCount() throws(LedgerError) -> Int
+    /// Whether the job has ended but is not yet known to be in its batch's sink.
     func isUndelivered(_ key: JobKey) throws(LedgerError) -> Bool
-    /// The sink has this record. Puts `stub` in place of its result; nil keeps what is there. Throws `invalid` for a
-    /// remainder with another digest than the record's. Returns whether the record was unsunk.
+    /// Records that the job has been delivered to its sink, and replaces its stored result with `stub`; nil keeps the
+    /// result. Throws `invalid` if the stub's digest differs from the record's. Returns whether the record was
+    /// undelivered.
     @discardableResult
     func markDelivered(_ key: JobKey, stub: StoredResult?) throws(LedgerError) -> Bool
 
@@ -185,7 +190,7 @@ package protocol Ledger: AnyObject {
     func outboxCount(_ batch: BatchID?) throws(LedgerError) -> Int
     /// Nodes to whom something is owed, sorted, with the number of entries.
     func outboxTargets() throws(LedgerError) -> [(target: NodeID, count: Int)]
-    /// To whom a record is owed, sorted.
+    /// The nodes for which the outbox has an entry of this record, sorted.
     func pendingRecipients(of key: JobKey) throws(LedgerError) -> [NodeID]
 
     /// A named value of the node (paused, …); survives restarts.

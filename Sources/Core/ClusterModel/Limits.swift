@@ -1,4 +1,5 @@
-// Every bound that the code enforces, by name. What an operator may change is in cluster.conf and only defaults here.
+// The named limits that bound memory, messages and input. For a limit that operators can set in cluster.conf, this file
+// has only the default.
 
 /// Fixed limits of the model. Sizes are bytes unless the name says otherwise.
 package enum Limits {
@@ -16,11 +17,11 @@ package enum Limits {
     package static let failureDetailByteCount = 500
     /// Largest encoded result of one job.
     package static let resultByteCount = 16 << 20
-    /// Pages with a lower mean confidence (0...100) are told as poor.
+    /// The mean word confidence (0...100) below which a page is reported as low-confidence.
     package static let lowConfidenceThreshold: Float = 60
-    /// Picture of a page that a second reader gets, as PNG or JPEG; a larger one is made smaller.
+    /// Largest page image, as PNG or JPEG, that is sent to a fallback engine; a larger one is scaled down.
     package static let pagePictureByteCount = 64 << 20
-    /// Second readers' readings of a page that a result tells of; older ones are forgotten.
+    /// Fallback readings of one page that a result keeps; older ones are dropped.
     package static let pageReadingCount = 32
     /// Largest output of one job (hOCR, ALTO, …) before it is compressed.
     package static let outputByteCount = 64 << 20
@@ -37,7 +38,7 @@ package enum Limits {
     package static let deferredCount = 10_000
     /// Jobs that are remembered of each kind that nothing can be done for now; the rest stays in the ledger.
     package static let laneEntryCount = 1_024
-    /// Such kinds: languages that the node lacks, places that do not answer.
+    /// Such kinds: languages that the node lacks, source origins that do not answer.
     package static let laneCount = 256
     /// Needs that a thief says it cannot meet, and bytes of each.
     package static let stealNeedCount = 32
@@ -81,14 +82,14 @@ package enum Limits {
     /// Language rules of one watch, and bytes of one rule.
     package static let watchRuleCount = 64
     package static let watchRuleByteCount = 512
-    /// Seconds between two complete looks at a watched place.
+    /// Seconds between two full scans of a watched folder or prefix.
     package static let watchIntervalSeconds: ClosedRange<UInt32> = 1...86_400
     package static let watchIntervalDefaultSeconds: UInt32 = 30
-    /// Files that one watch remembers as submitted; those beyond are offered again at each look, and found to be known.
+    /// Files that one watch remembers as submitted; those beyond are offered again at each scan, and found to be known.
     package static let watchRememberedCount = 2_000_000
-    /// Files that one watch remembers as not complete yet; those beyond are found again at the next look.
+    /// Files that one watch remembers as not complete yet; those beyond are found again at the next scan.
     package static let watchUnsettledCount = 10_000
-    /// Folders below one watched folder whose events are listened to; the others are only looked at.
+    /// Folders below one watched folder whose events are listened to; the others are only scanned.
     package static let watchedFolderCount = 100_000
     /// Longest text in which a watch says what is wrong; longer ones are cut.
     package static let watchNoteByteCount = 500
@@ -113,20 +114,21 @@ package enum Limits {
     package static let partPageCount = 4
     /// Records asked of the ledger at once by listings and exports.
     package static let listingPageCount = 500
-    /// The same where they are printed at once, and bytes of such lines in one message.
+    /// The same for listings that the node formats as lines itself, and the bytes of such lines in one message.
     package static let printedPageCount = 2_000
     package static let printedByteCount = 256 << 10
 
     // MARK: Sinks
 
-    /// Records in one word that sinks have them, and in one question for it.
+    /// Most records in one report of deliveries to sinks, and in one request for such a report.
     package static let deliveredCount = 1_024
     /// Uncompressed bytes of lines behind which a segment ends, and records that are read for it at once, with the bytes
     /// of their results.
     package static let segmentByteCount = 64 << 20
     package static let segmentReadCount = 256
     package static let segmentReadByteCount = 8 << 20
-    /// Unsunk records of a batch for which a node writes a segment at once; and batches that it writes at the same time.
+    /// Undelivered records of a batch for which a node writes a segment at once; and batches that it writes at the same
+    /// time.
     package static let segmentRecordCount = 20_000
     package static let sinkWriterCount = 2
     /// Results of one batch whose PDFs a node keeps track of. The text of further ones may be written more than once.
@@ -138,7 +140,7 @@ package enum Limits {
     /// Longest line of a segment: a result with all outputs, in Base64.
     package static let segmentLineByteCount = 256 << 20
 
-    // MARK: The same image again
+    // MARK: Deduplication
 
     /// Contents of which a node remembers the job that has their result; about 100 bytes each.
     package static let contentCount = 262_144
@@ -175,7 +177,7 @@ package enum Limits {
     /// Images that a node fetches at the same time, for each of its slots; and at least, and at most.
     package static let sourceFetchesPerSlot = 2
     package static let sourceFetchCount = 8...128
-    /// Bytes of the name of a host from which files are fetched.
+    /// Longest URL authority (host and port) in a `SourceOrigin`; a longer one is truncated.
     package static let originByteCount = 253
     /// Images that are open or being fetched ahead of their jobs.
     package static let prefetchedSourceCount = 256

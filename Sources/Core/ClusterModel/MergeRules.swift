@@ -1,4 +1,5 @@
-// What both ledgers check before a merge and decide by it: kept in one place so that they cannot differ.
+// The checks and decisions for merging a record into a ledger. The SQLite ledger and the in-memory ledger share them,
+// so that they cannot differ.
 
 /// The decision of one merge.
 package struct MergeDecision {
@@ -7,7 +8,7 @@ package struct MergeDecision {
     package let storesResult: Bool
     /// Whether the record has seen two different results in its epoch.
     package let isDivergent: Bool
-    /// Whether it is unsunk from now on, where its batch has a sink; nil leaves that as it is.
+    /// Whether the merged record awaits delivery, if its batch has a sink. Nil leaves its delivery state unchanged.
     package let isUndelivered: Bool?
 
     /// - Parameters:
@@ -32,7 +33,8 @@ package struct MergeDecision {
             old.specification.pages == incoming.specification.pages
         else { throw .invalid("job \(incoming.key) exists with another batch, source or page range") }
         merged = Record.merge(old, incoming)
-        // An equal result of a later epoch, too: of the older one a sink may have left nothing but the remainder here.
+        // Also store an equal result of a later epoch: after delivery to a sink, only a stub of the older one may be
+        // left.
         storesResult =
             merged.outcome == .done && merged.resultDigest == incoming.resultDigest
             && (merged.resultDigest != old.resultDigest || merged.epoch != old.epoch)
@@ -66,7 +68,7 @@ package struct MergeDecision {
         else { throw .invalid("the name or language of a batch is too long") }
     }
 
-    /// Throws `invalid` for what cannot stand in place of a record's result.
+    /// Throws `invalid` if `stub` cannot replace the result of `record`: its digest differs, or it is too large.
     package static func check(stub: StoredResult?, of record: Record) throws(LedgerError) {
         guard let stub else { return }
         guard stub.digest == record.resultDigest, stub.body.count <= Limits.resultByteCount else {

@@ -1,4 +1,4 @@
-// The one error that reaches a user, whether through a command, the admin socket or HTTP.
+// The one error type that reaches users, whether through a command, the admin socket or HTTP.
 
 /// Why an operation, or a node, did not do what it was asked to.
 package struct OperationError: Error, Hashable, Sendable, Codable, CustomStringConvertible {

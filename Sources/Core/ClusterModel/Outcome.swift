@@ -1,4 +1,4 @@
-// How a job stands, and why it failed.
+// The outcome of a job (pending, failed, cancelled or done), and the typed reasons for which an attempt can fail.
 
 /// A job's outcome, in the order in which `merge` prefers it within one epoch (ARCHITECTURE.md#records).
 package enum Outcome: UInt8, Hashable, Comparable, CaseIterable, Sendable {

@@ -1,4 +1,4 @@
-// What a reader of a page should know besides its text.
+// The metadata that accompanies a page's text: damage, enhancement, readings by fallback OCR engines and other remarks.
 
 /// Remarks on a page. They are no part of a result's digest, so that nodes which know fewer of them agree on it.
 package struct PageNotes: Hashable, Sendable {
@@ -11,17 +11,18 @@ package struct PageNotes: Hashable, Sendable {
     /// What of the page is damaged or why it was not read, for people; nil where nothing is: "5 of 940 rows are damaged:
     /// Fax4Decode: …".
     package var damage: String?
-    /// Whether the page could not be read, while others of its file were: it has no text and no figures, and `damage` says why.
+    /// Whether the page could not be read, while others of its file were: it has no text and no statistics, and
+    /// `damage` says why.
     package var isUnread: Bool
     /// Whether there is something on a page of which no word was read, or much text outside of its words.
     package var hasUnreadInk: Bool
-    /// What was done to read the page better; nil where it was read as it is.
+    /// How the page was enhanced for recognition; nil if it was recognised as scanned.
     package var enhancement: PageEnhancement?
-    /// What a second reader made of the page in this recognition; nil where none had it.
+    /// The fallback engine's reading of the page in this recognition; nil if no fallback engine received the page.
     package var secondReading: FallbackReading?
-    /// What second readers made of it in other passes over the job, the latest first: their texts are not the page's.
+    /// Fallback readings from other passes over the job, latest first. None of their texts is the page's text.
     package var otherReadings: [FallbackReading]
-    /// Set by a worker where the page is to be read again, and gone when that was done.
+    /// The worker's request that a fallback engine read this page. It is cleared once that is done.
     package var fallbackRequest: FallbackRequest?
     /// Where its text comes from; nil where all of it was recognised.
     package var textOrigin: TextOrigin?
@@ -54,18 +55,19 @@ package struct PageNotes: Hashable, Sendable {
         self.fallbackRequest = fallbackRequest
     }
 
-    /// All that second readers made of the page. One whose text is kept is the first.
+    /// All fallback readings of the page. If one supplied the page's text, it is the first.
     package var readings: [FallbackReading] { (secondReading.map { [$0] } ?? []) + otherReadings }
 }
 
-/// What another engine than Tesseract made of a page. Both texts stay: that of the page is the one which was kept.
+/// The reading of a page by a fallback OCR engine. Both texts are stored: the chosen one as the page's text, and the
+/// other in `otherText`.
 package struct FallbackReading: Hashable, Sendable {
     package var reader: String
     /// Whether its text is that of the page.
     package var isKept: Bool
     /// The text that was not kept: Tesseract's, or the reader's. Only the first of a page's readings has it.
     package var otherText: String
-    /// Why it gave no text; nil where it gave one.
+    /// Why the fallback engine returned no text; nil if it returned one.
     package var problem: String?
     /// Millionths of a dollar.
     package var costMicros: Int
@@ -89,7 +91,7 @@ extension Sequence<FallbackReading> {
     package var costMicros: Int { reduce(0) { $0 + Swift.min($1.costMicros, .max - $0) } }
 }
 
-/// Why a page is to be read again, and what a second text has to agree with.
+/// A request that a fallback engine read a low-confidence page, with the words against which its text is checked.
 package struct FallbackRequest: Hashable, Sendable {
     /// Long words of which Tesseract was certain, in small letters alone.
     package var certainWords: [String]
@@ -97,7 +99,8 @@ package struct FallbackRequest: Hashable, Sendable {
     package init(certainWords: [String]) { self.certainWords = certainWords }
 }
 
-/// What was done for the text of a page beyond one reading of it as it was scanned.
+/// What was done to improve a page's text beyond one recognition of the scan: rescaling, further passes and removal of
+/// noise lines.
 package struct PageEnhancement: Hashable, Sendable {
     /// Size at which the page was read, as a share of the scanned one: 2 is twice as wide and high. More than 0.
     package var scale: Float

@@ -1,5 +1,5 @@
-// How a file of many pages becomes several jobs. The job that was submitted covers `PageRange.all`; whoever opens the file
-// counts its pages, recognises the first part itself and has the others admitted as jobs of their own.
+// Splits a file with many pages into several jobs. The submitted job covers `PageRange.all`. The node that runs it
+// counts the pages, recognises the first part, and has the other parts admitted as jobs of their own.
 //
 // Invariant: the parts depend on nothing but the number of pages, and a part keeps its range when the number changes only
 // a little, so that counting the same file again makes the same jobs.

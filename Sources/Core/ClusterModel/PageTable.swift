@@ -1,4 +1,5 @@
-// Tables in the text of a page: a row is a line, with tabs between its cells (docs/reference/formats.md#tables).
+// Extracts the tables from a page's text, in which a row is a line with tabs between its cells
+// (docs/reference/formats.md#tables).
 
 /// A maximal run of lines that have the same number of tabs, one or more.
 package struct PageTable: Hashable, Sendable {

@@ -1,8 +1,8 @@
-// Patterns for paths, of which submitting and relabelling choose a language.
+// Glob patterns for paths. Submission and relabelling use them to choose the language of each file.
 
 /// A pattern that a whole path is compared with: `*` stands for any bytes, `/` too, and `?` for one.
 package struct PathPattern: Hashable, Sendable {
-    /// What `[` and `\` are. One reading cannot serve both places: `*scan [1].png` names one file when a batch is
+    /// What `[` and `\` are. One syntax cannot serve both uses: `*scan [1].png` names one file when a batch is
     /// relabelled, and would also take `scan 1.png`.
     package enum Brackets: Hashable, Sendable {
         /// Themselves.
@@ -44,7 +44,7 @@ package struct PathPattern: Hashable, Sendable {
         return pattern[position...].allSatisfy { $0 == UInt8(ascii: "*") }
     }
 
-    /// Where the pattern goes on behind what stands at `position`, if that takes `byte`.
+    /// Where the pattern continues after the element at `position`, if that takes `byte`.
     private func end(of position: Int, taking byte: UInt8) -> Int? {
         guard position < pattern.count else { return nil }
         if pattern[position] == UInt8(ascii: "?") { return position + 1 }

@@ -1,4 +1,5 @@
-// Percent-encoding as Signature Version 4 wants it, and the decoding of URLs. Everything is bytes: keys may hold any of them.
+// Percent-encoding as AWS Signature Version 4 requires it, and percent-decoding of URLs. Both work on bytes, because an
+// object key may contain any byte.
 
 package enum PercentEncoding {
     private static let digits = Array("0123456789ABCDEF".utf8)

@@ -1,4 +1,4 @@
-// The kinds of recognition options, and how their values are written as text.
+// The definition of one recognition option: its type, its help, and how its value is parsed from and formatted as text.
 
 extension Profile {
     /// One row of `Profile.options`.

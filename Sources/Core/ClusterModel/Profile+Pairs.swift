@@ -84,7 +84,7 @@ extension Profile {
             guard OptionPair(name, value).isWellFormed, option.set(&profile, value) else { throw option.refusal(value) }
             profile.unknownOptions[name] = nil
         }
-        // One order, each once and the text always: the same wishes are the same profile.
+        // Normalise the outputs (fixed order, no duplicates, always text), so that equal requests give equal profiles.
         if asked["outputs"] != nil {
             profile.outputs = Output.allCases.filter { [outputs = profile.outputs] in
                 $0 == .text || outputs.contains($0)

@@ -1,4 +1,4 @@
-// What decides a recognition's output besides the bytes of the image.
+// The recognition profile: the options that, together with the image and the language, determine a job's output.
 //
 // A new option is a property with a default and a row of `Profile.options`. Flags, cluster.conf, JSON, `redo`, digests, the
 // wire and the ledger follow from that row.
@@ -15,13 +15,13 @@ package struct Profile: Hashable, Sendable {
     package var models: ModelSet
     /// Whether pages that lie on their side or head are found and turned upright first.
     package var rotatesPages: Bool
-    /// Whether pages that are askew are straightened first.
+    /// Whether skewed pages are straightened first.
     package var deskews: Bool
-    /// What is done for a page that was read with doubt.
+    /// How much extra work is done to improve a page's text, above all on low-confidence pages.
     package var quality: Quality
     /// Whether pages with large letters are read at a smaller size, which takes less time.
     package var shrinks: Bool
-    /// The second reader, to which pages go that Tesseract doubts; nil: none does. See `Batch.jobProfile`.
+    /// The fallback OCR engine for low-confidence pages; nil for none. See `Batch.jobProfile`.
     package var reader: String?
     /// What becomes of the text that a PDF has already.
     package var existingText: ExistingText = .replace
@@ -43,7 +43,7 @@ package struct Profile: Hashable, Sendable {
     package enum Quality: String, Hashable, CaseIterable, Sendable {
         /// Tesseract's result as it is.
         case plain
-        /// A doubtful page is prepared and read again, and the better reading is kept.
+        /// A low-confidence page is enhanced and read again, and the better reading is kept.
         case better
         /// As `better`; the line model then rereads low-confidence words and ink that gave none.
         case best
@@ -75,7 +75,7 @@ package struct Profile: Hashable, Sendable {
         case best
     }
 
-    /// What a recognition can give besides the text and its figures.
+    /// What a recognition can give besides the text and its statistics.
     package enum Output: String, Hashable, CaseIterable, Sendable {
         /// UTF-8 text; part of every result.
         case text

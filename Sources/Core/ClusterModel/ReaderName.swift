@@ -1,6 +1,6 @@
-// Names of second readers, as cluster.conf and command lines give them.
+// Validates the names of fallback OCR engines, as given in cluster.conf and on the command line.
 
-/// What a second reader may be called: it becomes part of the names of files and batches.
+/// The rules for a fallback engine's name, which becomes part of the names of files and batches.
 package enum ReaderName {
     package static let byteCount = 40
     private static let bytes = Set("abcdefghijklmnopqrstuvwxyz0123456789_-".utf8)

@@ -1,4 +1,5 @@
-// A job's state in the ledger, and the only way in which it changes.
+// The replicated state of a job, as the ledger stores it, and `Record.merge`, the only way in which stored state
+// changes.
 //
 // Invariants:
 // - `merge` is commutative, associative and idempotent, and never goes down in the order (epoch, …):
@@ -14,7 +15,7 @@ package struct JobSpecification: Hashable, Sendable {
     package var language: String
     /// Higher runs earlier; `Limits.priorityRange`.
     package var priority: Int
-    /// The file as it was submitted; nil where the source could not be looked at.
+    /// The file as it was submitted; nil where the source could not be examined.
     package var fingerprint: SourceFingerprint?
     /// The node through which it was submitted: where a source that is a path is read from when the file is not here.
     package var origin: NodeID?

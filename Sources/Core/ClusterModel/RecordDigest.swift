@@ -1,6 +1,6 @@
-// Digests by which replicas compare what they hold (docs/internals/ledger.md#digests): independent of order, kept up by
-// adding
-// and subtracting, so that a change of a record costs the same however many records there are.
+// The digests with which replicas compare their records (docs/internals/ledger.md#digests). A digest is independent of
+// order and is updated by addition and subtraction, so the cost of changing a record does not depend on the number of
+// records.
 
 /// A record's key and a number that changes with everything that replicas have to agree on.
 package struct RecordStamp: Hashable, Sendable {

@@ -1,8 +1,8 @@
-// The order of samples. Each node gives the first of its jobs in this order, and who asks merges their answers: the first n
-// jobs of all are a uniform sample, and the same one each time.
+// The sort order for sampling jobs. Each node returns its first jobs in this order, and the requester merges the
+// answers. The first n jobs overall are a uniform sample, and the same sample each time.
 
-/// Where a job stands in samples: by the second half of its key. A key is a digest, and its second half says nothing about
-/// the shard, so that every job is as likely to stand in front, wherever it is held.
+/// A job's rank in the sampling order, by the second half of its key. The key is a hash whose second half is
+/// independent of the shard, so every job is equally likely to come first, whichever node holds it.
 package struct SampleRank: Hashable, Comparable, Sendable {
     package let key: JobKey
 

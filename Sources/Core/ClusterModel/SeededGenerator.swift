@@ -1,4 +1,5 @@
-// The only source of chance in a core: SplitMix64 (Steele, Lea, Flood, OOPSLA 2014), seeded by the shell or the simulator.
+// The only source of randomness in a core: SplitMix64 (Steele, Lea, Flood, OOPSLA 2014), seeded by the shell or the
+// simulator.
 
 /// A small seeded generator. The same seed gives the same sequence on every machine.
 package struct SeededGenerator: RandomNumberGenerator, Sendable {

@@ -1,4 +1,4 @@
-// A set of shards as bits: what nodes tell each other about whole ranges of the key space.
+// A set of shards, stored as a bit set. Nodes use it to tell each other about whole ranges of the key space.
 
 /// Some of the shards of a layout.
 package struct ShardSet: Hashable, Sendable {

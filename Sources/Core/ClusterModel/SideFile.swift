@@ -1,5 +1,5 @@
-// Files that systems put beside those of people: resource forks and folder settings of Macs, thumbnails and bins of network
-// disks and of Windows. They may be named like images, and are none that anybody wants to have read.
+// Identifies the metadata files that systems put beside users' files: resource forks and folder settings of macOS, and
+// thumbnails and recycle bins of NAS devices and Windows. They may be named like images, but must not become jobs.
 
 /// The one rule for them, of folders, prefixes, watches and archives.
 package enum SideFile {

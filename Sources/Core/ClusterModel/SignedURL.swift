@@ -1,4 +1,5 @@
-// Signatures and passwords in URLs. They serve only for fetching: a job is named by its URL without them.
+// Separates signatures and passwords from source URLs. They are used only for fetching: a job is named by its URL
+// without them.
 
 /// The URL from which a job's file is fetched, where that has a secret that the job's name lacks.
 package struct SignedURL: Hashable, Comparable, Sendable, CustomStringConvertible {

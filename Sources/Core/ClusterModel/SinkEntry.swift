@@ -1,6 +1,7 @@
-// The state of a job in a sink, and how several such states merge (docs/internals/completeness.md#the-journal-of-a-sink).
+// The state of a job in a sink, the location to which a batch delivers its results, and how several such states merge
+// (docs/internals/completeness.md#the-journal-of-a-sink).
 
-/// An entry of a segment's summary, or of the journal.
+/// One state of a job as a sink stores it, in the summary of a segment or in the journal.
 package struct SinkEntry: Hashable, Sendable {
     /// What the sink holds of the job. Raw values are stored in sinks.
     package enum Kind: UInt8, Sendable {
@@ -12,9 +13,9 @@ package struct SinkEntry: Hashable, Sendable {
         case unversioned = 2
         /// Nothing: this state is only in the journal, and is never done.
         case journalled = 3
-        /// The whole line, but its PDF is owed.
+        /// The sink has the job's whole line, but its PDF has not been delivered yet.
         case pdfPending = 4
-        /// A receipt in the journal: the PDF that a line of this state owed has been written.
+        /// A receipt in the journal: the PDF of the `pdfPending` entry with the same state has been delivered.
         case pdfDelivered = 5
     }
 
@@ -23,7 +24,8 @@ package struct SinkEntry: Hashable, Sendable {
 
     package var kind: Kind
     package var record: Record
-    /// Set exactly when the job is done. Where a PDF is or was owed it is the whole result, from which the PDF is made.
+    /// The job's result without its texts and outputs; set exactly when the job is done. If a PDF is or was pending,
+    /// this is the whole result, from which the PDF is made.
     package var stub: StoredResult?
 
     package init(kind: Kind, record: Record, stub: StoredResult?) {
@@ -88,7 +90,7 @@ package struct SinkEntry: Hashable, Sendable {
     }
 }
 
-/// The jobs of a batch that have ended and are not in its sink, as one ledger has them.
+/// One ledger's count, by shard, of a batch's jobs that have ended but have not been delivered to its sink.
 package struct UndeliveredBatch: Hashable, Sendable {
     /// Those of one shard.
     package struct Shard: Hashable, Sendable {

@@ -1,4 +1,5 @@
-// In which order an export has its sources. Nodes sort their parts of it, and who merges these has to agree with them.
+// The orders in which an export can list its sources. The nodes that sort their parts of an export and the process that
+// merges them must use the same sort keys.
 
 package enum SourceOrder: String, Hashable, CaseIterable, Sendable {
     /// 1.tif, 10.tif, 2.tif

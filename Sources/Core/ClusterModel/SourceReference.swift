@@ -1,4 +1,5 @@
-// Where the bytes of an image are. File names are bytes that people chose; nothing here assumes that they are UTF-8.
+// Identifies a job's input: the path or URL of the file, its fingerprint and a page range. File names are arbitrary
+// bytes, so nothing here assumes UTF-8.
 
 /// An absolute path (it begins with "/") as raw bytes, or a URL of another scheme.
 package struct SourceReference: Hashable, Comparable, Sendable {
@@ -51,7 +52,7 @@ package struct SourceReference: Hashable, Comparable, Sendable {
         var decoded: [UInt8] = []
         var position = prefix.count
         while position < given.count {
-            // The first digit is looked at because `UInt8(_:radix:)` would take a sign.
+            // The first digit is checked because `UInt8(_:radix:)` would take a sign.
             if given[position] == UInt8(ascii: "%"), position + 2 < given.count,
                 given[position + 1] != UInt8(ascii: "+"), given[position + 1] != UInt8(ascii: "-"),
                 let value = UInt8(String(decoding: given[(position + 1)...(position + 2)], as: UTF8.self), radix: 16)
@@ -126,6 +127,7 @@ package enum PageRange: Hashable, Comparable, Sendable {
     /// `first...last`, both counted from 1.
     case pages(first: Int, last: Int)
 
+    /// The first and last page for comparisons; `all` sorts before every explicit range.
     private var sortKey: (Int, Int) {
         switch self {
         case .all: (0, 0)

@@ -1,4 +1,4 @@
-// What nodes ask of each other about the files of jobs.
+// The requests with which a node fetches a job's source file from another node, or offers it one to spool.
 
 /// A job's source, asked of another node. The key is that of (batch, source, pages), so that a node can check that the
 /// job exists before it opens anything.

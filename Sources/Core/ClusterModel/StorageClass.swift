@@ -1,4 +1,4 @@
-// How S3 stores an object, as far as that changes what it takes to read it.
+// The S3 storage classes that affect reading an object, through a retrieval fee or the need to restore it first.
 
 /// An S3 storage class. The raw values are the names in listings and inventories.
 package enum StorageClass: String, Hashable, CaseIterable, Sendable {

@@ -1,4 +1,4 @@
-// Names that were meant, and texts from outside as messages show them.
+// Helpers for error messages: "did you mean" suggestions for mistyped names, and safe quoting of untrusted text.
 
 /// The known name that somebody may have meant.
 package enum Suggestion {

@@ -1,4 +1,5 @@
-// The values of the options that the tesseract command has as `-c`, `--user-words` and `--user-patterns`.
+// Validates and normalises the options that correspond to `-c`, `--user-words` and `--user-patterns` of the tesseract
+// command.
 
 /// Tesseract's variables, as lines of NAME=VALUE.
 package enum TesseractVariables {

@@ -1,7 +1,7 @@
-// A place that is still filling, and the batch that takes what comes: replicated to every node
-// (docs/guides/watch-folders.md).
+// A watch: a folder or object store prefix whose new files are submitted to a batch as they arrive. Every node holds a
+// replica of every watch (docs/guides/watch-folders.md).
 
-/// A watch's identity: the same place in the same batch is the same watch, however often it is started.
+/// A watch's identity: the same source in the same batch is the same watch, however often it is started.
 package struct WatchID: Hashable, Comparable, Sendable, CustomStringConvertible {
     package let bits: Bits128
     package init(_ bits: Bits128) { self.bits = bits }
@@ -49,11 +49,11 @@ package struct Watch: Hashable, Sendable {
     /// "GLOB=language", each; the first that matches wins. Bytes: a glob is compared with paths.
     package var languageRules: [[UInt8]]
     package var priority: Int
-    /// Seconds between two complete looks at the place.
+    /// Seconds between two full scans of `source`.
     package var intervalSeconds: UInt32
     /// Queue that tells of new objects; empty where there is none.
     package var queueURL: String
-    /// The node that runs it while it is there, where the place is a folder; for people, where it is a URL.
+    /// For a folder, the node that runs the watch while that node is present. For a URL, only informational.
     package var origin: NodeID
     /// Of a folder, where it was known.
     package var folder: FolderIdentity?

@@ -1,4 +1,4 @@
-// What a slot is asked to do, and what it answers.
+// The interface between the coordinator and a worker slot: the assignment of a job, and how it ended.
 
 /// A job handed to a worker slot.
 package struct Assignment: Hashable, Sendable {

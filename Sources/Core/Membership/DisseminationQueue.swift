@@ -1,8 +1,9 @@
-// What is still to be told, the least often sent first (SWIM §4.1); among equals the newest first.
+// The queue of items that this node still has to gossip. The least often sent item goes first (SWIM §4.1), and among
+// equals the newest.
 //
-// One item for each node id: a newer one replaces the older. An item leaves after `limit` sends. Items lie in tiers by
-// the number of times they were sent; an entry whose ticket is no longer that of its id is stale and is dropped when it
-// is met, so that replacing costs nothing.
+// The queue holds one item per node id, and a newer item replaces the older. An item is removed after `limit` sends.
+// Items are kept in tiers by send count. An entry whose ticket is no longer the current one for its id is stale and is
+// dropped lazily, so replacing an item needs no search.
 
 internal import ClusterModel
 

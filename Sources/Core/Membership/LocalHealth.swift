@@ -1,8 +1,8 @@
-// How far this node doubts itself (Lifeguard §IV-A, "LHA-Probe", the local health multiplier).
+// This node's estimate of its own slowness (Lifeguard §IV-A, "LHA-Probe", the local health multiplier).
 //
-// Every sign that this node is slow (a probe of its own that failed without the nacks that should have come, a
-// suspicion of itself that it had to refute, a deadline or an answer that was late) raises the score; every probe that succeeded
-// lowers it. Its probe interval and timeout are stretched by score + 1.
+// Every sign that this node is slow raises the score: a failed probe without the expected nacks, a suspicion that it
+// had to refute, a missed deadline or a late answer. Every successful probe lowers it. The probe interval and timeout
+// are multiplied by score + 1.
 
 struct LocalHealth: Hashable, Sendable {
     /// 0 (healthy) ... maximum.

@@ -1,7 +1,7 @@
 // All members that this node knows, and the order in which it probes them.
 //
-// Entries stand in order of arrival, so that iteration is the same in every run of one seed; whoever shows them to
-// people sorts them. The node itself is an entry like the others.
+// Entries are kept in an array, in order of arrival, so that iteration is the same in every run with one seed. Callers
+// sort them for display. The node itself is an entry like any other.
 
 internal import ClusterModel
 
@@ -95,7 +95,7 @@ struct ProbeOrder: Sendable {
     private var order: [NodeID] = []
     private var position = 0
 
-    /// A new member gets a random place among those that are still to come in this round, or were already.
+    /// Inserts a new member at a random position, which this round may already have passed.
     mutating func insert(_ id: NodeID, using generator: inout SeededGenerator) {
         let index = Int.random(in: 0...order.count, using: &generator)
         order.insert(id, at: index)

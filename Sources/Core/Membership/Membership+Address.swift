@@ -1,5 +1,5 @@
-// A member's address changes while it runs. The new one spreads like a refutation, in an alive update with a raised
-// incarnation, so nodes of all releases accept it.
+// Handles a change of a running member's address. The new address spreads like a refutation, in an alive update with a
+// raised incarnation, so nodes of all releases accept it.
 
 internal import ClusterModel
 
@@ -10,7 +10,8 @@ extension Membership {
         guard !isLeaving, endpoint != previous else { return }
         _ = table.update(identity.id) { $0.facts.endpoint = endpoint }
         announce(above: own.incarnation, at: now, into: &effects)
-        // Gossip may miss a member, and that member cannot call this node: every probe carries the news until it is answered.
+        // Gossip may miss a member, and that member cannot call this node: every probe carries the new address until it
+        // is answered.
         for member in table.entries where member.isIntroduced {
             _ = table.update(member.id) { $0.isIntroduced = false }
         }

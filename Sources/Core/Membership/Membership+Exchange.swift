@@ -1,10 +1,10 @@
-// Push/pull: two nodes compare their whole views over TCP and take over what the other one knows better
-// (docs/internals/membership.md).
+// Push/pull synchronisation: two nodes compare their whole membership views over TCP, and each merges the other's newer
+// entries (docs/internals/membership.md).
 //
-// A digest goes first; only where it differs the members follow. In a cluster at rest a comparison costs some hundred
-// bytes, however many members there are.
+// A digest is sent first, and the member list follows only if the digests differ. In a stable cluster, a comparison
+// costs a few hundred bytes regardless of the number of members.
 //
-//     asker                                answerer
+//     requester                            responder
 //       state(digest, members?)   ──────▶  merges members, if any
 //                                 ◀──────  state(digest, members where the digests differ)
 //     merges; where its digest still differs and it sent no members, a second exchange with them follows
@@ -19,13 +19,13 @@ struct Exchange: Hashable, Sendable {
         case join
         /// With a seed at which no live member is known, while this node has company.
         case seedCheck
-        /// A look at a dead member.
+        /// An attempt to reconnect to a dead member.
         case reconnect
         /// After a pause.
         case refresh
         /// The members for a peer whose digest differed.
         case push
-        /// The good-bye that says this.
+        /// Announces that this node is leaving with this status: left, or dead if it will restart.
         case leaveAnnouncement(MemberStatus)
     }
 
@@ -62,8 +62,8 @@ extension Membership {
             .periodic, with: partner.facts.endpoint, member: partner.id, sendsMembers: false, at: now, into: &effects)
     }
 
-    /// Looks at a dead member now and then, so that a healed partition heals by itself. All nodes together look at each
-    /// dead member about once an interval.
+    /// Occasionally contacts a dead member, so that the cluster merges again when a network partition ends. All nodes
+    /// together contact each dead member about once per interval.
     mutating func reconnect(at now: Instant, into effects: inout [MembershipEffect]) {
         nextReconnect =
             now + configuration.reconnectInterval.scaled(by: Double.random(in: 0.8...1.2, using: &generator))
@@ -172,6 +172,8 @@ extension Membership {
         }
     }
 
+    /// Handles the outcome of an exchange that announced this node's departure. Only a state reply from the same
+    /// cluster confirms it.
     private mutating func finishLeaveAnnouncement(
         _ status: MemberStatus, _ outcome: ExchangeOutcome, at now: Instant, into effects: inout [MembershipEffect]
     ) {

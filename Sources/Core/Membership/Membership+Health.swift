@@ -1,4 +1,5 @@
-// A member's health report is part of its facts, and spreads like its standing: in an update with a raised incarnation.
+// Spreads members' health reports. A report is part of `MemberFacts`, and spreads like the service state: in an update
+// with a raised incarnation.
 
 internal import ClusterModel
 

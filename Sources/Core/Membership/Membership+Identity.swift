@@ -1,14 +1,14 @@
-// Two processes with one node id: a cloned disk image, or a restored one
+// Resolves the conflict between two processes with the same node id, which a cloned or restored disk image causes
 // (docs/internals/membership.md#duplicate-node-ids).
 //
-// A node that hears of its own id with another session and a boot that is not below its own asks the address in question:
-// "I am this one, and have run for so long." Where somebody answers, the one that has run for longer stays and takes a boot
-// above the other's; the newer one stops and says why. Where nobody answers, the data directory is older than what the
-// cluster remembers: the node takes a boot above that and goes on.
+// When a node hears of its own id with another session and a boot at least as high as its own, it challenges that
+// address with a claim that states its uptime. If a process answers, the one with the longer uptime stays and takes a
+// boot above the other's; the newer one stops and reports why. If none answers, the data directory is older than the
+// cluster's record of this node, so the node takes a boot above the recorded one and continues.
 
 internal import ClusterModel
 
-/// An address at which another process may have this node's id.
+/// A pending challenge to an address at which another process may be running with this node's id.
 struct IdentityChallenge: Hashable, Sendable {
     let endpoint: Endpoint
     /// The process that is asked.
@@ -20,6 +20,7 @@ struct IdentityChallenge: Hashable, Sendable {
 
 extension Membership {
     private static let claimTries = 3
+    /// Most identity challenges that are pending at once.
     private static let challengeCount = 8
     private static let claimsUntilTieBreak = 20
     /// Processes whose times of running differ by less are told apart by their session number.
@@ -27,6 +28,8 @@ extension Membership {
 
     func uptime(at now: Instant) -> Duration { now - startedAt }
 
+    /// Handles an update that attributes this node's id to another process. Challenges that process if it is reported
+    /// alive or suspect, and otherwise takes a boot above its boot.
     mutating func challengeIdentity(
         _ update: MemberUpdate, at now: Instant, into effects: inout [MembershipEffect]
     ) {
@@ -37,6 +40,8 @@ extension Membership {
         challengeIdentity(of: update.identity, at: endpoint, at: now, into: &effects)
     }
 
+    /// Starts to send claims to the process `other` at `endpoint`, unless it is already being challenged or the limit
+    /// is reached.
     private mutating func challengeIdentity(
         of other: MemberIdentity, at endpoint: Endpoint, at now: Instant, into effects: inout [MembershipEffect]
     ) {
@@ -52,6 +57,8 @@ extension Membership {
         advanceChallenges(at: now, into: &effects)
     }
 
+    /// Sends the claims that are due. When a challenge ends unanswered, takes a boot above that of the challenged
+    /// process.
     mutating func advanceChallenges(at now: Instant, into effects: inout [MembershipEffect]) {
         for position in challenges.indices
         where now >= challenges[position].nextTry && challenges[position].triesLeft > 0 {

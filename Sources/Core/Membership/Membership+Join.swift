@@ -1,8 +1,9 @@
-// Becoming part of a cluster, and merging clusters that formed separately.
+// Joins a cluster through seeds, and merges clusters that formed separately.
 //
-// A node that has not joined, or finds itself alone, asks its seeds with backoff until one answers. A node that has company
-// still asks, now and then, each seed at which it knows no live member: a replaced seed may have started a cluster of its own.
-// A member remembered from an earlier run is asked by its id, so a stranger that now has its address is never joined.
+// A node that has not joined, or is alone, contacts its seeds with backoff until one answers. A node with peers still
+// occasionally contacts each seed at which it knows no live member, because a replaced seed may have started its own
+// cluster. A member saved by an earlier run is contacted by its id, so an unrelated node that now has its address is
+// never joined.
 
 internal import ClusterModel
 
@@ -173,7 +174,8 @@ extension Membership {
         effects.append(.event(.joinRefused(endpoint, refusal, retryIn: wait)))
     }
 
-    /// Called when members have gone: a node that is alone looks for its cluster again.
+    /// Schedules another attempt to contact the seeds if this node is alone, is not leaving, and has no attempt planned
+    /// or under way.
     mutating func searchForCluster(at now: Instant) {
         guard table.presentCount == 1, !seeds.all.isEmpty, seeds.nextTry == nil, seeds.pending.isEmpty,
             !isLeaving

@@ -1,8 +1,9 @@
-// Going away, and what is kept for coming back.
+// Leaving the cluster, forgetting members that are gone, saving members for a restart, and recovering from a pause of
+// this process.
 
 internal import ClusterModel
 
-/// What of the members was last given out to be kept on disk.
+/// The member list that was last handed to the shell to save for a restart, and when the next save is due.
 struct SavedMembers: Hashable, Sendable {
     /// Whether something has changed since.
     var isStale = false
@@ -11,7 +12,7 @@ struct SavedMembers: Hashable, Sendable {
     var last: [RememberedMember] = []
 }
 
-/// A good-bye under way.
+/// The progress of this node's announcement that it is leaving the cluster or stopping for a restart.
 struct LeaveAnnouncement: Hashable, Sendable {
     /// What this node says of itself: left, or dead.
     let status: MemberStatus
@@ -27,12 +28,14 @@ extension Membership {
 
     // MARK: Leaving
 
-    /// Members that are told over TCP, whose answers prove that they know: a machine may be gone, and its datagrams with
-    /// it, the moment that its process has ended. One that does not answer is replaced by another, so often at most.
+    /// The number of members that are told of a departure over TCP, where an answer proves receipt. Datagrams do not
+    /// suffice: the machine may disappear, with those still unsent, as soon as the process exits.
     private static let leaveFanout = 2
+    /// Most TCP exchanges for one leave announcement. A member that does not answer is replaced by another.
     private static let leaveAttempts = 6
 
-    /// Says good-bye: `.left`, or `.dead` when this node will come back. Who said the latter may still say the former.
+    /// Announces this node's departure as `.left`, or as `.dead` if it will come back. `.left` may still follow
+    /// `.dead`.
     mutating func leave(saying status: MemberStatus, at now: Instant, into effects: inout [MembershipEffect]) {
         guard leaveAnnouncement.map({ $0.status < status }) ?? true else { return }
         leaveAnnouncement = LeaveAnnouncement(status: status)
@@ -46,16 +49,18 @@ extension Membership {
         updates.insert(toTell(update), about: identity.id)
         leaveBy = now + configuration.leaveTimeout
         gossip(at: now, into: &effects)
-        for partner in leaveFanout(Self.leaveFanout) {
+        for partner in leaveRecipients(Self.leaveFanout) {
             announceLeave(to: partner, at: now, into: &effects)
         }
     }
 
-    private mutating func leaveFanout(_ count: Int) -> [Member] {
+    /// Up to `count` random other members that are alive or suspect, to be told of this node's departure.
+    private mutating func leaveRecipients(_ count: Int) -> [Member] {
         let ownID = identity.id
         return randomMembers(count) { $0.status.isPresent && $0.id != ownID }
     }
 
+    /// Starts a TCP exchange that tells `member` of this node's departure, and counts the attempt.
     private mutating func announceLeave(to member: Member, at now: Instant, into effects: inout [MembershipEffect]) {
         leaveAnnouncement?.tries += 1
         beginExchange(
@@ -64,20 +69,22 @@ extension Membership {
             at: now, into: &effects)
     }
 
-    /// An exchange of the good-bye has ended. What one of an earlier good-bye has heard is another one.
+    /// Records the end of one exchange of the leave announcement: tries another member if none has confirmed, and
+    /// finishes leaving once the announcement is complete. Ignores an exchange that announced an earlier status.
     mutating func endLeaveAnnouncement(
         _ said: MemberStatus, isHeard: Bool, at now: Instant, into effects: inout [MembershipEffect]
     ) {
         guard let current = leaveAnnouncement, current.status == said else { return }
         if isHeard {
             leaveAnnouncement?.isHeard = true
-        } else if !current.isHeard, current.tries < Self.leaveAttempts, let other = leaveFanout(1).first {
+        } else if !current.isHeard, current.tries < Self.leaveAttempts, let other = leaveRecipients(1).first {
             announceLeave(to: other, at: now, into: &effects)
         }
         if hasAnnouncedLeave { finishLeaving(into: &effects) }
     }
 
-    /// Everybody that gossip goes to was told, and somebody has confirmed it, unless nobody is left to be asked.
+    /// Whether the leave announcement is complete: it has left the gossip queue, and a member has confirmed it or no
+    /// exchange for it is still under way.
     var hasAnnouncedLeave: Bool {
         guard let leaveAnnouncement, !updates.contains(identity.id) else { return false }
         return leaveAnnouncement.isHeard
@@ -137,7 +144,7 @@ extension Membership {
 
     /// Lateness that is nothing to speak of.
     private static let latenessTolerance = Duration.milliseconds(200)
-    /// How long a node that can ask nobody holds its judgement back after a pause.
+    /// How long after a pause this node waits for a peer's view before it may declare members dead again.
     private static let refreshTimeout = Duration.seconds(15)
     private static let refreshPartners = 3
 

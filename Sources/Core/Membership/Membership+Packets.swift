@@ -1,7 +1,7 @@
-// Datagrams: what is taken from them, and how they are filled (SWIM §4.1, "infection-style dissemination").
+// Processes incoming gossip packets and fills outgoing ones (SWIM §4.1, "infection-style dissemination").
 //
-// Every packet carries the sender's own load and, if there are any to tell, two others', before any update: a burst of
-// updates never starves the loads. Then come updates, the least often sent first, then more loads.
+// A packet is filled first with the sender's load and up to two other members' loads, so that a burst of updates never
+// starves the load reports. Updates follow, the least often sent first, and then more loads.
 
 internal import ClusterModel
 
@@ -158,7 +158,7 @@ extension Membership {
     private mutating func takeLoads(
         _ count: Int, excluding excluded: NodeID?, into packet: inout GossipPacket, _ room: inout Int, at now: Instant
     ) {
-        // Each is reckoned at the longest that a record can be; a few bytes of room are not worth a second look.
+        // Assume that each record has the maximum size: a few spare bytes are not worth a second pass.
         var free = room
         let table = table
         let told = packet.loads.map(\.node)
@@ -201,7 +201,7 @@ extension Membership {
         var chosen: [Member] = []
         let entries = table.entries
         guard !entries.isEmpty, count > 0 else { return [] }
-        // A few random picks find them in a large cluster without looking at all; else all are looked at.
+        // In a large cluster, a few random picks usually suffice. Otherwise all members are scanned.
         var tries = 3 * count
         while chosen.count < count, tries > 0, entries.count > 4 * count {
             tries -= 1
@@ -218,6 +218,7 @@ extension Membership {
 
     // MARK: Loads
 
+    /// Stores this node's current load as a new version of its load record.
     mutating func noteOwnLoad(_ metrics: LoadMetrics, at now: Instant) {
         let version = (own.load?.version ?? 0) &+ 1
         _ = table.update(identity.id) { member in
@@ -227,7 +228,8 @@ extension Membership {
         }
     }
 
-    /// Own figures older than this are sent as new: they still hold, and the others see that they are fresh.
+    /// This node's load record gets a new version when it is sent at this age or older, so that peers see that it is
+    /// still current.
     private static let ownLoadLifetime = Duration.seconds(1)
 
     private mutating func ownLoad(at now: Instant) -> LoadRecord? {

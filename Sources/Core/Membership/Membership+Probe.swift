@@ -1,9 +1,9 @@
-// Probes: who answers, directly, through others, or over TCP (SWIM §3.1; Lifeguard §IV-A).
+// Failure detection: probes a member directly, then through other members and over TCP (SWIM §3.1; Lifeguard §IV-A).
 //
 //     direct ──no answer within probeTimeout──▶ indirect (k others and TCP) ──end of the interval──▶ failed
 //        └────────────── ack ──▶ answered ◀── ack ──┘
 //
-// All times are stretched by the local health multiplier, or by starvation.
+// All timeouts are scaled by the local health multiplier or by the CPU starvation factor, whichever is greater.
 
 internal import ClusterModel
 
@@ -28,8 +28,8 @@ struct Probe: Hashable, Sendable {
     var asked = 0
     var nacks = 0
     var stream: StreamID?
-    /// TCP or a helper has answered: the member is alive. The probe goes on to its end, because an answer of its own by
-    /// datagram may still show that only its way was slow.
+    /// TCP or a helper has answered: the member is alive. The probe continues to its end, because an answer of its own
+    /// by datagram may still show that only its way was slow.
     var isAnsweredByStream = false
     var isAnsweredByHelper = false
 
@@ -42,9 +42,11 @@ struct Probe: Hashable, Sendable {
 struct Relay: Hashable, Sendable {
     /// Of the ping that was sent.
     let sequence: UInt32
+    /// The address of the node that requested the indirect probe.
     let requester: Endpoint
+    /// The sequence number of the requester's probe, which the ack or nack to it carries.
     let requesterSequence: UInt32
-    /// When the asker hears that there is no answer yet; nil once it has.
+    /// When the requester is sent a nack; nil once it has been sent.
     var nackAt: Instant?
     let endsAt: Instant
 
@@ -57,7 +59,7 @@ extension Membership {
     mutating func beginRound(at now: Instant, into effects: inout [MembershipEffect]) {
         let interval = configuration.probeInterval * probeMultiplier
         nextProbe = now + interval
-        // At most one look at each place of the list: all but the present ones are taken out of it.
+        // Bounded by the size of the table: the probe order holds only members that are alive or suspect.
         for _ in 0..<table.count {
             guard let id = order.next(using: &generator) else { return }
             guard let member = table[id], member.status.isPresent else { continue }
@@ -79,7 +81,7 @@ extension Membership {
                 sequence: sequence, target: member.id, boot: member.identity.boot, purpose: purpose, startedAt: now,
                 indirectAt: now + configuration.probeTimeout * multiplier,
                 endsAt: now + configuration.probeInterval * multiplier))
-        // Gossip reaches random members: the news of this node may have missed one that every probe reaches.
+        // Gossip goes to random members and may have missed this one, so the probe carries this node's own update.
         let packet = packet(
             .ping(sequence: sequence, target: member.id), to: member, saying: member.isIntroduced ? [] : [ownUpdate],
             at: now)
@@ -164,7 +166,7 @@ extension Membership {
 
     // MARK: Answers
 
-    /// A ping for another node. The nack comes early enough to be there before the asker's interval is over.
+    /// A ping for another node. The nack comes early enough to be there before the requester's interval is over.
     mutating func relay(
         _ sequence: UInt32, _ target: NodeID, _ endpoint: Endpoint, for requester: Endpoint, at now: Instant,
         into effects: inout [MembershipEffect]
@@ -282,7 +284,7 @@ extension Membership {
             guard let suspicion = current.suspicion else { return }
             if probe.startedAt >= suspicion.start { current.suspicion?.noteOwnFailure(at: now) }
         }
-        // An accuser keeps looking, so that it convicts or clears soon.
+        // An accuser keeps probing, so that it convicts or clears soon.
         if let current = table[member.id], current.status == .suspect,
             !probes.contains(where: { $0.target == current.id })
         {

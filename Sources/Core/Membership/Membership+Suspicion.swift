@@ -1,5 +1,5 @@
-// Suspicions: raised by an own probe or another's word, confirmed, refuted, or ending in a conviction
-// (SWIM §4.2; Lifeguard §IV-B, §IV-C).
+// The life cycle of a suspicion. A failed probe or another node's report raises it, other nodes confirm it, and it ends
+// when the member refutes it or is declared dead (SWIM §4.2; Lifeguard §IV-B, §IV-C).
 
 internal import ClusterModel
 
@@ -32,8 +32,8 @@ extension Membership {
         }
         guard table.suspects.count < Limits.suspicionCount else { return }
         suspect(member, update, by: accuser, at: now, into: &effects)
-        // About twice as many look for themselves as confirmations are wanted, at once and not when their round comes
-        // to it: that finds a crash sooner, and a healthy member answers that much sooner too.
+        // About twice as many nodes probe the suspect as confirmations are wanted, at once and not when their round
+        // comes to it: that finds a crash sooner, and a healthy member answers that much sooner too.
         let wanted = Double(2 * configuration.confirmations) / Double(max(1, possibleConfirmers))
         guard Double.random(in: 0..<1, using: &generator) < wanted, !isStarved,
             let suspected = table[member.id], !probes.contains(where: { $0.target == suspected.id })
@@ -78,19 +78,19 @@ extension Membership {
         // No probe can begin before one of those under way has ended, and that wakes this core.
         guard !probes.contains(where: { $0.target == id }), probes.count < Limits.probeCount else {
             // With evidence that holds until the deadline the end of the next probe need not be waited for. One that has
-            // passed was looked at already.
+            // passed was handled already.
             guard let failure = suspicion.lastOwnFailure, deadline > lastRun, deadline - failure <= evidenceLifetime
             else { return nil }
             return deadline
         }
-        // Who has no failed probe of its own leaves it to the others for a while, then looks for itself.
+        // Who has no failed probe of its own leaves it to the others for a while, then probes the suspect itself.
         if suspicion.lastOwnFailure == nil { return deadline + configuration.probeInterval * Self.hearsayGrace }
         return deadline
     }
 
     /// Ends the suspicions whose time is over: with a conviction where an own probe has failed lately, else by probing.
     mutating func convict(at now: Instant, into effects: inout [MembershipEffect]) {
-        // While this node has not looked around after a pause, nothing it believes is worth a conviction.
+        // After a pause, this node's view is too stale for a conviction until it has been refreshed.
         guard refreshUntil == nil, !table.suspects.isEmpty else { return }
         let lifetime = evidenceLifetime
         for id in table.suspects {

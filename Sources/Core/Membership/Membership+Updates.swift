@@ -1,5 +1,5 @@
-// Takes in what others say about members: the greater (boot, incarnation, status) wins; a statement about this node that
-// is not true is refuted (SWIM §4.2).
+// Merges incoming membership updates. The greater (boot, incarnation, status) wins, and a false statement about this
+// node is refuted (SWIM §4.2).
 
 internal import ClusterModel
 
@@ -84,7 +84,7 @@ extension Membership {
         // Without facts nothing can be done with it; a full exchange will bring them.
         guard let facts = update.facts else { return }
         let age = Duration.seconds(Int64(update.statusAgeSeconds))
-        // What is about to be forgotten everywhere is not learnt anew.
+        // What is about to be forgotten everywhere is not added again.
         if !update.status.isPresent, age >= configuration.forgetAfter { return }
         if table.count >= Limits.memberCount, update.status.isPresent { forgetLongestGone(at: now, into: &effects) }
         guard table.count < Limits.memberCount else {
@@ -193,7 +193,8 @@ extension Membership {
             .event(.refuted(incarnation: self.own.incarnation, accuser: update.accuser ?? identity.id)))
     }
 
-    /// This node's own standing has changed. It spreads like a refutation: a raised incarnation beats what is known.
+    /// Changes this node's service state and announces it. It spreads like a refutation, with a raised incarnation. A
+    /// change to or from `failing` is also sent directly to every member that datagrams reach.
     mutating func changeServiceState(
         to serviceState: ServiceState, at now: Instant, into effects: inout [MembershipEffect]
     ) {
@@ -205,9 +206,9 @@ extension Membership {
         gossip(at: now, into: &effects)
         guard isUrgent else { return }
         // Gossip misses a member now and then, which would keep a failing primary until its next full exchange.
-        let changes = GossipPacket(sender: identity, kind: .gossip, updates: [ownUpdate])
+        let announcement = GossipPacket(sender: identity, kind: .gossip, updates: [ownUpdate])
         for member in table.entries where member.id != identity.id && member.status.isPresent && member.hasDatagrams {
-            effects.append(.send(changes, to: member.facts.endpoint))
+            effects.append(.send(announcement, to: member.facts.endpoint))
         }
     }
 

@@ -1,27 +1,28 @@
-// The core that knows who is in the cluster and who is alive: SWIM (Das, Gupta, Motivala, DSN 2002) with the extensions of
-// Lifeguard (Dadgar, Phillips, Currey, DSN-W 2018): docs/internals/membership.md.
+// The membership core, which tracks which nodes are in the cluster and which are alive. It implements SWIM (Das, Gupta,
+// Motivala, DSN 2002) with the Lifeguard extensions (Dadgar, Phillips, Currey, DSN-W 2018):
+// docs/internals/membership.md.
 //
-// A member, as seen here:
+// The states of a member, as this node sees them:
 //
 //                    ┌──────────── refuted (higher incarnation) ─────────────┐
 //                    ▼                                                       │
 //     (unknown) ──▶ alive ──own or another's probe failed──▶ suspect ──time over, own probe failed──▶ dead
-//                    ▲  ├────────────── good-bye ──▶ left                      refuted or new boot ──▶ alive
+//                    ▲  ├──────────────── leaves ──▶ left                      refuted or new boot ──▶ alive
 //                    │  └──── ends for a restart ──▶ dead
 //                    └────────────────── new boot ────┘
 //
-// Beyond the papers, because every node here works at 100 % CPU all day:
-// - A node convicts only with a failed probe of its own (directly, through others and over TCP) made after the suspicion
-//   began: hearsay and arithmetic alone kill nobody.
-// - Time in which this node was not running counts for nobody: deadlines move by it. After a long pause it convicts
-//   nobody until it has compared its view with another node's.
-// - Accusations by a node that is itself suspect or dead here are not believed: a node that hears nobody suspects
+// Additions to the papers, because every node runs at 100 % CPU all day:
+// - To convict a member (declare it dead), a node needs a failed probe of its own (direct, indirect and over TCP),
+//   started after the suspicion began. Reports from others and a timeout alone are not enough.
+// - Time during which this node was not running does not count: deadlines move by that time. After a long pause, it
+//   convicts nobody until it has compared its view with another node's.
+// - Accusations by a node that is itself suspect or dead here are ignored: a node that receives nothing suspects
 //   everybody, and its gossip may still get out.
-// - In a cluster too small for confirmations by others, repeated failures of own probes stand in for them.
+// - In a cluster too small for independent confirmations, repeated failures of this node's own probes replace them.
 //
 // Invariants (checked by `checkInvariants`):
 // - The node's own entry is alive; once it is leaving, left, or dead by its own word when it will come back.
-// - The standing kept of a member is what it had at the incarnation kept (see `MemberUpdate.facts`).
+// - A member's stored service state is the one that it had at the stored incarnation (see `MemberUpdate.facts`).
 // - A member has a suspicion exactly when its status is suspect.
 // - A member's rank (boot, incarnation, status) never goes down while it is remembered.
 // - Memory is bounded by `Limits.memberCount` and the other named limits, whatever arrives.
@@ -37,7 +38,8 @@ package struct Membership: Sendable {
     /// Whether a node of the cluster has answered since the start, or none was named.
     package internal(set) var isJoined = true
 
-    /// Rises with every load report of another member, except those that only say again that it has no work.
+    /// The number of new load reports received about other members, except those that only repeat that a member has no
+    /// work.
     package internal(set) var loadUpdateCount: UInt64 = 0
 
     let startedAt: Instant
@@ -57,14 +59,16 @@ package struct Membership: Sendable {
     var nextStream: UInt64 = 1
     var exchanges: [StreamID: Exchange] = [:]
     var seeds = SeedList()
+    /// The pending challenges to processes that may have this node's id.
     var challenges: [IdentityChallenge] = []
     /// Claims of this node's id that were addressed to it.
     var claimsHeard = 0
-    /// Nil while this node stays.
+    /// The progress of this node's leave announcement; nil unless it is leaving.
     var leaveAnnouncement: LeaveAnnouncement?
     var hasEnded = false
     var remembered = SavedMembers()
-    /// Set while this node looks around after a pause; it convicts nobody until then or until the wait is over.
+    /// Set while this node refreshes its view after a pause. It convicts nobody until a peer answers or this time has
+    /// passed.
     var refreshUntil: Instant?
 
     var nextProbe: Instant

@@ -1,10 +1,10 @@
-// What goes into the membership core and what comes out of it.
+// The inputs, effects and events of the membership core.
 //
-// Contract with the shell (and the simulator, which keeps it too):
-// - Everything that has arrived is handed in before `.timer`: a node that was held up reads its post before it
-//   judges others by its clock. Deadlines are looked at in `.timer` alone.
-// - `.timer` is handed in when `nextDeadline` has come, soon after.
-// - Effects are carried out in list order. Each `probeOverStream` and `exchange` is answered exactly once.
+// Contract with the shell and the simulator:
+// - Everything that has arrived is passed in before `.timer`, so a delayed node processes its messages before it times
+//   out its peers. Deadlines are checked only in `.timer`.
+// - `.timer` is passed in soon after `nextDeadline`.
+// - Effects are performed in list order. Each `probeOverStream` and `exchange` is answered exactly once.
 
 package import ClusterModel
 
@@ -43,13 +43,13 @@ package enum MembershipInput: Hashable, Sendable {
     case probeRequested(StreamID, GossipPacket)
     /// The end of a probe over TCP that this node began; nil when nothing came.
     case probed(StreamID, GossipPacket?)
-    /// This node's own standing, whenever it changes; told at once to others. Ignored once it is leaving.
+    /// This node's service state, whenever it changes; announced at once. Ignored once the node is leaving.
     case serviceState(ServiceState)
-    /// This node's health report, whenever it changes. Hand it in before the standing that it explains.
+    /// This node's health report, whenever it changes. Pass it in before the service state that it explains.
     case health(MemberHealth)
     /// The address at which the others reach this node, whenever it changes; announced at once. Ignored once it is leaving.
     case address(Endpoint)
-    /// Say good-bye; `.left` follows.
+    /// Announce that this node is leaving; `.left` follows.
     case leave
     /// Say that this process ends and will come back with a greater boot; `.left` follows. The others hold this node for
     /// dead at once, which moves its work and not its data (docs/internals/coordination.md#placement).
@@ -70,7 +70,7 @@ package enum MembershipEffect: Hashable, Sendable {
     case event(MembershipEvent)
     /// Another process, which has run for longer, has this node's id: stop and say so. Nothing more is sent.
     case refuseToRun(DuplicateIdentity)
-    /// The good-bye is said as far as it can be.
+    /// The leave announcement has finished or timed out.
     case left
 }
 
@@ -117,7 +117,7 @@ package struct DuplicateIdentity: Hashable, Sendable {
 package enum MembershipEvent: Hashable, Sendable {
     /// A member that was not known, or was dead or had left, is here.
     case appeared(MemberIdentity, MemberFacts)
-    /// A known member has started anew: leases to its old boot end.
+    /// A known member has restarted: leases to its old boot end.
     case restarted(MemberIdentity, previous: Boot)
     case suspected(NodeID, by: NodeID)
     /// A suspicion has ended well.
@@ -125,7 +125,8 @@ package enum MembershipEvent: Hashable, Sendable {
     /// Its accuser is the member itself where it ends for a restart.
     case died(NodeID, accuser: NodeID)
     case departed(NodeID)
-    /// A known member, this node included, has another standing. Not told for one that is new: `appeared` has its facts.
+    /// The service state of a known member, or of this node, has changed. Not emitted for a new member: `appeared` has
+    /// its state.
     case serviceStateChanged(NodeID, ServiceState)
     /// A known member, this node included, has another symptom, or has started or stopped to report this node as silent.
     case healthChanged(NodeID)
@@ -135,9 +136,9 @@ package enum MembershipEvent: Hashable, Sendable {
     case forgotten(NodeID)
     /// This node was suspected or declared dead and has said otherwise.
     case refuted(incarnation: UInt32, accuser: NodeID)
-    /// This node was not running for so long; it judges nobody until it has looked around.
+    /// This node was not running for so long; it judges nobody until it has refreshed its view.
     case paused(Duration)
-    /// It has looked around after a pause.
+    /// This node has refreshed its view after a pause, or has given up waiting for a peer.
     case refreshed
     /// TCP reaches the member, datagrams do not: a firewall or a security group. Said once until it changes.
     case datagramsBlocked(NodeID)
@@ -146,11 +147,11 @@ package enum MembershipEvent: Hashable, Sendable {
     case joined(through: Endpoint, members: Int)
     /// One try to join has failed; tried again after the wait.
     case joinFailed(Endpoint, why: String, retryIn: Duration)
-    /// The node at that address may not be of this cluster. Tried again, because an operator may mend it.
+    /// The node at that address may not be of this cluster. Tried again, because an operator may fix it.
     case joinRefused(Endpoint, ExchangeRefusal, retryIn: Duration)
     /// A node of another cluster or version asked to join here.
     case rejected(NodeID, Endpoint, ClusterMismatch)
-    /// Somebody with this node's id is at that address; it is asked who it is.
+    /// A process at this address may have this node's id, and is being challenged to find out which of the two stays.
     case identityChallenged(Endpoint)
     /// `Limits.memberCount` members are known: this one is not taken in.
     case tableFull(NodeID)

@@ -1,4 +1,5 @@
-// A node's part in a seed registry: a bucket prefix or shared folder in which a few nodes of each cluster leave their address.
+// Decides how a node uses a seed registry: a bucket prefix or shared folder in which a few nodes of each cluster
+// publish their addresses.
 //
 // The request rate does not depend on the cluster's size. Only `holderCount` members stay registered; they refresh their
 // entries and list the registry once an `interval`. All other members together list it about every `listingGap`, and register

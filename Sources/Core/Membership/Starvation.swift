@@ -1,4 +1,5 @@
-// How long this node has lately had to wait for the CPU (docs/internals/membership.md#overload).
+// Measures how long this node has recently had to wait for the CPU, and slows failure detection to match
+// (docs/internals/membership.md#overload).
 
 internal import ClusterModel
 
@@ -28,8 +29,9 @@ extension Membership {
     /// Gossip and exchanges are slowed less than probes: they carry the refutations.
     private static let greatestGossipStretch: Int = 4
 
-    /// The factor on this node's probe and suspicion times. In a large cluster, every late answer costs a TLS handshake and
-    /// every suspicion costs every member, so failure detection at its usual pace would keep overloaded machines overloaded.
+    /// The factor on this node's probe and suspicion times. In a large cluster, every late answer costs a TLS handshake
+    /// and every suspicion costs every member, so failure detection at its usual rate would keep overloaded machines
+    /// overloaded.
     var stretch: Int { table.presentCount > Self.smallClusterCount ? starvation.stretch : 1 }
 
     /// The factor on the intervals of gossip and exchanges, and on the coordinator's waits for its peers.

@@ -1,7 +1,7 @@
-// How long a suspected member has to refute (Lifeguard §IV-B, "LHA-Suspicion").
+// Computes how long a suspected member has to refute the suspicion (Lifeguard §IV-B, "LHA-Suspicion").
 //
-// The time begins long and shrinks with each independent confirmation: many who find the same are likely right, one
-// alone may itself be the slow one.
+// The timeout starts at its maximum and shrinks with each independent confirmation: many accusers are probably right,
+// while a single one may itself be the slow node.
 //
 //     timeout(C) = max(Min, Max - (Max - Min) * log(C + 1) / log(K + 1))
 //
@@ -69,7 +69,8 @@ struct Suspicion: Hashable, Sendable {
                 confirmations: confirmations(possible: possible), wanted: wanted, minimum: minimum, maximum: maximum)
     }
 
-    /// Notes one more accuser. Returns whether that is news worth telling (Lifeguard: the first K are passed on).
+    /// Notes one more accuser. Returns whether the confirmation is new and should be gossiped (Lifeguard: the first K
+    /// are passed on).
     mutating func confirm(by accuser: NodeID) -> Bool {
         guard accusers.count <= wanted, !accusers.contains(accuser) else { return false }
         accusers.append(accuser)
@@ -82,7 +83,7 @@ struct Suspicion: Hashable, Sendable {
         lastOwnFailure = now
     }
 
-    /// The suspect answered this node: its time begins anew, and what was found before counts no more.
+    /// The suspect answered this node: its timeout restarts, and what was found before counts no more.
     mutating func restart(at now: Instant) {
         start = now
         accusers = [firstAccuser]

@@ -1,8 +1,8 @@
-// What the coordination cores of two nodes say to each other. `Wire` encodes these; cores and simulator use them as they
-// are.
+// The messages that the coordination cores of two nodes exchange. `Wire` encodes them; the cores and the simulator use
+// the values directly.
 //
-// All are one-way and may be lost, doubled or overtaken: whoever wants an answer asks again. Nothing in them is believed
-// before it is checked, and nothing that they do to a record is more than a merge.
+// Every message is one-way and may be lost, duplicated or reordered, so a sender that needs an answer retries. The
+// receiver validates a message before it acts on it, and a message changes a record only through a merge.
 
 /// One message from a core to that of another node.
 package enum CoordinationMessage: Hashable, Sendable {
@@ -46,9 +46,10 @@ package enum CoordinationMessage: Hashable, Sendable {
     case giveBack([HeldJob])
 
     // MARK: Sinks
-    /// "The sinks of their batches have these": at most `Limits.deliveredCount`.
+    /// Reports that these records have been delivered to the sinks of their batches. At most `Limits.deliveredCount`.
     case delivered([RecordStamp])
-    /// "Have they these?": answered by `sinkEntry` for those of which it is so.
+    /// Asks which of these records have been delivered to their sinks. The receiver answers with `delivered`, if any
+    /// have.
     case undelivered([RecordStamp])
 
     // MARK: Operators' changes
@@ -259,7 +260,8 @@ package struct Submission: Hashable, Sendable {
     /// Why the input cannot be processed as it was given. It becomes a failed job, which restarts when it is submitted
     /// without a rejection.
     package var rejection: Failure?
-    /// What the sink of the batch has of this job: an ended record, with a remainder where it is done.
+    /// The state of this job in the batch's sink or in a backup: an ended record, with the stub of its result if it is
+    /// done.
     package var sinkEntry: RecordCopy? { if case .copy(let copy) = boxedSinkEntry { copy } else { nil } }
     /// The job comes from a backup: it ended as `sinkEntry`, whose result may be whole, or is pending in `fileEpoch`. It says
     /// nothing about the source as it is now, so a known job changes only if the backup has a later state of it.
@@ -356,7 +358,7 @@ package struct StealRequest: Hashable, Sendable {
 /// A job given to a thief, its attempt already marked and committed by the victim.
 package struct GrantedJob: Hashable, Sendable {
     package let record: Record
-    /// A second run of a job that takes very long elsewhere.
+    /// Whether this is a speculative execution: a second run of a job that is taking very long on another node.
     package let isSpeculative: Bool
 
     package init(record: Record, isSpeculative: Bool) {

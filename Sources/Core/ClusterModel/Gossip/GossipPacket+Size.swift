@@ -1,7 +1,7 @@
-// How long messages are when encoded, so that the core can fill a datagram without encoding it.
+// Computes the encoded size of gossip messages, so that the membership core can fill a datagram without encoding it.
 //
-// The figures follow Protos/gossip.proto and are exact except that fields with default values, which protobuf leaves
-// out, may be counted. A test of `Wire` compares them with the real encoding.
+// The sizes follow Protos/gossip.proto. They are exact, except that they may count fields with default values, which
+// protobuf omits. A test of `Wire` compares them with the real encoding.
 
 extension GossipPacket {
     /// Bytes around the encoded packet: version, key, sender's id, session, counter, authentication tag.
@@ -59,8 +59,8 @@ extension MemberUpdate {
         if statusAgeSeconds > 0 { content += 1 + GossipPacket.varint(UInt64(statusAgeSeconds)) }
         if let facts {
             let labels = [facts.name, facts.zone, facts.version].reduce(0) { $0 + GossipPacket.nested($1.utf8.count) }
-            let serviceState = (facts.serviceState == .serving ? 0 : 2) + facts.health.encodedByteCount
-            content += GossipPacket.nested(labels + GossipPacket.nested(facts.endpoint.encodedByteCount) + serviceState)
+            let stateBytes = (facts.serviceState == .serving ? 0 : 2) + facts.health.encodedByteCount
+            content += GossipPacket.nested(labels + GossipPacket.nested(facts.endpoint.encodedByteCount) + stateBytes)
         }
         return GossipPacket.nested(content)
     }

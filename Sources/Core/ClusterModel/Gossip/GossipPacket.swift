@@ -1,5 +1,5 @@
-// The messages of SWIM and Lifeguard as values. `Wire` encodes and seals them; the cores and the simulator use them as
-// they are.
+// The messages of the membership protocol (SWIM with Lifeguard). `Wire` encodes and encrypts them; the cores and the
+// simulator use the values directly.
 
 /// What one datagram says (or one probe over TCP, where datagrams do not get through).
 package struct GossipPacket: Hashable, Sendable {
@@ -9,7 +9,7 @@ package struct GossipPacket: Hashable, Sendable {
         case ping(sequence: UInt32, target: NodeID?)
         /// The answer to the ping of that sequence, or to the `pingRequest` on whose behalf it was sent.
         case ack(sequence: UInt32)
-        /// "I asked on your behalf and have no answer yet": tells the asker that it is not itself the slow one
+        /// "I asked on your behalf and have no answer yet": tells the requester that it is not itself the slow one
         /// (Lifeguard §IV-A).
         case nack(sequence: UInt32)
         /// "Ask `target` for me" (SWIM §3.1).
@@ -125,7 +125,7 @@ package enum ExchangeReply: Hashable, Sendable {
 package enum ExchangeRefusal: Hashable, Sendable, CustomStringConvertible {
     /// Told from the side of the one that receives the refusal.
     case mismatch(ClusterMismatch)
-    /// The answering node has this very id: the asker has called itself.
+    /// The answering node has this very id: the requester has called itself.
     case yourself
     /// The answering node is leaving or not yet running.
     case unavailable

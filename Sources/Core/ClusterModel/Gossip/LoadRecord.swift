@@ -1,6 +1,6 @@
-// How busy a node is, as it says itself; carried by every probe and its answer (docs/internals/membership.md).
+// The load that a node reports about itself. Every probe and acknowledgement carries it (docs/internals/membership.md).
 
-/// The figures of a node's load.
+/// A node's load and cost, as it reports them in gossip: its workers, backlog, drain state and price.
 package struct LoadMetrics: Hashable, Sendable {
     /// Worker slots, and how many of them work; 0...`Limits.workerCount`.
     package var workers: UInt32
@@ -40,11 +40,12 @@ package struct LoadMetrics: Hashable, Sendable {
 package struct LoadRecord: Hashable, Sendable {
     package var node: NodeID
     package var boot: Boot
-    /// Rises whenever the node sends its figures anew; starts at 1 with each boot.
+    /// Rises whenever the node updates or refreshes its metrics; starts at 1 with each boot.
     package var version: UInt32
     /// Milliseconds since the node made the record, summed up over the nodes that passed it on (their clocks are not
     /// compared; time on the network is not counted). Not part of the order.
     package var ageMilliseconds: UInt32
+    /// The load that the node reported in this version of the record.
     package var metrics: LoadMetrics
 
     package init(node: NodeID, boot: Boot, version: UInt32, ageMilliseconds: UInt32, metrics: LoadMetrics) {

@@ -64,6 +64,7 @@ package struct MemberHealth: Hashable, Sendable {
 }
 
 extension MemberFacts {
-    /// Whether the other nodes do this member's work because it cannot. A drain hides the standing, but not the symptom.
+    /// Whether the other nodes do this member's work because it cannot. While it drains, its service state no longer
+    /// shows a failure, but its symptom does.
     package var isPassedOver: Bool { serviceState == .failing || (serviceState == .draining && health.symptom != nil) }
 }

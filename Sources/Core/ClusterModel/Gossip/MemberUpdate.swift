@@ -1,7 +1,8 @@
-// What nodes tell each other about members (SWIM §4): who is alive, and who says otherwise.
+// The membership updates that nodes gossip (SWIM §4): whether a member is alive, suspect, dead or has left, and who
+// reports it.
 //
-// Updates about one member have a total order, so that two nodes that exchange what they know agree, whichever heard
-// first: (boot, incarnation, status). Only the member itself raises its boot and its incarnation.
+// Updates about one member are totally ordered by (boot, incarnation, status), so two nodes that exchange their views
+// agree regardless of the order of arrival. Only the member itself raises its boot and its incarnation.
 
 /// A running process: the identity of a node and what tells this start of it from every other one.
 package struct MemberIdentity: Hashable, Comparable, Sendable {
@@ -21,7 +22,8 @@ package struct MemberIdentity: Hashable, Comparable, Sendable {
     }
 }
 
-/// Whether a member takes part in holding data (docs/internals/coordination.md#placement).
+/// Whether a member is serving, draining or failing, which decides whether shards are placed on it
+/// (docs/internals/coordination.md#placement).
 package enum ServiceState: UInt8, Hashable, Sendable, CaseIterable {
     case serving = 0
     /// On its way out: others take its shards over at once.
@@ -40,9 +42,10 @@ package struct MemberFacts: Hashable, Sendable {
     package var zone: String
     /// Version of its program.
     package var version: String
-    /// Changed by the member alone, together with its incarnation.
+    /// Whether the member is serving, draining or failing. Only the member changes it, and raises its incarnation when
+    /// it does.
     package var serviceState: ServiceState
-    /// Changed in the same way.
+    /// The member's health report, which changes in the same way as `serviceState`.
     package var health = MemberHealth()
 
     package init(
@@ -63,7 +66,7 @@ package enum MemberStatus: UInt8, Hashable, Comparable, Sendable, CaseIterable {
     case suspect = 1
     /// Convicted: a suspicion was not refuted in time. Or it said itself that it ends and will come back.
     case dead = 2
-    /// It said good-bye itself.
+    /// The member announced that it is leaving.
     case left = 3
 
     package static func < (left: MemberStatus, right: MemberStatus) -> Bool { left.rawValue < right.rawValue }

@@ -1,4 +1,4 @@
-// One node's comparison of what it holds of a batch with what the batch must contain.
+// One node's comparison of the jobs that it holds of a batch with the batch's `Inventory`, the jobs that must exist.
 
 /// What a node reports about one batch, so that the asking node can decide `Completeness`.
 package struct BatchAccount: Hashable, Sendable {

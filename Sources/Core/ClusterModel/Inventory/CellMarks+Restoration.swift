@@ -1,7 +1,8 @@
-// Recognising lost jobs that were submitted again.
+// Detects that lost jobs have been submitted again, so that the inventory stops reporting them as missing.
 //
-// A resubmitted job joins a new cohort, so the mark that it was lost from stays short. The mark's checksum tells the XOR
-// of the missing keys. If some of the cell's other keys have that XOR, they are the missing ones.
+// A resubmitted job joins a new cohort, so the mark of its original cohort remains unsatisfied. That mark's checksum
+// yields the XOR of the missing keys' hashes. If a subset of the cell's other keys has that XOR, those are the missing
+// keys.
 
 extension CellMarks {
     /// The most keys among which every subset is tried. A false match has a probability of 2^(40 − 64).

@@ -1,4 +1,5 @@
-// What one cell of a batch must contain.
+// The jobs that one cell of a batch (`InventoryCell`) must contain, recorded as marks. A mark is the count and checksum
+// of the jobs of a cohort (see Holdings.swift). A ledger that does not satisfy a mark lacks jobs.
 //
 // Invariants:
 // - A mark describes jobs that some ledger really held, and no other job counts for it.

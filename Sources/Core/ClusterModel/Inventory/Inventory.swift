@@ -1,4 +1,5 @@
-// What a batch must contain: the part of the catalogue that lets any node prove that no accepted job is missing.
+// The inventory of a batch: a replicated summary of the jobs that it must contain. It is the part of the catalogue that
+// lets any node prove that no accepted job is missing.
 //
 // An inventory only grows by `merge`, so any subset of one is a valid update for another. Its size is bounded by the number
 // of shards and by `finishedLimit` and `unfinishedLimit`, not by the number of jobs or submissions.
@@ -73,7 +74,7 @@ package struct Inventory: Hashable, Sendable {
         return changed
     }
 
-    /// What `other` would learn from this inventory.
+    /// The changes that merging this inventory into `other` would make, as an update. Empty if `other` is up to date.
     package func changes(for other: Inventory) -> Inventory {
         var copy = other
         return copy.merge(self)

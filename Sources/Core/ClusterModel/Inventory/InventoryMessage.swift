@@ -1,4 +1,5 @@
-// How nodes spread inventories. Releases before 0.2 do not know these messages and are not sent any.
+// The messages that replicate batch inventories between nodes. Releases before 0.2 do not know them and are not sent
+// any.
 
 /// One step in comparing or announcing inventories.
 package enum InventoryMessage: Hashable, Sendable {

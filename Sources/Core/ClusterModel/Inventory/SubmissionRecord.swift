@@ -1,4 +1,4 @@
-// What the cluster remembers of one `submit`: what it named, and whether it reached its end.
+// The replicated record of one `submit`: which sources it named, and whether it finished.
 
 /// One submission to a batch. Copies merge to the one with the highest (run, state, step).
 package struct SubmissionRecord: Hashable, Sendable {
