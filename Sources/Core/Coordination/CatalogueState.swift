@@ -1,4 +1,5 @@
-// What this node knows of the catalogue without reading its ledger (Coordinator+Catalogue).
+// The coordinator's in-memory view of the catalogue: the batches, cluster settings and watches that every node holds.
+// It saves ledger reads. Coordinator+Catalogue keeps it up to date.
 
 import ClusterModel
 

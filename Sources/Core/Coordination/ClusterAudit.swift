@@ -1,4 +1,5 @@
-// From the nodes' accounts to the evidence that decides `Completeness`. Commands and the simulator share this code.
+// Combines the batch accounts that the nodes report into the evidence that decides `Completeness`. Commands and the
+// simulator share this code.
 
 import ClusterModel
 

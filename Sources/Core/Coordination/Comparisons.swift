@@ -1,4 +1,5 @@
-// What is under way to find out what replicas lack (Coordinator+Comparison).
+// The state of anti-entropy on this node: unanswered digest offers and key lists, and the replicas that may lack
+// records. Coordinator+Comparison runs the protocol.
 
 import ClusterModel
 

@@ -1,6 +1,6 @@
-// Submissions (docs/internals/coordination.md#submission): whoever is asked passes each job on to the primary of its
-// shard, which
-// admits it, and answers when as many copies are committed as can be.
+// Admission of submitted jobs (docs/internals/coordination.md#submission). The node that the client contacts forwards
+// each job to the primary of its shard. The primary admits the job, and answers once every live replica has committed
+// it or a timeout has passed.
 
 import ClusterModel
 
@@ -283,11 +283,12 @@ extension Coordinator {
         return SignedURL(url, renewal: (known?.renewal ?? 0) &+ 1)
     }
 
-    /// The epoch in which a known job begins anew as it is submitted now; nil when it stays as it is.
+    /// The epoch in which a known job restarts because of this submission; nil if the job stays as it is.
     private static func nextEpoch(of existing: Record, for entry: Submission) -> UInt32? {
         if entry.isRestored { return entry.fileEpoch > existing.epoch ? entry.fileEpoch : nil }
         if existing.isRejected {
-            // It has never run. It restarts once it is given in a form that can, and fails anew for another reason.
+            // It has never run. It restarts when it is submitted in a form that can run, or is rejected for another
+            // reason.
             let isSame = existing.outcome == .failed && existing.reason == entry.rejection
             return isSame ? nil : NextEpoch.changedFile(after: existing.epoch)
         }
@@ -307,8 +308,8 @@ extension Coordinator {
         return isOutdated && !entry.isBeyondEnd ? entry.fileEpoch : nil
     }
 
-    /// Makes a record of one whose pages the file does not have any more. It knows the file's new version, so that the pages
-    /// begin anew when the file becomes what it was.
+    /// Cancels the record of a part whose pages the file no longer has. The record keeps the file's new version, so
+    /// that the part restarts if the file changes back.
     private mutating func withdraw(_ record: inout Record) {
         record.outcome = .cancelled
         record.lastFailure = AttemptFailure(

@@ -1,4 +1,5 @@
-// Writing marks: when jobs are admitted, and by an audit of what this node holds.
+// Writes inventory marks, which record the jobs that a batch must contain: at admission, and in an audit of the records
+// that this node holds.
 //
 // The audit covers jobs that no mark does, such as those of earlier releases, and clears the shortfall of cells whose
 // lost jobs were submitted again.

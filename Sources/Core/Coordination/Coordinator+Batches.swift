@@ -1,4 +1,5 @@
-// Making and removing batches.
+// Creates and removes batches, and validates their names. A removed batch leaves a tombstone, and a batch that reuses
+// its name gets a later generation.
 
 import ClusterModel
 

@@ -1,5 +1,6 @@
-// Batches, settings and watches: small, and on every node. A change is told to everybody at once; what somebody missed is found by
-// comparing digests with a random member (docs/internals/coordination.md#replication).
+// Replicates the catalogue: the batches, cluster settings and watches, which are small enough for every node to hold. A
+// change is broadcast at once. A node finds the changes that it missed by comparing digests with a random member
+// (docs/internals/coordination.md#replication).
 
 import ClusterModel
 
@@ -67,7 +68,7 @@ extension Coordinator {
         publish(Catalogue(batches: [], settings: [setting]), in: &step)
     }
 
-    /// Tells every member that is there.
+    /// Broadcasts catalogue changes to every live peer.
     mutating func publish(_ changes: Catalogue, in step: inout Step<some Ledger>) {
         let changes = withPauses(changes)
         for peer in members.alivePeers { send(.catalogue(changes, wantsAnswer: false), to: peer, in: &step) }

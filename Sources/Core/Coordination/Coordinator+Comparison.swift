@@ -8,7 +8,7 @@ extension Coordinator {
     private static let listWindow = 64
     private static let shortListWindow = 512
     private static let listedKeyWindow = 8_192
-    /// How often it is looked whether what was found to be missing has been sent.
+    /// How often the coordinator checks whether the records that a comparison found missing have been sent.
     private static let bulkInterval = Duration.milliseconds(100)
 
     /// With more peers than this that share shards with a node, routine comparisons become rarer.

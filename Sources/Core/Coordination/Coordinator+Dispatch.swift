@@ -1,4 +1,5 @@
-// From the queue to the slots: claims with attempt marks (docs/internals/coordination.md#work-stealing-and-leases).
+// Dispatches jobs from the queue to the slots. A claim records the attempt in the ledger (an *attempt mark*) before the
+// job starts, so that a job which kills its node is detected (docs/internals/coordination.md#work-stealing-and-leases).
 
 import ClusterModel
 
@@ -188,7 +189,7 @@ extension Coordinator {
         var hasSwept = false
         while true {
             try refillQueue(ledger: step.ledger)
-            // A place that was quiet is tried now and then, whatever others have.
+            // A quiet origin is retried now and then, even while other jobs are waiting.
             var taken = runner == node ? setAside.take(from: \.isOrigin, where: isWanted) : nil
             if taken == nil, runner == node { taken = takeForTurn(isLast: false, where: isWanted) }
             if taken == nil { taken = queue.take(preferring: language, where: isWanted) }
@@ -213,7 +214,7 @@ extension Coordinator {
             // It could be read when it came into the window.
             if runner == node, let need = lacking(entry), !need.isOrigin, putAside(entry) { continue }
             if record.specification.language != entry.language {
-                // It has begun anew in another one since it was read.
+                // The job has restarted in another language since it was queued.
                 queueUp(try self.entry(of: record, at: entry.position, ledger: step.ledger))
                 continue
             }

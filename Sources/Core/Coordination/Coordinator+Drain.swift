@@ -1,10 +1,11 @@
-// Going away without losing anything (docs/internals/coordination.md#drain): no new work; what runs ends; what only
-// this node
-// holds goes to nodes that stay, and is counted until none is left.
+// Drains this node, so that it can stop without losing data (docs/internals/coordination.md#drain). The node takes no
+// new work and lets running jobs finish. It sends the records that only it holds to the remaining nodes, and counts
+// them until none is left.
 
 import ClusterModel
 
 extension Coordinator {
+    /// How often a drain checks its progress.
     private static let pollInterval = Duration.milliseconds(200)
     private static let catalogueInterval = Duration.milliseconds(500)
     /// How often what is left is counted: it is a walk over all digests.

@@ -1,18 +1,19 @@
-// Pages that Tesseract doubts become jobs of the second reader: of a second pass over the batch, whose better text replaces the
-// first (Coordinator+Improving). They may run wherever such a reader is.
+// Turns pages on which Tesseract has low confidence into jobs for the fallback engine. These jobs form a second pass
+// over the batch, whose better text replaces the first (Coordinator+Improving). They may run on any node that has the
+// engine.
 //
-// They are jobs before the first result is stored, as the further parts of a file are (Coordinator+Splitting). So there is no
-// moment at which everything is done and a page still to be read, and a crash loses none: whoever runs the first job again makes
-// the same job of the reader once more, which is known then.
+// The fallback job is admitted before the first result is stored, like the later parts of a file
+// (Coordinator+Splitting). A batch therefore never appears finished while a page still awaits the fallback engine, and
+// a crash loses nothing: the node that reruns the first job submits the same fallback job, which is then already known.
 //
 // Invariants:
-// - a doubtful result is merged only after its job of the reader was admitted, or where nobody wants one any more;
-// - what waits in memory belongs to assignments that slots of this node hold: no more than those.
+// - A low-confidence result is merged only after its fallback job was admitted, or when none is wanted any more.
+// - Every result that waits in memory belongs to an assignment in one of this node's slots, which bounds their number.
 
 import ClusterModel
 
 extension Coordinator {
-    /// Whether the end of an assignment waits for a job of its batch's second reader.
+    /// Holds a result back if it needs a job for its batch's fallback engine. Returns whether it did.
     mutating func holdForReader(
         _ slot: SlotIndex, _ assignment: Assignment, _ outcome: WorkOutcome, in step: inout Step<some Ledger>
     ) throws(LedgerError) -> Bool {
@@ -39,7 +40,7 @@ extension Coordinator {
         return true
     }
 
-    /// The second pass of a batch's reader, made with its first page. Nil where somebody has removed it: he wants no more.
+    /// The second-pass batch of a batch's fallback engine, created on first use. Nil if an operator has removed it.
     private mutating func readerPass(
         of first: Batch, _ reader: String, in step: inout Step<some Ledger>
     ) throws(LedgerError) -> BatchID? {
@@ -54,7 +55,7 @@ extension Coordinator {
         return batch.id
     }
 
-    /// Submits what has not been, and takes the results whose jobs were admitted.
+    /// Submits the fallback jobs that are not in flight, and stores the results whose fallback jobs were admitted.
     mutating func advancePendingFallbacks(in step: inout Step<some Ledger>) throws(LedgerError) {
         guard pendingFallbacks.hasReady else { return }
         for (key, end) in pendingFallbacks.byKey.inOrder where end.request == nil && !end.isAdmitted {
@@ -68,7 +69,8 @@ extension Coordinator {
         }
     }
 
-    /// A drain ends: what still waits is given back, and its jobs run again elsewhere.
+    /// Gives up the results that still await their fallback jobs as a drain's deadline nears. Their jobs rerun
+    /// elsewhere.
     mutating func giveBackPendingFallbacks(in step: inout Step<some Ledger>) throws(LedgerError) {
         for (key, end) in pendingFallbacks.byKey.inOrder {
             pendingFallbacks[key] = nil

@@ -1,24 +1,25 @@
-// Jobs go only where they can be done, and slots only get those whose files are here. What this node lacks (a language, an
-// answer of the place that has the files) keeps its jobs in lanes beside the queue; files come over a number of connections of
-// which no quiet place has more than its share.
+// Checks job requirements and prefetches source files, so that a job goes only to a node that can run it, and to a slot
+// only once its file has arrived. Jobs for which this node lacks something, such as a language or a responsive origin,
+// wait in lanes beside the queue. Fetches share a fixed number of connections, of which a quiet (unresponsive) origin
+// gets only a small share.
 //
 //     (queue, lane, held) ──fetch──▶ under way ──arrived──▶ here ──claim──▶ (a slot's)
 //                             ▲          │ └─failed──▶ put off, or failed
 //                             └─abandon──┴───────────── here
 //
-// Fetching marks no attempt: a job that no slot has is pending for everybody, and a crash leaves nothing behind.
+// A fetch marks no attempt: a job that no slot has is pending for all nodes, and a crash leaves nothing behind.
 
 import ClusterModel
 
 extension Coordinator {
-    /// How often it is looked whether a language has been installed.
+    /// How often the coordinator checks whether a missing language has been installed.
     private static let languagePollInterval = Duration.seconds(5)
-    /// How long jobs wait that come for a place whose others were given up.
+    /// The longest that new jobs wait for an origin whose earlier jobs were already failed.
     private static let secondChance = Duration.seconds(3_600)
 
     // MARK: What a job needs
 
-    /// From where this node fetches the file of a job before a slot gets it; nil where the slot opens it.
+    /// The origin from which this node fetches a job's file before a slot gets the job; nil if the slot opens the file.
     func fetchOrigin(of specification: JobSpecification) -> SourceOrigin? {
         guard fetches.connectionCount > 0, !isBroken(by: .waitForFilesInSlots) else { return nil }
         return specification.fetchOrigin(for: node)
@@ -47,7 +48,7 @@ extension Coordinator {
         return nil
     }
 
-    /// Whether this node has the models of a language; of a place, whether it answers.
+    /// Whether this node meets a job requirement now. An origin counts as met unless it is quiet.
     func canMeet(_ need: JobNeed) -> Bool {
         switch need {
         case .language(let language, let models): configuration.abilities.canRead(language, models)
@@ -142,7 +143,7 @@ extension Coordinator {
         setAside.refill(need, entries, last: read.count < limit ? nil : read.last?.position)
     }
 
-    /// Fails the jobs in the lane of a place that has brought nothing for longer than anybody wants to wait.
+    /// Fails the jobs in an origin's lane once it has been failing for longer than `[work] source_patience`.
     private mutating func giveUpIfGone(_ origin: SourceOrigin, in step: inout Step<some Ledger>) throws(LedgerError) {
         guard let timeout = configuration.sourcePatience, let state = fetches.origins[origin],
             let since = state.failingSince, let reason = state.failure
@@ -174,7 +175,7 @@ extension Coordinator {
                 for need in needs + JobNeed.support(for: profile) where !canMeet(need) { thief.lacked.insert(need) }
             }
         }
-        // A place that may be tried again is none of them: only a job from there shows whether it answers.
+        // An origin that may be retried is not listed: only a job from there shows whether it responds.
         let closed = fetches.origins.keys.filter { !fetches.hasRoom($0, at: step.now) }
         let tools = thief.lacked.union(setAside.lanes.keys).filter { !$0.isOrigin }
         let needs = tools.union(closed.map { .origin($0) }).union(suppliedReaders.map { .reader($0) })
@@ -218,7 +219,7 @@ extension Coordinator {
         }
     }
 
-    /// Whether a file is wanted from a place that answers.
+    /// Whether a waiting job needs a file from a responsive origin that has a connection to spare.
     private func hasPromisingWork(at now: Instant) -> Bool {
         func isPromising(_ origin: SourceOrigin?) -> Bool {
             origin.map { !fetches.isQuiet($0, at: now) && fetches.hasRoom($0, at: now) } ?? false
@@ -227,7 +228,7 @@ extension Coordinator {
             || held.waitingKeys.contains { isPromising(held[$0].flatMap { fetchOrigin(of: $0.record.specification) }) }
     }
 
-    /// - Parameter isPromising: only from a place that answers.
+    /// - Parameter isPromising: whether to take only a job whose origin is responsive.
     private mutating func takeForFetch(
         isPromising: Bool, in step: inout Step<some Ledger>
     ) throws(LedgerError) -> Fetches.Fetch? {
@@ -322,7 +323,7 @@ extension Coordinator {
                 !batch.isRemoved
             else {
                 step.effects.append(.abandon(fetch.assignment))
-                // It may have begun anew meanwhile.
+                // The job may have restarted meanwhile.
                 try requeue(key, ledger: step.ledger)
                 continue
             }
@@ -398,7 +399,7 @@ extension Coordinator {
         for job in jobs where !job.isLost {
             guard let primary = placement.primary(of: job.record.key) else { continue }
             guard primary != node else {
-                // Its victim has gone, and this node has become the heir.
+                // Its victim has gone, and this node has become the primary.
                 unusedMarks[job.record.key] = UnusedMark(epoch: job.record.epoch, attempt: job.record.attempts)
                 queue.rescan()
                 continue

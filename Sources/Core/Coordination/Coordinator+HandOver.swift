@@ -1,5 +1,6 @@
-// Shards that are not this node's any more: it keeps their records until all replicas have confirmed them, then drops
-// them (docs/internals/coordination.md#replication). A drain is the same for all shards at once (Coordinator+Drain).
+// Hands over the shards that this node no longer replicates. It keeps their records until all replicas have confirmed
+// them, and then drops them (docs/internals/coordination.md#replication). A drain hands over all shards at once
+// (Coordinator+Drain).
 
 import ClusterModel
 

@@ -1,8 +1,8 @@
-// Where a job stands at this node while no slot runs it, and how it leaves these places.
+// Removes a job from the coordinator's in-memory structures that can hold it while no slot runs it.
 
 import ClusterModel
 
-/// Places that a job can be taken out of. Its slot is none of them: the end of what runs is always heard.
+/// The coordinator's structures from which a job can be removed. Slots are excluded: they always report an outcome.
 struct JobHolders: OptionSet, Hashable, Sendable {
     let rawValue: UInt8
 
@@ -10,7 +10,7 @@ struct JobHolders: OptionSet, Hashable, Sendable {
     static let queue = JobHolders(rawValue: 1)
     /// The lease of a thief.
     static let lease = JobHolders(rawValue: 2)
-    /// The lease of a second run.
+    /// The lease of a speculative run.
     static let speculativeRun = JobHolders(rawValue: 4)
     /// The mark of an attempt that never began.
     static let mark = JobHolders(rawValue: 8)
@@ -19,7 +19,7 @@ struct JobHolders: OptionSet, Hashable, Sendable {
 }
 
 extension Coordinator {
-    /// Takes a job out of places where it stands no longer: it has ended, begins anew, or somebody else has it.
+    /// Removes a job from the given structures, because it has ended, has restarted or is now held by another node.
     mutating func takeOut(_ key: JobKey, of holders: JobHolders) {
         if holders.contains(.queue) {
             queue.remove(key)

@@ -1,21 +1,23 @@
-// Second passes: a batch whose jobs recognise those of another one again, with better models or in another language. What is
-// better replaces the first result (docs/guides/accuracy.md).
+// Second passes: a batch whose jobs recognise those of another batch again, with better models or in another language.
+// A better result replaces the first one (docs/guides/accuracy.md).
 //
-// Who decides: the primary of the first job, which has its result. Whoever has run the second job sends the new result there;
-// it is compared and, where it is better, stored as the job's result in a later epoch, in one transaction. So two second
-// passes cannot overwrite each other's better result, and the job is never pending in between. On two sides of a cut there
-// may be two such primaries: the epoch has a place for each quality, so that the best result stays (NextEpoch).
+// The primary of the first job decides, because it has the first result. The node that ran the second job sends the new
+// result there. In one transaction, the primary compares the two and stores the new one in a later epoch if it is
+// better. Two second passes therefore cannot overwrite each other's better result, and the job is never pending in
+// between. During a network partition there may be two such primaries, so the epoch encodes the quality and the best
+// result wins the merge (NextEpoch).
 //
-// Whichever result stays is stored with what second readers made of the pages in the other one, and what that cost.
+// The result that is kept also gets the fallback engines' readings from the other one, and their cost.
 //
-// The end of the second job waits for that, as a first part waits for its further parts (Coordinator+Splitting). A crash in
-// between leaves the second job pending: it is run again, and the same result is not better than itself.
+// The second job does not finish until the decision is made, as a first part waits for the later parts
+// (Coordinator+Splitting). A crash in between leaves the second job pending. It runs again, which is harmless because a
+// result is not better than itself.
 //
 // Invariants:
-// - a result of a second pass is merged only after the first job's primary has decided and the better result has its copies, or
-//   where there is none to decide for;
-// - the first result is replaced by a done record only;
-// - what waits in memory belongs to assignments that slots of this node hold: no more than those.
+// - A second-pass result is merged only after the first job's primary has decided and the better result is replicated,
+//   or when there is no first result to decide about.
+// - Only a done record replaces the first result.
+// - Every result that waits in memory belongs to an assignment in one of this node's slots, which bounds their number.
 
 import ClusterModel
 
@@ -59,6 +61,8 @@ extension Coordinator {
         }
     }
 
+    /// Asks the primary of the first job to compare a second-pass result with the first one. Defers the second job if
+    /// there is no primary or the wait has timed out.
     private mutating func findFirstResult(_ number: UInt64, in step: inout Step<some Ledger>) throws(LedgerError) {
         guard let improvement = improvements.byNumber[number] else { return }
         guard step.now < improvement.timeout else {
@@ -115,7 +119,8 @@ extension Coordinator {
             return answerImprovement(request.number, of: runner, in: &step)
         }
         let known = try step.ledger.record(request.key)
-        // What is pending here is recognised once more: its result went with a node, or is on the other side of a cut.
+        // A pending job here is being recognised again: its result was lost with a node, or is across a network
+        // partition.
         guard let first = known, first.outcome == .done else {
             guard comparisons.unsynced[shard] == nil else { return }
             if !NextEpoch.hasRestarted(known?.epoch ?? 0) {
@@ -147,8 +152,8 @@ extension Coordinator {
             in: &step)
     }
 
-    /// Whether a first result that is not here is nowhere: it was there when the second pass was ordered. After a change of the
-    /// members it may still be on its way, or on a node that comes back.
+    /// Whether a first result that is missing here is lost. It existed when the second pass was requested, so after a
+    /// membership change it may still be in transit, or on a node that will return.
     private mutating func isLost(_ key: JobKey, at now: Instant) -> Bool {
         now - improvements.missing(key, at: now) >= timing.replaceAfter
     }

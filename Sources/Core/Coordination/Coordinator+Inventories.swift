@@ -1,4 +1,4 @@
-// Spreading what each batch must contain (`Inventory`).
+// Replicates each batch's `Inventory`, the record of which jobs the batch must contain, to all nodes.
 //
 // A primary writes marks when it admits jobs, and its answer carries them to the submitting node. That node announces
 // them to all members when a submission ends. Everything else spreads by comparing digests with a random member, more
@@ -9,7 +9,7 @@ import ClusterModel
 extension Coordinator {
     /// A larger cluster compares as often in total as one of this size.
     private static let spreadingNodeCount: Int = 32
-    /// Members to which a draining node hands what only it may know.
+    /// The number of members to which a draining node sends the inventories that only it may have.
     private static let successorCount: Int = 3
 
     /// Covers everything that is replicated to all nodes and that earlier releases do not compare.
@@ -148,7 +148,8 @@ extension Coordinator {
         defer { inventories.unshared = [] }
         for id in inventories.unshared.sorted() {
             guard let batch = try step.ledger.batch(id) else { continue }
-            // All of it: an heir that has just joined would take a finished submission without its marks for complete.
+            // Send all of it: a successor that has just joined would take a finished submission without its marks for
+            // complete.
             begin(announcing: try step.ledger.inventory(of: id), of: batch, to: successors, request: nil, at: step.now)
         }
     }

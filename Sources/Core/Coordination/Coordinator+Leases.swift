@@ -1,6 +1,6 @@
-// The victim's side of stealing: grants, leases, renewals, returns
-// (docs/internals/coordination.md#work-stealing-and-leases). A
-// lease is a hint in memory, not a lock: if it is lost, at worst a job is run twice.
+// The victim's side of work stealing: grants, leases, renewals and returns
+// (docs/internals/coordination.md#work-stealing-and-leases). A lease is a hint in memory, not a lock: if it is lost, at
+// worst a job runs twice.
 
 import ClusterModel
 

@@ -76,7 +76,7 @@ extension Coordinator {
 }
 
 extension Submissions {
-    /// Gives more time, once, to each submission that waits for a primary that is in doubt.
+    /// Extends, once, the deadline of each submission that waits for an unresponsive primary.
     fileprivate mutating func extendDeadlines(by time: Duration, where isUnresponsive: (NodeID) -> Bool) {
         for (request, pending) in byRequest where !pending.isExtended {
             guard pending.parts.values.contains(where: { isUnresponsive($0.primary) }) else { continue }

@@ -1,4 +1,5 @@
-// Who is there, who holds what, and what changes hands when that changes (docs/internals/coordination.md#placement).
+// Handles membership changes: recomputes the placement, takes over or gives up shards, and discards the state kept for
+// processes that are gone (docs/internals/coordination.md#placement).
 
 import ClusterModel
 
@@ -38,7 +39,8 @@ extension Coordinator {
         if before.contains(where: { $0.value.isAlive && after[$0.key] == nil }) { noteDepartures(at: step.now) }
     }
 
-    /// A drain decides for itself; otherwise the node is what it was told to say of itself.
+    /// This node's service state: draining while it leaves and a peer can take over, otherwise failing if the member
+    /// list says so, and else serving.
     private func ownServiceState(_ list: [ClusterMember]) -> ServiceState {
         let hasSuccessors = list.contains { $0.id != node && $0.isAlive && $0.serviceState == .serving }
         if let drain, drain.directive.mode == .leave, hasSuccessors { return .draining }
@@ -46,7 +48,7 @@ extension Coordinator {
         return told == .failing ? .failing : .serving
     }
 
-    /// The process is gone (dead, left, or started anew): what it was running is over, what was sent to it is lost.
+    /// Discards the state kept for a peer that has died, left or restarted. Its jobs are over, and messages to it lost.
     private mutating func forgetProcess(of id: NodeID) {
         if !isBroken(by: .keepLeaseOfDead) { leases.end { $0.thief == id } }
         peers[id] = nil
@@ -60,7 +62,7 @@ extension Coordinator {
         links.forget(id)
     }
 
-    /// Computes the placement anew from `members`, and what follows from its change.
+    /// Recomputes the placement from `members`, and applies the consequences of any change.
     mutating func replacePlacement(
         isFirst: Bool = false, before: [NodeID: KnownMember]? = nil, in step: inout Step<some Ledger>
     ) throws(LedgerError) {

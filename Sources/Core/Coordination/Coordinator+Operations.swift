@@ -1,5 +1,5 @@
-// Operators' changes to many jobs: asked of the primaries of all shards, and carried out by each a page a step, so that no
-// transaction and no memory grows with the batch.
+// Operators' bulk changes to jobs: cancel, retry and relabel. The request goes to the primaries of the affected shards.
+// Each processes one page of records per step, so that neither transactions nor memory grow with the batch.
 
 import ClusterModel
 

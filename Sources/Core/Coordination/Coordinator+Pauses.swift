@@ -1,4 +1,4 @@
-// `pause --cluster` across merging clusters.
+// Keeps `pause --cluster` from spreading to another cluster when two clusters merge.
 //
 // Nodes that share a history share a lineage: the first node that writes to its empty catalogue draws one, and nodes
 // that have none adopt it. A pause or resume applies to the lineages that its node knows, so it never takes over a
@@ -57,7 +57,7 @@ extension Coordinator {
             catalogue.lineage = incoming.lineage
             try storeLineage(ledger: ledger)
         }
-        // An earlier release has only the one setting, so a newer value of it is an order to all.
+        // An earlier release has only the one setting, so a newer value of it applies to all lineages.
         guard !members.keepsInventories(peer),
             let incomingSetting = incoming.settings.first(where: { $0.name == .paused })
         else {

@@ -1,13 +1,13 @@
-// Whether a machine may go as it is: which of its records no other node has, by what nodes say that are there now. What was
-// known earlier proves nothing: a node that is cut off knows everybody as alive for some seconds yet.
+// Checks whether this machine can be terminated without a drain, by counting the records that no other node holds. Only
+// fresh answers count, because a partitioned node still sees every member as alive for some seconds.
 //
-// Everybody who stays is offered the digests of the shards that he holds, as in any comparison. What he has equal is proven;
-// of what differs, the records that were sent to him and confirmed.
+// Each remaining node is offered the digests of the shards that it replicates, as in anti-entropy. Equal digests prove
+// that it holds the records. Where digests differ, only the records that it has acknowledged count.
 
 import ClusterModel
 
 extension Coordinator {
-    /// Records that are looked at one by one; beyond them whole buckets are counted.
+    /// The most records that a proof examines individually. Beyond that, it counts whole buckets.
     private static let exactCount = 2_000
     private static let namedCount = 500
 
@@ -46,7 +46,7 @@ extension Coordinator {
         return true
     }
 
-    /// Answers the looks that are complete, or have waited for long enough.
+    /// Replies to the proofs that are complete or have timed out.
     mutating func continueProofs(in step: inout Step<some Ledger>) throws(LedgerError) {
         for (request, proof) in proofs.inOrder
         where proof.isComplete || step.now >= proof.nextCheck {

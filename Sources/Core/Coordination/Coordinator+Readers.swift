@@ -1,10 +1,11 @@
-// Turns at second readers. A job keeps its slot for as long as its reader takes, and while it waits for it. So a node begins no
-// more of them than the reader reads at the same time, and its other slots do what needs no reader.
+// Limits the concurrent jobs of each fallback engine (a *reader* in the code). A job occupies its slot while it waits
+// for the engine and while the engine works. A node therefore starts only as many such jobs as the engine handles at
+// once, each taking one *turn*, and its other slots run jobs that need no engine.
 //
 //     (queue) ──no turn──▶ (the reader's lane) ──a turn is free──▶ (a slot)
 //
-// Stolen jobs wait among those that are held. Whoever has waited gets the next turn before anything else gets that slot, as long as
-// a slot is left for what needs no reader, and nothing of higher priority is in the queue
+// Stolen jobs wait in `HeldJobs` instead of a lane. A job that has waited gets the next free turn ahead of other jobs,
+// provided that a slot remains for jobs that need no engine and nothing of higher priority is queued
 // (docs/internals/coordination.md#job-requirements).
 
 import ClusterModel

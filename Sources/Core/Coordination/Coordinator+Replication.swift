@@ -1,16 +1,17 @@
-// What this node owes to the replicas: the outbox, filled in the transaction that changes a record and emptied by receipts
-// (docs/internals/coordination.md#replication), and the copies that anti-entropy found to be missing somewhere.
+// Replicates records to peers (docs/internals/coordination.md#replication). The transaction that changes a record adds
+// it to the outbox, and the replica's receipt removes it. Records that anti-entropy found missing are sent along with
+// the outbox entries.
 
 import ClusterModel
 
 /// A walk through the outbox after the replica sets have changed.
 struct Retargeting: Hashable, Sendable {
-    /// The replica sets that the entries were made for: who was in them and is no creditor has its copy. Nil when they
-    /// have changed more than once meanwhile.
+    /// The replica sets for which the entries were made. A member of them without an outbox entry already has its copy.
+    /// Nil if the sets have changed more than once since.
     var before: PlacementTable?
     /// Entries whose target still holds the shard are left alone: who else holds it is found by comparison.
     var sparesHolders = false
-    /// Targets that are still to be looked at, and how far the first has been.
+    /// The targets that remain to be scanned; `afterSequence` is the position within the first.
     var targets: [NodeID]?
     var afterSequence: Int64 = 0
 }
@@ -41,7 +42,7 @@ extension Coordinator {
     /// Sends the next of what each peer is owed, as far as its window goes.
     mutating func replicate(in step: inout Step<some Ledger>) throws(LedgerError) {
         let owed = peers.areAllPending ? try step.ledger.outboxTargets().map(\.target) : []
-        // Who is not there now is looked at again when the members change.
+        // A peer that is absent now is considered again when the membership changes.
         for target in peers.takePending(owed: owed, at: step.now) { try replicate(to: target, in: &step) }
     }
 

@@ -1,6 +1,6 @@
-// From the slots to the ledger: results, failures, retries with backoff, dead letters (ARCHITECTURE.md#life-of-a-job).
-// Own
-// and stolen work take the same path: merge here, owe to all replicas.
+// Records the outcomes that slots report: results, retries with backoff and permanent failures
+// (ARCHITECTURE.md#life-of-a-job). Own and stolen jobs take the same path: the record is merged here and added to the
+// outbox for all replicas.
 
 import ClusterModel
 
@@ -69,7 +69,7 @@ extension Coordinator {
         return claim
     }
 
-    /// A job that is pending in the ledger and in no place of this core goes back to the queue.
+    /// Queues a job again if it is pending in the ledger and the coordinator holds it nowhere else.
     mutating func requeue(_ key: JobKey, ledger: some Ledger) throws(LedgerError) {
         guard let record = try ledger.record(key), record.outcome == .pending else { return }
         try enqueue(try merge(record, result: nil, ledger: ledger), ledger: ledger)

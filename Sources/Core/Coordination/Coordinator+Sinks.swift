@@ -1,14 +1,15 @@
-// Batches whose results leave the cluster as they are made (docs/guides/sinks.md). The shell of a shard's primary
-// writes them to
-// the sink and says so here; then, and only then, texts and outputs are dropped, and the other replicas are told.
+// Tracks which results have been delivered to their batch's sink (docs/guides/sinks.md). The shell of a shard's primary
+// writes them to the sink and reports that to the coordinator. Only then does the coordinator replace their text and
+// outputs with a stub, and notify the other replicas.
 //
 // Invariants:
-// - A result is whole on every replica until one node has had the word of its shell that the sink has it.
-// - What is not unsunk in a ledger is in the sink: a node may answer for it whether it is primary or not.
+// - Every replica keeps the whole result until the shell of some node has reported that the sink has it.
+// - A finished record of such a batch is in the sink unless the ledger lists it as undelivered. Any node may confirm
+//   that, whether or not it is the primary.
 
 import ClusterModel
 
-/// Records that this node holds and does not know to be in the sinks of their batches.
+/// The count of this node's records that are not known to be in their sinks, and a cursor for asking peers about them.
 struct UndeliveredRecords: Hashable, Sendable {
     /// At the end of the latest step.
     var count = 0
@@ -17,8 +18,8 @@ struct UndeliveredRecords: Hashable, Sendable {
 }
 
 extension Coordinator {
-    /// The sinks of their batches have these records, durably: the word of this node's shell, or of another node. Records
-    /// that have changed since are left alone. Returns those that were not known to be there.
+    /// Marks records as durable in their sinks, as reported by this node's shell or a peer, and reduces their results
+    /// to stubs. Skips records that have changed since. Returns the stamps that were newly marked.
     mutating func applyDelivered(_ stamps: [RecordStamp], ledger: some Ledger) throws(LedgerError) -> [RecordStamp] {
         var changes: [RecordStamp] = []
         for stamp in stamps.prefix(Limits.deliveredCount) {
@@ -31,7 +32,8 @@ extension Coordinator {
         return changes
     }
 
-    /// Takes the word of this node's shell, and passes it on to the other replicas. One that does not hear it asks.
+    /// Applies this node's own report of delivered records, and forwards it to the other replicas. A replica that
+    /// misses the message asks later.
     mutating func markDelivered(_ stamps: [RecordStamp], in step: inout Step<some Ledger>) throws(LedgerError) {
         let changes = try applyDelivered(stamps, ledger: step.ledger)
         var byReplica: [NodeID: [RecordStamp]] = [:]
@@ -69,29 +71,29 @@ extension Coordinator {
         return true
     }
 
-    /// Whether the sink has the record that comes with a submission. Of a backup's, only a remainder proves that.
+    /// Whether the sink has the record that comes with a submission. For a record from a backup, only a stub proves it.
     func isInSink(_ entry: Submission, of batch: Batch) -> Bool {
         guard entry.isRestored else { return true }
         guard batch.sink != nil, let result = entry.sinkEntry?.result else { return false }
         return configuration.makeStub(result) == result
     }
 
-    /// Whether a drain that has just begun lets the shell write to the sinks before it hands records over: what is sunk by
-    /// then travels without its text.
+    /// Whether a new drain is still waiting for the shell to write to the sinks before it hands records over. Results
+    /// that are delivered by then travel without their text.
     func awaitsSinks(at now: Instant) -> Bool {
         guard let drain, undelivered.count > 0, !configuration.isReadOnly else { return false }
         let timeout = min(timing.sinkFlush, drain.directive.deadline / 4)
         return now < drain.deadline - drain.directive.deadline + timeout
     }
 
-    /// Another node's answer, or its news.
+    /// Handles a peer's report that records are in their sinks, whether or not this node asked for it.
     mutating func handleDelivered(_ stamps: [RecordStamp], in step: inout Step<some Ledger>) throws(LedgerError) {
         let changes = try applyDelivered(stamps, ledger: step.ledger)
         // Where a page of questions was worth it, the next one is too.
         if !changes.isEmpty, undelivered.afterSequence > 0 { timers[.sinks] = step.now }
     }
 
-    /// Tells a replica which of the records that it takes for unsunk are in their sinks.
+    /// Answers a peer that holds these records as undelivered, with those that this node knows to be in their sinks.
     mutating func handleUndelivered(
         _ stamps: [RecordStamp], to peer: NodeID, in step: inout Step<some Ledger>
     ) throws(LedgerError) {
@@ -106,8 +108,8 @@ extension Coordinator {
         if !delivered.isEmpty { send(.delivered(delivered), to: peer, in: &step) }
     }
 
-    /// Asks the primaries, a page at a time, for what has been unsunk here for a while: they may have written it, and the
-    /// word of it was lost. A primary asks its replicas, which deliver for it when it cannot.
+    /// Periodically asks the primaries, one page at a time, whether this node's undelivered records have reached their
+    /// sinks, in case the notification was lost. A primary asks its replicas, which deliver for it when it cannot.
     mutating func requestDeliveryStatus(in step: inout Step<some Ledger>) throws(LedgerError) {
         undelivered.count = try step.ledger.undeliveredCount()
         guard undelivered.count > 0 else {

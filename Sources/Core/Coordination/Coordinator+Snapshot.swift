@@ -1,4 +1,4 @@
-// The snapshot of a core, and what must hold after every step.
+// Builds the `CoordinatorSnapshot` that the shell reads, and checks the invariants that must hold after every step.
 
 import ClusterModel
 
@@ -16,7 +16,7 @@ extension Coordinator {
         slots.typicalDuration.map { $0.inSeconds * Double(unstarted + held.waitingCount) / Double(max(1, slots.count)) }
     }
 
-    /// Jobs whose files nobody could read at the latest try, and those that wait for such a place.
+    /// The number of jobs whose files were unreachable at the latest attempt, or that wait for a failing origin.
     private var unreachableCount: Int {
         setAside.lanes.reduce(deferred.unreachableCount) { sum, lane in
             guard case .origin(let origin) = lane.key, fetches.origins[origin]?.failure != nil else { return sum }

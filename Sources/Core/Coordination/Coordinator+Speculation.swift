@@ -1,5 +1,5 @@
-// Second runs of jobs that take far too long elsewhere (docs/internals/coordination.md; Dean and Ghemawat, OSDI 2004,
-// §3.6).
+// Speculative execution: a job that has run far longer than others of its batch is also given to an idle thief
+// (docs/internals/coordination.md; Dean and Ghemawat, OSDI 2004, §3.6).
 
 import ClusterModel
 
@@ -8,7 +8,8 @@ extension Coordinator {
     private static let sampleCount = 20
     private static let ageFactor = 3
 
-    /// The age beyond which a job of the batch may be run a second time; nil while that is not known.
+    /// The running time after which a job of this batch may be executed speculatively; nil until enough jobs have
+    /// ended.
     private func speculationAge(_ batch: BatchID) -> Duration? {
         guard let histogram = slots.durations[batch], histogram.total >= Self.sampleCount,
             let slow = histogram.quantile(0.99)
@@ -43,7 +44,8 @@ extension Coordinator {
         return found?.record
     }
 
-    /// Marks a second run by a thief that has nothing else to do.
+    /// Marks an attempt and leases an overdue job to an idle thief for speculative execution. Returns nil if unstarted
+    /// jobs remain, the cluster is paused, or no overdue job suits the thief.
     mutating func speculativeRun(for thief: NodeID, in step: inout Step<some Ledger>) throws(LedgerError) -> GrantedJob?
     {
         guard backlog == 0, !catalogue.isPaused, !hasWaitingWork(at: step.now),

@@ -1,17 +1,17 @@
-// Files of many pages: the parts that follow the first become jobs before the first one's result is stored.
+// Splits multi-page files into parts. The later parts become jobs before the first part's result is stored.
 //
-// Why so: the job that was submitted is the only record that says that the file is to be recognised. Were it done before
-// the other parts are jobs, a crash would lose them without a trace. So its result is held back until the primaries of all
-// further parts have said that they have them, as a client would wait for it. Until then the job is pending, and whoever
-// runs it again makes the same jobs once more, which are known then.
+// The submitted job is the only record that says that the file must be recognised. If it were done before the other
+// parts were jobs, a crash would lose them without a trace. Its result is therefore held back until the primaries of
+// all later parts have confirmed them, as they would to a client. Until then the job is pending, and a node that reruns
+// it submits the same parts, which are then already known.
 //
-// A file that was submitted before, and had more pages then, has left parts beyond its end. Whoever has run a job that began
-// anew asks for them to be cancelled, after its result is stored: nobody knows how many there are, and they are looked for
-// in order until none is found. A node that dies meanwhile leaves them as they are.
+// A file that had more pages when it was submitted earlier has stale parts beyond its end. The node that ran the
+// restarted job has them cancelled after it has stored the result. Their number is unknown, so it searches in order
+// until it finds none. If the node dies meanwhile, the remaining parts stay as they are.
 //
 // Invariants:
-// - a result in part is merged only after the admission of all further parts was confirmed (or their batch is gone);
-// - splits in memory belong to assignments that slots of this node hold: no more than those.
+// - A first part's result is merged only after the admission of all later parts was confirmed, or their batch is gone.
+// - Every split in memory belongs to an assignment in one of this node's slots, which bounds their number.
 
 import ClusterModel
 

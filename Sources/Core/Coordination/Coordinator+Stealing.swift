@@ -1,10 +1,10 @@
-// The thief's side of stealing: when to ask whom, and what to do with what it gets
+// The thief's side of work stealing: when to ask for jobs, which victim to ask, and how to accept and renew a grant
 // (docs/internals/coordination.md#work-stealing-and-leases).
 
 import ClusterModel
 
 extension Coordinator {
-    /// Victims that are looked at; one of the busiest two of them is asked.
+    /// A thief samples this many victims, and asks one of the two busiest.
     private static let sampleCount = 8
     private static let busiestCount = 2
     /// Refusals in a row after which a thief takes its time although it knows others that may have work.
@@ -13,7 +13,7 @@ extension Coordinator {
     private static let askingNodeCount: Int = 25
     /// A thief wants no more jobs waiting than this part of its share of the cluster's backlog.
     private static let reserveDivisor: Double = 8
-    /// After so long without any sign of work a thief waits for news of loads.
+    /// After this long without any sign of work, a thief stops asking and waits for new load reports.
     private static let workMemory = Duration.seconds(60)
 
     /// What waits here, in nanoseconds of work of one slot.
@@ -47,7 +47,7 @@ extension Coordinator {
         timers[.stealing] = now
     }
 
-    /// News of loads: a thief that has found nobody to ask tries again when there is something to get.
+    /// Takes new load reports. A thief that had found no victim tries again when one of them shows a backlog.
     mutating func hear(of changes: some Sequence<LoadMetrics>, at now: Instant) {
         if changes.contains(where: { $0.backlog > 0 || $0.busy > 0 }) { thief.lastWork = now }
         if thief.asked == nil, changes.contains(where: { $0.backlog > 0 }) { timers.start(.stealing, at: now) }

@@ -1,5 +1,6 @@
-// Watches: places that are still filling (docs/guides/watch-folders.md). The core keeps which there
-// are, like batches; the shell of the node that `WatchPlacement` names runs them.
+// Starts, stops and replicates watches: folders and other locations that are scanned for new files
+// (docs/guides/watch-folders.md). The coordinator keeps them in the catalogue, like batches. The shell of the node that
+// `WatchPlacement` chooses runs them.
 //
 // Invariants:
 // - A watch of a removed batch is in no catalogue: the batch's tombstone keeps it out.
@@ -19,7 +20,8 @@ package enum WatchPlacement {
     /// What a node has to do about a watch.
     package enum Role: Hashable, Sendable {
         case runs
-        /// Its origin is away: after a wait for each that comes before, the node takes it over if it can see the folder.
+        /// The watch's origin node is absent. This node takes over if it can see the folder, after a delay that grows
+        /// with its `rank` among the candidates.
         case mayTakeOver(rank: Int)
         case stands
     }

@@ -1,18 +1,17 @@
-// The core that decides what this node does with jobs: admission, queue, claims, results, retries, operators' changes,
-// what it owes to its replicas, and the work that it gives to and takes from other nodes
-// (docs/internals/coordination.md).
+// The coordinator is the core that decides what this node does with jobs: admission, queueing, claims, results,
+// retries, operators' changes, replication and work stealing (docs/internals/coordination.md).
 //
-// Why a core: it is synchronous, has no clock, no I/O and no chance but its seed, so that the shell, the tests and the
-// simulator run the very same code.
+// It is synchronous and has no clock, no I/O and no randomness except its seed, so that the shell, the tests and the
+// simulator all run the same code.
 //
-// How it is driven, one step at a time:
+// The caller drives it one step at a time:
 //     ledger.begin(); coordinator.handle(input, …) for each input; coordinator.finishStep(…); ledger.commit()
-// and only then the effects are carried out, in list order (ARCHITECTURE.md#design, "durable before visible").
+// Only then are the effects performed, in list order (ARCHITECTURE.md#design, "durable before visible").
 //
-// What is done about an input stands in `Coordinator+…`; what is remembered of a subject, in a type with a file of its own.
-// What has a time of its own stands in `Timers`.
+// The input handlers are in the `Coordinator+…` files. The state of each subject is a type in a file of its own, and
+// the timers are in `Timers`.
 //
-// A job at its primary:
+// The states of a job at its primary:
 //
 //     (in the ledger, pending) ──read──▶ waiting ──claim──▶ claimed ──result────▶ done
 //                                  ▲        ▲   │             │ ├─permanent──▶ failed
@@ -21,7 +20,7 @@
 //                                  └──────────────── retry (next epoch) ◀── failed, cancelled
 //
 // Invariants (checked by `violatedInvariant`):
-// - A job is in one place: waiting, deferred, claimed, or leased (a backup is a lease beside a claim or lease).
+// - A job is in one state: waiting, deferred, claimed or leased (a speculative run adds a lease to a claim or lease).
 // - `attempts` was raised in the same transaction that released the `run` or `grant` of that attempt.
 // - Memory is bounded by `Limits`, the slots and the cluster's size, not by the backlog.
 
@@ -59,6 +58,7 @@ package struct Coordinator: Sendable {
     var fetches: Fetches
     /// Jobs that could not be done at one node, and are left to the others.
     var unsuited = UnsuitedJobs()
+    /// Suspends claiming when this machine fails jobs that other nodes then finish.
     var circuitBreaker = MachineCircuitBreaker()
     var slots: Slots
     var claims: [JobKey: Claim] = [:]
@@ -87,12 +87,13 @@ package struct Coordinator: Sendable {
     var operations = Operations()
     var nextNumber: UInt64 = 1
     var splits = Splits()
+    /// Results that are held back until the fallback jobs for their low-confidence pages are admitted.
     var pendingFallbacks = PendingFallbacks()
     var improvements = Improvements()
     /// Whether records of a removed batch are still to be dropped.
     var isDroppingRemoved = true
 
-    // MARK: Standing
+    // MARK: Node state
     /// The time of the latest input.
     var latest = Instant.origin
     /// Rises above that of the start where another process was found to have had this one.
@@ -107,6 +108,7 @@ package struct Coordinator: Sendable {
     package internal(set) var counters = CoordinatorCounters()
     /// The numbers that the snapshot needs from the ledger, read at the end of a step.
     var outboxCount = 0
+    /// The count of records here that are not known to be in their sinks, and the progress of asking peers about them.
     var undelivered = UndeliveredRecords()
 
     /// Starts with nothing claimed: whatever an earlier process was running is pending in the ledger, with its attempt
@@ -369,7 +371,7 @@ package struct Coordinator: Sendable {
         if !configuration.isReadOnly, !operations.underWay.isEmpty || isDroppingRemoved || retargeting != nil {
             return .origin
         }
-        // A lane that this step has made gets its first look by the next one.
+        // The next step makes the first check of a lane that this step has created.
         if takesWork, queue.isCut || setAside.hasSpentReader || !setAside.isEmpty && timers[.languages] == nil {
             return .origin
         }
@@ -398,7 +400,7 @@ package struct Coordinator: Sendable {
         case .rest: !configuration.isReadOnly
         case .drain: drain != nil
         case .audit: isSettled && !configuration.isReadOnly && !isBroken(by: .admitWithoutMarks)
-        // Each look at the drain sees to them.
+        // Each poll of the drain checks these timers.
         case .drainCatalogue, .drainCount: false
         }
     }

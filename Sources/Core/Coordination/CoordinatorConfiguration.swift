@@ -1,4 +1,5 @@
-// What a coordinator is made with.
+// The settings of a `Coordinator`, the functions through which it inspects results without knowing their encoding, and
+// the faults that tests inject into it.
 
 import ClusterModel
 
@@ -33,11 +34,12 @@ package struct CoordinatorConfiguration: Sendable {
     package var abilities = NodeAbilities()
     /// The path of the folder that a failure to read this source blames; nil if it blames none.
     package var unavailableFolder: @Sendable (Failure, SourceReference) -> String? = { _, _ in nil }
-    /// Whether a first result in that language has pages that the named reader is to read again.
+    /// Whether a first-pass result has low-confidence pages that a fallback engine should recognise again. The
+    /// arguments are the result, the job's language and the engine's name.
     package var needsFallback: @Sendable (StoredResult, String, String) -> Bool = { _, _, _ in false }
     /// How long a job waits whose source nobody can read now.
     package var unreachableWait = Duration.seconds(15)
-    /// How long a place may bring nothing before the jobs are failed whose files are there; nil: they wait for ever.
+    /// How long an origin may keep failing before the jobs whose files it holds are failed. With nil they wait forever.
     package var sourcePatience: Duration?
     package var timing = CoordinatorTiming()
     package var seed: UInt64
@@ -53,15 +55,16 @@ package struct CoordinatorConfiguration: Sendable {
         var generator = SeededGenerator(seed: seed)
         return JobKey(Bits128(high: generator.next(), low: generator.next()))
     }
-    /// What stays of a result when the sink of its batch has it, under the same digest; nil keeps the whole.
+    /// Reduces a result to the stub that the ledger keeps, under the same digest, once the batch's sink has the result.
+    /// Returns nil to keep the whole result.
     package var makeStub: @Sendable (StoredResult) -> StoredResult? = { StoredResult(digest: $0.digest, body: []) }
     /// The quality, 0...1,000, of the result of a second pass (given first) where it is better than that of the first one, as
     /// whoever decodes results knows; nil where it is not. The default is for results that are no texts.
     package var betterQuality: @Sendable (StoredResult, StoredResult) -> Int? = { second, first in
         second.digest > first.digest ? Int(second.digest.high >> 55) : nil
     }
-    /// The second result with what second readers made of its pages in the first one, too, under the same digest; nil where that
-    /// adds nothing. Both are of one job.
+    /// Copies the fallback engines' readings from the first argument into the second, keeping its digest. Both are
+    /// results of one job. Returns nil if that adds nothing.
     package var addReadings: @Sendable (StoredResult, StoredResult) -> StoredResult? = { _, _ in nil }
     /// What of the pages of a result is damaged, as whoever decodes results knows; nil where nothing is.
     package var damage: @Sendable (StoredResult, PageRange) -> String? = { _, _ in nil }
@@ -92,7 +95,7 @@ package struct CoordinatorConfiguration: Sendable {
         self.seed = seed
     }
 
-    /// Whether pages can be given to a second reader of this node now, or as soon as it has a turn.
+    /// Whether the named fallback engine can take pages on this node, now or as soon as it has a free turn.
     func hasReader(_ name: String) -> Bool { abilities.turns(at: name) > 0 }
 }
 
@@ -154,7 +157,7 @@ package enum Sabotage: String, CaseIterable, Hashable, Sendable {
     case removeByName
     /// All clusters have one lineage, so the later pause or resume wins when they merge.
     case shareLineage
-    /// A node is primary for as long as it gossips. Carried out by the shell of the simulator.
+    /// A degraded node stays primary for as long as it gossips. The simulator's shell injects this fault.
     case keepDegradedPrimaries
     /// A node steps aside whenever a peer is silent. Carried out by the shell of the simulator.
     case blameOwnLinks

@@ -1,4 +1,4 @@
-// What goes into the coordination core and what comes out of it.
+// The interface of `Coordinator`: the inputs that it handles, and the effects, replies and events that it produces.
 
 import ClusterModel
 
@@ -43,6 +43,7 @@ package struct ClusterMember: Hashable, Sendable {
     package var boot: Boot
     /// Whether it is there: alive or suspect, not dead.
     package var isAlive: Bool
+    /// Whether the member is serving, draining or failing.
     package var serviceState: ServiceState
     package var zone: String
     /// Of one that is not there: for how long it had been away when that was first told.
@@ -85,6 +86,7 @@ extension [ClusterMember] {
 /// What was last heard of a member's load.
 package struct MemberLoad: Hashable, Sendable {
     package let id: NodeID
+    /// The load that the member reported.
     package var metrics: LoadMetrics
     /// How old it was when it was handed in.
     package var age: Duration
@@ -96,10 +98,10 @@ package struct MemberLoad: Hashable, Sendable {
     }
 }
 
-/// How a node is to go.
+/// An instruction to drain a node: whether it leaves or restarts, and how long its running jobs may take.
 package struct DrainDirective: Hashable, Sendable {
     package enum Mode: Hashable, Sendable {
-        /// For good: afterwards the machine can be terminated.
+        /// The node leaves permanently. After the drain, its machine can be terminated.
         case leave
         /// It comes back with its data: nothing is handed over but what nobody else has yet.
         case restart
@@ -140,9 +142,9 @@ package enum CoordinatorInput: Hashable, Sendable {
     /// This node sees the folder of a watch of which it is the origin, or whose origin is away; with the watch as it was
     /// when that was found.
     case claimWatch(Watch, FolderIdentity?)
-    /// The sinks of their batches have these records, durably. At most `Limits.deliveredCount`.
+    /// Reports that these records are durable in the sinks of their batches. At most `Limits.deliveredCount` stamps.
     case delivered(RequestID, [RecordStamp])
-    /// Begins to drain; follow it in the snapshot. A second order shortens or lengthens the deadline of the first.
+    /// Starts a drain, whose progress appears in the snapshot. A second directive changes only the deadline.
     case drain(DrainDirective)
     /// Ends a drain that has not ended itself: the node works again.
     case cancelDrain
@@ -167,7 +169,7 @@ package enum CoordinatorInput: Hashable, Sendable {
     /// All members that have not left, this node included. Before the first one the node claims nothing, unless it was
     /// made alone.
     case members([ClusterMember])
-    /// What was heard anew; what is not among it stays as it was.
+    /// New load reports. Members that are not listed keep their previous report.
     /// `stretch` is above 1 while this node is short of CPU; see `Membership.gossipStretch`.
     case loads([MemberLoad], stretch: Int = 1)
     /// A message of a member, checked for its limits.
@@ -269,8 +271,8 @@ package enum CoordinatorEvent: Hashable, Sendable {
     case diverged(JobKey, SourceReference)
     /// A second pass has given a job a better result.
     case improved(JobKey, SourceReference)
-    /// A second pass has ended, and the result that it was to better is nowhere: with members that are away for good, it
-    /// seems. The new result stays in its own batch.
+    /// A second pass has ended, but the result that it was to improve cannot be found, probably because the members
+    /// that held it are permanently gone. The new result stays in its own batch.
     case firstMissing(JobKey, SourceReference)
     /// A peer sent a record that cannot be: counted, not merged.
     case rejectedCopy(NodeID, JobKey, String)
@@ -281,12 +283,12 @@ package enum CoordinatorEvent: Hashable, Sendable {
     case leaseExpired(JobKey, NodeID)
     /// Other nodes finish the jobs that fail here, so this node takes none for a while.
     case resting(Duration, Failure)
-    /// A job takes so long that it was given out a second time.
+    /// A slow job was given to a second node for speculative execution.
     case backedUp(JobKey, to: NodeID)
     /// A shard that is not this node's any more was given up: all its replicas have it.
     case shardDropped(ShardIndex)
     case drainPhase(DrainPhase)
-    /// A batch that was live here was removed, by an order on this node or on another.
+    /// A batch that was live here was removed, by a command to this node or to another.
     case batchRemoved(Batch)
     /// A removal and a live batch of the same name met, and the removal was of another creation.
     case removalSparedBatch(Batch)

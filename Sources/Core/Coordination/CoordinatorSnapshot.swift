@@ -1,4 +1,4 @@
-// What the shell shows of a core: a copy, so that nothing outside ever reads the core while it works.
+// The state of a `Coordinator` as the shell sees it. A snapshot is a copy, so nothing reads the core during a step.
 
 import ClusterModel
 
@@ -13,6 +13,7 @@ package struct CoordinatorCounters: Hashable, Sendable {
     /// Jobs that came from other nodes, and those that went to them.
     package var stolenIn = 0
     package var stolenOut = 0
+    /// The number of slow jobs that this node gave to a second node for speculative execution.
     package var speculativeRuns = 0
     package var leasesExpired = 0
     /// Copies of records that were sent, received and merged.
@@ -57,7 +58,7 @@ package struct WaitingJobs: Hashable, Sendable {
     package var count: Int
     package var hasMore: Bool
     package var waited: Duration
-    /// Why the latest file of the place did not come; nil where nothing has been said.
+    /// Why the latest fetch from the origin failed; nil if no failure is known.
     package var failure: Failure?
 }
 
@@ -103,7 +104,7 @@ package struct CoordinatorSnapshot: Hashable, Sendable {
     /// has just sent to their replicas do not count.
     package var strayShards: ShardSet
     package var outboxCount: Int
-    /// Records that this node holds and does not know to be in the sinks of their batches.
+    /// The number of records on this node that are not known to be in the sinks of their batches.
     package var undeliveredCount: Int
     package var drain: DrainProgress?
     /// In the order of their ids, stopped ones included.

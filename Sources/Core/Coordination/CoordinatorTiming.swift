@@ -1,4 +1,4 @@
-// The times of the protocol between coordinators, and how starvation lengthens them.
+// The timeouts and intervals of the protocol between coordinators, and how they grow on a node that is starved of CPU.
 
 /// The times of the protocol between coordinators (docs/internals/coordination.md).
 package struct CoordinatorTiming: Hashable, Sendable {
@@ -30,24 +30,24 @@ package struct CoordinatorTiming: Hashable, Sendable {
     package var stealBackoffCeiling = Duration.seconds(1)
     /// The least time from a refusal to the next request.
     package var stealPause: Duration = .zero
-    /// How long a thief waits for an answer.
+    /// How long a thief waits for the answer to a steal request.
     package var stealTimeout = Duration.seconds(2)
     /// How long a victim that has to take a job back from a slot first holds a thief's request.
     package var stealParking = Duration.milliseconds(300)
     /// The most work that a thief wants to have waiting, and the most that it gets at once, per slot.
     package var lowWater = Duration.seconds(4)
     package var grantCeiling = Duration.seconds(60)
-    /// The least age of a job that is run a second time.
+    /// The minimum time that a job must have been running before it is executed speculatively on a second node.
     package var speculationFloor = Duration.seconds(10)
-    /// How long records of a shard that is not this node's may wait for their receipts before they are handed over.
+    /// How long records of a shard that this node does not replicate wait for receipts before a hand-over begins.
     package var strayTimeout = Duration.seconds(10)
-    /// How often the primaries are asked whether they have written what a replica takes for unsunk.
+    /// How often a node asks its peers whether the records that it holds as undelivered have reached their sinks.
     package var sinkQuestion = Duration.seconds(10)
     /// How long a drain waits for the sinks to take this node's results before it hands them over with their texts.
     package var sinkFlush = Duration.seconds(5)
     /// How long a draining node whose jobs have ended waits for more copies than the one that makes all of it safe.
     package var drainExtra = Duration.seconds(5)
-    /// How long a look at where the copies are waits for answers.
+    /// How long a check of which peers hold this node's records waits for their answers.
     package var proof = Duration.seconds(2)
     /// How soon a changed inventory is spread, and how soon an announcement is repeated, in a small cluster.
     package var inventorySpread: Duration = .seconds(1)
@@ -76,8 +76,8 @@ package struct CoordinatorTiming: Hashable, Sendable {
         times.strayTimeout += times.batching * 2
         // The receiver may not be starved, and would send its copies again.
         times.receiptBatching = .zero
-        // Most requests in a large cluster cost two handshakes, so at the usual pace the idle nodes of an overloaded machine
-        // would take the CPU that the last jobs need.
+        // Most requests in a large cluster cost two handshakes, so at the usual rate the idle nodes of an overloaded
+        // machine would take the CPU that the last jobs need.
         times.stealPause = Self.starvedStealPause
         return times
     }

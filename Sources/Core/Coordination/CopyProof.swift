@@ -1,15 +1,16 @@
-// What other nodes say of the copies of this node's records (Coordinator+Proof).
+// The state of a check that other nodes hold copies of this node's records. Coordinator+Proof runs the check.
 
 import ClusterModel
 
-/// A look at where the copies of this node's records are.
+/// A check in progress of which peers hold copies of this node's records.
 package struct CopyProof: Sendable {
-    /// What a look has found.
+    /// The result of a copy proof: the records that only this node is known to hold, and which peers answered.
     package struct Outcome: Hashable, Sendable {
         /// Pending jobs, and records that have ended, of which nobody who stays has said that he has them.
         package var jobs = 0
         package var results = 0
-        /// The first of them, and whether each is pending. What is on its way is not among them at the next look.
+        /// A limited sample of those records, and whether each is pending. A record in transit drops out at the next
+        /// check.
         package var stamps: [RecordStamp: Bool] = [:]
         /// Nodes that stay and have answered, and those that have not.
         package var answered: [NodeID] = []
@@ -29,7 +30,7 @@ package struct CopyProof: Sendable {
     var asked: [UInt64: NodeID] = [:]
     var offered: [ShardIndex: RecordDigest] = [:]
     var answers: [NodeID: [ShardIndex: Answer]] = [:]
-    /// Whoever has not answered by then is not there.
+    /// When the proof ends at the latest. A peer that has not answered by then counts as absent.
     let nextCheck: Instant
 
     var isComplete: Bool { answers.count == asked.count }

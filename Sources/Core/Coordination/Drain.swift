@@ -1,9 +1,10 @@
-// How far a drain of this node has come (Coordinator+Drain).
+// The progress of this node's drain. Coordinator+Drain advances it.
 
 import ClusterModel
 
 /// A drain under way.
 struct Drain: Sendable {
+    /// The requested mode and time limit of the drain.
     var directive: DrainDirective
     var deadline: Instant
     var phase: DrainPhase
@@ -13,7 +14,8 @@ struct Drain: Sendable {
     var pushingSince: Instant?
     /// Digest of the catalogue that somebody who stays has too.
     var confirmedCatalogue: UInt64?
-    /// The last question before it is safe: who of those that hold the copies is there now?
+    /// The last round of requests before the drain is safe, which checks that the holders of the copies are still
+    /// there.
     var rollCall: FinalConfirmation?
     /// Who did not answer it: what they hold proves nothing.
     var silent: Set<NodeID> = []
@@ -22,7 +24,8 @@ struct Drain: Sendable {
     var outboxLeft = 0
 }
 
-/// What a drain was told while long jobs ended may be minutes old: everybody who stays is asked once more.
+/// The last round of a drain, in which every remaining node is queried once more. Confirmations that arrived while
+/// long jobs were finishing may be minutes old.
 struct FinalConfirmation: Sendable {
     /// By the number of the question.
     var asked: [UInt64: NodeID] = [:]

@@ -1,4 +1,5 @@
-// How long jobs of a batch take: enough to tell one that takes far too long.
+// A coarse histogram of job durations. The coordinator keeps one per batch to find stragglers for speculative
+// execution.
 
 import ClusterModel
 

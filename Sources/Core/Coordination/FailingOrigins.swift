@@ -1,8 +1,9 @@
-// Why a job waits that nobody has tried. A place that brings nothing is asked for a file now and then, not for each of its million.
+// Explains why a job that has never been attempted is waiting. A node tries a failing origin with an occasional file,
+// not with every job, so most of the origin's jobs have no failure of their own to show.
 
 import ClusterModel
 
-/// The places whose latest file did not come to a node.
+/// The origins (hosts, peers or folders) from which a node's latest read failed, each with the reason.
 package struct FailingOrigins: Sendable {
     private let node: NodeID
     private var failures: [SourceOrigin: Failure] = [:]
@@ -16,7 +17,7 @@ package struct FailingOrigins: Sendable {
         }
     }
 
-    /// A record as it is shown, never stored: a pending one without a reason of its own has that of its place.
+    /// Returns the record for display, never for storage. A pending record without a failure gets that of its origin.
     package func explaining(_ record: Record) -> Record {
         guard !failures.isEmpty, record.outcome == .pending, record.lastFailure == nil,
             let origin = failures.keys.filter({ $0.isFolder(of: record.specification.source) }).min()

@@ -1,4 +1,4 @@
-// How long slots have been idle because their files had not arrived.
+// Measures how long slots have been idle because the files of their jobs were still being fetched.
 
 import ClusterModel
 

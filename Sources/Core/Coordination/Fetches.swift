@@ -1,9 +1,10 @@
-// Files on their way to this node, and how the places answer from which they come. No slot waits for a file: it gets the job
-// when the bytes are here.
+// The source files that this node is prefetching, and the health of the origins that they come from. No slot waits for
+// a download: it gets a job only after the file has arrived. An origin that fails or stops responding is called
+// *quiet*, and gets only a small share of the connections.
 
 import ClusterModel
 
-/// How one place answers.
+/// The health of one origin of source files: its fetches in progress, its latency, and its failures and backoff.
 struct OriginState: Hashable, Sendable {
     /// Files that are fetched from there now.
     var underWay = 0
@@ -21,7 +22,7 @@ struct OriginState: Hashable, Sendable {
     var failureCount = 0
     var retryAt: Instant?
 
-    /// Between two tries at a place that brings nothing: doubles from the one to the other.
+    /// The backoff between attempts at a failing origin doubles from `retryPause` to `retryCeiling`.
     private static let retryPause = Duration.seconds(1)
     private static let retryCeiling = Duration.seconds(15)
 
@@ -32,10 +33,10 @@ struct OriginState: Hashable, Sendable {
         failureCount += 1
     }
 
-    /// Keeps further jobs from trying the place while one does.
+    /// Keeps other jobs from trying the origin while one does.
     mutating func beginTry(at now: Instant) { retryAt = now + Self.retryPause }
 
-    /// The place has answered.
+    /// Clears the failures and the backoff, because the origin has answered.
     mutating func forgive() {
         (failure, failingSince, failureCount, retryAt) = (nil, nil, 0, nil)
         isGivenUp = false
@@ -47,28 +48,30 @@ struct Fetches: Sendable {
     struct Fetch: Hashable, Sendable {
         let assignment: Assignment
         let entry: QueueEntry
+        /// The host or peer from which the file is fetched.
         let origin: SourceOrigin
         let since: Instant
         let isSuspect: Bool
         var isHere = false
     }
 
-    /// Places that are remembered; those of which nothing is under way go first.
+    /// The number of tracked origins at which those without a fetch in progress are forgotten, except folders.
     private static let originCount = 1_024
-    /// Without a file for so long, and for `timeoutFactor` times what one takes, a place is quiet.
+    /// An origin is quiet once no file has arrived for this long, and for `timeoutFactor` times its typical fetch time.
     private static let timeout = Duration.seconds(5)
     private static let timeoutFactor = 3
-    /// The part of all connections that one quiet place has, and that all of them have together.
+    /// One quiet origin may use 1/`quietShare` of the connections, and all quiet origins together 1/`allQuietShare`.
     private static let quietShare = 8
     private static let allQuietShare = 2
 
     /// Files that are fetched at the same time; 0: slots open them themselves.
     let connectionCount: Int
     private(set) var byKey: [JobKey: Fetch] = [:]
-    /// Those that are here, in the order in which they came; second readers' jobs first.
+    /// Jobs whose files have arrived, in order of arrival, with the jobs of fallback engines first.
     private(set) var here: [JobKey] = []
+    /// The health of each recently used origin.
     private(set) var origins: [SourceOrigin: OriginState] = [:]
-    /// The places that are unavailable folders, sorted.
+    /// The origins that are unavailable folders, sorted.
     private(set) var folders: [SourceOrigin] = []
     /// What was given up, to be told to whoever fetches.
     private(set) var abandoned: [Assignment] = []
@@ -80,19 +83,19 @@ struct Fetches: Sendable {
     var underWayCount: Int { byKey.count - here.count }
     var hasSuspect: Bool { byKey.values.contains(where: \.isSuspect) }
 
-    /// Second readers for which there are jobs here.
+    /// The fallback engines that have jobs among these fetches.
     var usedReaders: Set<String> { Set(byKey.values.compactMap(\.entry.reader)) }
 
     subscript(key: JobKey) -> Fetch? { byKey[key] }
 
-    /// Jobs of a second reader whose files are here, or will come as far as is known.
+    /// The number of a fallback engine's jobs whose files have arrived or are expected to.
     func readingCount(of reader: String, at now: Instant) -> Int {
         byKey.values.count { $0.entry.reader == reader && ($0.isHere || !isQuiet($0.origin, at: now)) }
     }
 
-    // MARK: Places
+    // MARK: Origins
 
-    /// Whether nothing comes from there: its files wait among themselves, and others go before them.
+    /// Whether an origin is failing or has stopped responding. Its jobs then wait in a lane, and others go first.
     func isQuiet(_ origin: SourceOrigin, at now: Instant) -> Bool {
         guard let state = origins[origin] else { return false }
         if state.failure != nil { return true }
@@ -100,7 +103,7 @@ struct Fetches: Sendable {
         return now - state.quietSince >= max(Self.timeout, (state.typical ?? .zero) * Self.timeoutFactor)
     }
 
-    /// When the next place becomes quiet if nothing comes from it, or may be tried again.
+    /// The next time at which an origin becomes quiet unless a file arrives, or a failing origin may be retried.
     func nextChange(after now: Instant) -> Instant? {
         var next: Instant?
         for state in origins.values {
@@ -127,8 +130,8 @@ struct Fetches: Sendable {
     /// Files that will come, as far as is known, and those that are here.
     func promisingCount(at now: Instant) -> Int { here.count + underWayCount - quietCount(at: now) }
 
-    /// The fetch that is given up when the connections are needed for a place that answers: the youngest from the quiet place
-    /// with the most of them. Nil where those have no more than their share.
+    /// The fetch to abandon when a responsive origin needs its connection: the newest one from the quiet origin with
+    /// the most fetches. Nil while the quiet origins use less than their share.
     func leastPromising(at now: Instant) -> JobKey? {
         guard quietCount(at: now) > max(1, connectionCount / Self.allQuietShare) - 1 else { return nil }
         let quiet = origins.filter { isQuiet($0.key, at: now) && $0.value.underWay > 0 }
@@ -222,12 +225,12 @@ struct Fetches: Sendable {
         return true
     }
 
-    /// A file from there was given up because nothing came: the place stays quiet until something does.
+    /// Notes that a fetch was abandoned because its origin did not respond. The origin stays quiet until it answers.
     mutating func noteSilence(of origin: SourceOrigin, at now: Instant) {
         origins[origin]?.fail(Failure(.sourceUnreachable, "the source is not responding"), at: now)
     }
 
-    /// The jobs of a place were given up: for those that come later its silence counts from their first try on.
+    /// Notes that an origin's waiting jobs were failed. For later jobs, the outage counts from their first attempt.
     mutating func noteGivenUp(_ origin: SourceOrigin) {
         origins[origin]?.failingSince = nil
         origins[origin]?.isGivenUp = true
@@ -243,7 +246,7 @@ struct Fetches: Sendable {
 
     /// Takes a job out whose file is here, for a slot.
     ///
-    /// - Parameter readersFirst: whether second readers' jobs go before older ones.
+    /// - Parameter readersFirst: whether the jobs of fallback engines go before older jobs.
     mutating func takeHere(readersFirst: Bool, where isSuitable: (Fetch) -> Bool) -> Fetch? {
         guard var index = here.firstIndex(where: { byKey[$0].map(isSuitable) ?? false }) else { return nil }
         if !readersFirst, let reading = byKey[here[index]], reading.entry.reader != nil,

@@ -1,4 +1,5 @@
-// What is known of the shards that this node hands over (Coordinator+HandOver).
+// The state of shard hand-over: which replicas have confirmed the records of the shards that this node no longer
+// replicates. Coordinator+HandOver runs the protocol.
 
 import ClusterModel
 
@@ -29,7 +30,7 @@ struct HandOver: Sendable {
     var moved: ShardSet
     /// Shards whose records are handed over now: not those of which a thief's results are on their way to the replicas.
     var strays: ShardSet
-    /// During a drain: whether there was a shard at the latest look that no replica holds in full.
+    /// During a drain: whether the latest poll found a shard with records that no replica has confirmed.
     var hasUnproven = false
 
     init(layout: ShardLayout) {

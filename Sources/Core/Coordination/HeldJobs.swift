@@ -1,4 +1,4 @@
-// The jobs that this node has from other primaries (Coordinator+Stealing).
+// The jobs that this node has stolen from other primaries and not yet finished (Coordinator+Stealing).
 
 import ClusterModel
 
@@ -14,11 +14,12 @@ struct HeldJobs: Sendable {
     struct Job: Hashable, Sendable {
         let record: Record
         let profile: Profile
+        /// Whether this is a speculative run of a job that another node is already running.
         let isSpeculative: Bool
         /// Its primary has given it to somebody else.
         var isLost = false
 
-        /// Whether it is for one of these second readers.
+        /// Whether the job is for one of these fallback engines.
         func isRead(by readers: Set<String>) -> Bool { profile.reader.map(readers.contains) ?? false }
     }
 
@@ -33,7 +34,7 @@ struct HeldJobs: Sendable {
 
     subscript(key: JobKey) -> Job? { byKey[key] }
 
-    /// Waiting jobs of these second readers.
+    /// The number of waiting jobs for these fallback engines.
     func waitingCount(of readers: Set<String>) -> Int {
         readers.isEmpty ? 0 : waiting.count { byKey[$0].map { $0.isRead(by: readers) } ?? false }
     }

@@ -1,4 +1,5 @@
-// What is under way for second passes (Coordinator+Improving).
+// The state of second passes on this node: finished jobs that wait to learn whether their result replaces the first
+// one. Coordinator+Improving runs the protocol.
 
 import ClusterModel
 
@@ -7,9 +8,9 @@ struct Improvement: Sendable {
     let slot: SlotIndex
     let assignment: Assignment
     let request: ImproveRequest
-    /// Until then somebody is asked; a slot has better things to do than to wait longer.
+    /// When the job stops waiting for a decision and is deferred, so that its slot becomes free.
     let timeout: Instant
-    /// When the primary of then is asked again.
+    /// When the request is next sent to the current primary of the first job.
     var nextCheck: Instant
     /// This node was the primary, and has decided.
     var isDecided = false
@@ -17,7 +18,7 @@ struct Improvement: Sendable {
 
 /// Ends of jobs of second passes that wait for a decision, and first jobs that this node should have and has not.
 struct Improvements: Sendable {
-    /// First jobs that are looked for; beyond them all are looked for anew.
+    /// The most missing first jobs that are tracked. At this limit, all are forgotten and their waiting times restart.
     private static let missingFirstCount = 1_024
 
     /// By the number of the request.
@@ -27,6 +28,7 @@ struct Improvements: Sendable {
 
     /// Whether something is to be ended at once.
     var hasDecided: Bool { byNumber.values.contains(where: \.isDecided) }
+    /// The earliest time at which a request is sent again; nil if none is waiting.
     var nextCheck: Instant? { byNumber.values.map(\.nextCheck).min() }
 
     /// Since when a first job has been missed.

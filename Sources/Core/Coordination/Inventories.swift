@@ -1,4 +1,5 @@
-// What the core remembers about inventories besides the ledger (Coordinator+Inventories).
+// The coordinator's in-memory state for inventories, which record what each batch must contain: their digests, and the
+// updates still to be announced or audited (Coordinator+Inventories).
 
 import ClusterModel
 
@@ -33,6 +34,7 @@ struct Inventories: Sendable {
 
     init(layout: ShardLayout) { replicaChanges = Array(repeating: 0, count: layout.count) }
 
+    /// The earliest time at which an announcement is resent or expires; nil if there is none.
     var nextCheck: Instant? { announcements.values.map { min($0.nextSend, $0.deadline) }.min() }
 
     mutating func note(_ batch: Batch, inventoryDigest: UInt64) {

@@ -1,4 +1,5 @@
-// What running a job takes apart from a slot, and how a node says that it has not got it.
+// What a job requires of a node besides a slot: models, a fallback engine, support for its options and a responsive
+// origin. A thief lists the requirements that it lacks in its steal requests.
 
 import ClusterModel
 
@@ -6,11 +7,11 @@ import ClusterModel
 package enum JobNeed: Hashable, Comparable, Sendable {
     /// Models of a language as it is specified ("deu+eng"), of one of the two sets; or `orientationModel`.
     case language(String, Profile.ModelSet)
-    /// A second reader, by its name.
+    /// A fallback engine, by name.
     case reader(String)
     /// A release that knows an option and its value; for `OptionPair.bestQuality` also the line model.
     case option(OptionPair)
-    /// An answer of the place from which the file comes.
+    /// A response from the origin of the job's file.
     case origin(SourceOrigin)
 
     package static let orientationModel: String = "osd"
@@ -36,6 +37,7 @@ package enum JobNeed: Hashable, Comparable, Sendable {
         }
     }
 
+    /// Whether the requirement is a responsive origin rather than something installed on the node.
     var isOrigin: Bool { if case .origin = self { true } else { false } }
 
     private var sortKey: (Int, String) {

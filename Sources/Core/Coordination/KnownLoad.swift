@@ -1,5 +1,5 @@
-// What members have said of their load, and how far that can still be trusted
-// (docs/internals/coordination.md#work-stealing-and-leases).
+// The load that each member last reported, discounted by the report's age. It guides the choice of a victim and the
+// size of a grant in work stealing (docs/internals/coordination.md#work-stealing-and-leases).
 
 import ClusterModel
 
@@ -8,6 +8,7 @@ struct KnownLoad: Hashable, Sendable {
     /// A report of this age counts a sixteenth of a new one.
     private static let agingTime: Duration = .seconds(8)
 
+    /// The member's latest load report.
     var metrics: LoadMetrics
     var since: Instant
 

@@ -1,4 +1,4 @@
-// The members of the cluster as the core knows them.
+// The coordinator's view of the cluster's members, including how long each dead one has been absent.
 
 import ClusterModel
 
@@ -6,6 +6,7 @@ import ClusterModel
 struct KnownMember: Hashable, Sendable {
     var boot: Boot
     var isAlive: Bool
+    /// Whether the member is serving, draining or failing.
     var serviceState: ServiceState
     var zone: String
     var keepsInventories = true
@@ -49,6 +50,7 @@ struct KnownMembers: Sendable {
         hasLegacyPeers = alivePeers.contains { members[$0]?.keepsInventories == false }
     }
 
+    /// Changes this node's own service state, when a drain begins or is cancelled.
     mutating func setOwnServiceState(_ serviceState: ServiceState) { byID[node]?.serviceState = serviceState }
 
     /// When the next absence has lasted for so long.

@@ -1,4 +1,5 @@
-// What a victim knows of the jobs that thieves hold, and of those who want some (Coordinator+Leases).
+// The victim's state in work stealing: the leases on jobs that thieves hold, and the steal requests that await an
+// answer (Coordinator+Leases).
 
 import ClusterModel
 
@@ -16,14 +17,15 @@ struct Lease: Hashable, Sendable {
     var isSuspect = false
 }
 
-/// Leases of a primary, and those of second runs.
+/// The leases that a primary has granted, including those for speculative runs.
 struct Leases: Sendable {
     private(set) var byKey: [JobKey: Lease] = [:]
+    /// The leases of speculative runs. Each exists beside the job's original claim or lease.
     var speculativeRuns: [JobKey: Lease] = [:]
     /// Those that have ended and whose jobs have to be looked up in the ledger.
     private var ended: [JobKey: Lease] = [:]
 
-    /// Without backups.
+    /// The number of leases, excluding speculative runs.
     var count: Int { byKey.count }
     var isEmpty: Bool { byKey.isEmpty && speculativeRuns.isEmpty }
 
@@ -32,7 +34,7 @@ struct Leases: Sendable {
         set { byKey[key] = newValue }
     }
 
-    /// Ends leases: the jobs can be given to others. Returns those that are not backups, in order.
+    /// Ends the matching leases, so that their jobs can run elsewhere. Returns them by key, without speculative runs.
     @discardableResult
     mutating func end(where isOver: (Lease) -> Bool) -> [(key: JobKey, value: Lease)] {
         speculativeRuns = speculativeRuns.filter { !isOver($0.value) }

@@ -1,9 +1,10 @@
-// When a node whose ledger could not be written serves again. A disk that has room for a trial alone would let it in, and out
-// again with the next result: each time its shards change hands, and nobody answers for them meanwhile.
+// Decides when a node serves again after its ledger could not be written. A disk with room for only a test write would
+// let the node return, and fail again with the next result. Its shards would move each time and be unavailable
+// meanwhile, so the pause doubles with each relapse.
 
 import ClusterModel
 
-/// Growing pauses between a failure of the ledger and the return. The shell looks for real room when a pause is over.
+/// The backoff between a ledger failure and the node's return. After each pause, the shell checks for free space.
 package struct LedgerRecovery: Hashable, Sendable {
     package static let shortestPause = Duration.seconds(5)
     package static let longestPause = Duration.seconds(300)

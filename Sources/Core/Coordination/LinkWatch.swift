@@ -82,6 +82,8 @@ struct LinkWatch: Sendable {
     /// While this node is overloaded, the peers whose answers are overdue; otherwise 0.
     var congestion: Int { isOverloaded ? links.values.count { $0.missedRounds != nil } : 0 }
 
+    /// Records which peers report this node as silent, and whether it is passed over. A new accuser, or being newly
+    /// passed over, starts an examination of the links.
     mutating func noteAccusations(accusers: [NodeID], isPassedOver: Bool, at now: Instant) {
         let isNew = accusers.contains { !self.accusers.contains($0) } || (isPassedOver && !self.isPassedOver)
         self.accusers = accusers
@@ -152,7 +154,7 @@ struct LinkWatch: Sendable {
         return probed
     }
 
-    /// Starts to probe the suspects, those of earlier rounds, and enough witnesses that are not in doubt themselves.
+    /// Starts to probe the suspects, those of earlier rounds, and enough witnesses that are themselves responsive.
     private mutating func examine(_ suspects: [NodeID], among peers: [NodeID], using generator: inout SeededGenerator) {
         for peer in suspects where examined.count < Self.examinedLimit - Self.witnessCount { examined.insert(peer) }
         roundsUntilExamination -= 1

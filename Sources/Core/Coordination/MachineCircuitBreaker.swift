@@ -1,8 +1,10 @@
-// Notices that this machine fails jobs which other nodes then finish (docs/internals/workers.md#machine-faults).
+// A circuit breaker for a faulty machine: one that fails jobs which other nodes then finish
+// (docs/internals/workers.md#machine-faults).
 
 import ClusterModel
 
-/// Decides when a node rests: it takes no jobs, so that it does not spoil the first attempt of every job in the cluster.
+/// Decides when a node that fails jobs which others finish must rest. A resting node takes no jobs, so that it does not
+/// waste the first attempt of every job in the cluster.
 struct MachineCircuitBreaker: Sendable {
     /// Jobs that other nodes must finish, with no success here in between, before the machine is blamed.
     private static let proofCount: Int = 5

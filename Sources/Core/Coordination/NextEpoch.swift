@@ -1,12 +1,13 @@
-// The epoch that a change gives a job: always a later one.
+// Chooses the epoch that a job gets when it changes. The new epoch is always later than the old one.
 //
-// Why not simply the next: two sides of a cut cluster may change one job, each on its own, and the merge takes the record of
-// the later epoch whole. Were both epochs equal, it would mix the result of one with the language or file of the other. So the
-// epoch says which change is to win:
+// Adding one is not enough. Both sides of a network partition may change the same job, and the merge takes the whole
+// record with the later epoch. With equal epochs, it would mix the result of one with the language or file of the
+// other. The epoch therefore encodes which change wins:
 //
-// - a job that begins anew, because its file has changed or it gets another language, goes to the next *block* of epochs: no
-//   better result of before hides that;
-// - within its block, a better result has a place by its quality: of two second passes on two sides the better one stays.
+// - A job that restarts, because its file or language has changed, moves to the next *block* of epochs, so that no
+//   earlier improvement of its result hides the restart.
+// - Within a block, an improved result gets an offset by its quality, so that the better of two concurrent second
+//   passes wins.
 
 import ClusterModel
 
@@ -16,6 +17,7 @@ package enum NextEpoch {
     /// Languages are told apart by a hash.
     private static let languageCount: UInt32 = 1_021
     private static let firstQuality: UInt32 = 2_048
+    /// The epochs reserved for each quality value. A hash of the language picks one of them.
     private static let epochsPerQuality: UInt32 = 8
 
     private static let maximumQuality = 1_000
@@ -41,7 +43,7 @@ package enum NextEpoch {
     /// The result stays, and tells more than before.
     package static func sameResult(after epoch: UInt32) -> UInt32 { sum(epoch, 1) }
 
-    /// Whether a job of that epoch has another file or language than it had first.
+    /// Whether a job in this epoch has restarted with another file or language than it first had.
     package static func hasRestarted(_ epoch: UInt32) -> Bool { epoch >= blockSize }
 
     private static func block(of epoch: UInt32) -> UInt32 { epoch / blockSize * blockSize }

@@ -1,8 +1,9 @@
-// What a node can run now. Its shell finds that out from disks, workers and readers, and tells the core of every change.
+// What a node can currently run. The shell determines this from its disks, workers and fallback engines, and reports
+// every change to the coordinator.
 
 import ClusterModel
 
-/// The models, slots and second readers that work on a node.
+/// The models, slots and fallback engines that work on a node.
 package struct NodeAbilities: Hashable, Sendable {
     /// Names of the usable files of each set, with "auto" where languages can be detected; nil: all are usable.
     package var models: [Profile.ModelSet: Set<String>]?
@@ -12,7 +13,7 @@ package struct NodeAbilities: Hashable, Sendable {
     package var hasLineModel: Bool = true
     /// Slots whose workers cannot start: they get no jobs.
     package var closedSlots: Set<SlotIndex> = []
-    /// Pages that each working second reader takes at the same time; nil: every reader takes any number.
+    /// How many pages each working fallback engine takes at once; nil if every engine takes any number.
     package var readerTurns: [String: Int]?
 
     package init() {}

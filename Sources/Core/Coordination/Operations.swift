@@ -1,9 +1,10 @@
-// What is under way of operators' changes to many jobs (Coordinator+Operations).
+// The state of operators' bulk changes in progress: cancel, retry and relabel. Coordinator+Operations performs them.
 
 import ClusterModel
 
 /// An operation that this node carries out for its shards.
 struct BulkOperation: Sendable {
+    /// The node that asked for a bulk operation and receives its answer.
     enum Requester: Hashable, Sendable {
         /// This node itself, under the number of a `PendingOperation`.
         case own(UInt64)

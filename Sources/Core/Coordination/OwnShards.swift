@@ -1,4 +1,5 @@
-// The shards that are this node's, by the placement that it knows.
+// The shards of which this node is the primary or a replica under its current placement, and the grace periods of those
+// that it has just taken over.
 
 import ClusterModel
 

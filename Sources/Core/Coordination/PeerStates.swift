@@ -1,4 +1,5 @@
-// What is under way to the other nodes: the copies that each is owed and has not confirmed.
+// The replication state for each peer: the outbox cursor, the copies that await receipts, and the queued repairs.
+// Coordinator+Replication uses it for flow control and retransmission.
 
 import ClusterModel
 

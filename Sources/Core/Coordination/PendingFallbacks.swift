@@ -1,8 +1,9 @@
-// What is under way for pages that Tesseract doubts (Coordinator+Doubtful).
+// First-pass results that are held back until their low-confidence pages have been admitted as a job for the fallback
+// engine (Coordinator+Fallback).
 
 import ClusterModel
 
-/// The end of a first job that waits until its pages are a job of the second reader.
+/// A first-pass result that is not stored until the fallback job for its low-confidence pages has been admitted.
 struct PendingFallback: Sendable {
     let slot: SlotIndex
     let assignment: Assignment
@@ -13,7 +14,7 @@ struct PendingFallback: Sendable {
     var isAdmitted = false
 }
 
-/// Ends of first jobs that wait for their jobs of the second reader.
+/// All first-pass results on this node that wait for the admission of their fallback jobs.
 struct PendingFallbacks: Sendable {
     /// By the key of the first job.
     private(set) var byKey: [JobKey: PendingFallback] = [:]

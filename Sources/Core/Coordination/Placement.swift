@@ -1,5 +1,6 @@
-// Which nodes hold a shard: rendezvous hashing (Thaler and Ravishankar, 1998) over zones and nodes, apart from who is
-// alive (docs/internals/coordination.md#placement).
+// Assigns shards to nodes by rendezvous hashing (Thaler and Ravishankar, 1998) over zones and nodes. The replica sets
+// do not depend on which members are alive; the primary is the first live replica
+// (docs/internals/coordination.md#placement).
 
 import ClusterModel
 

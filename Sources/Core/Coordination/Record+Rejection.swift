@@ -1,4 +1,5 @@
-// Inputs that were rejected at submission: failed jobs that never ran, cancelled once their failure is withdrawn.
+// Identifies the records of inputs that were rejected at submission. They are failed jobs that never ran, and become
+// cancelled when their failure is withdrawn.
 
 import ClusterModel
 

@@ -1,6 +1,6 @@
-// Pending jobs that this node cannot begin now, because it lacks a language, because their reader has no turn, or because the
-// place that has their files does not answer: in a lane for each such need, so that they are in nobody's way. Others may take
-// them.
+// Pending jobs that this node cannot start now, because it lacks a language, their fallback engine is busy, or the
+// origin of their files does not respond. Each unmet requirement has its own lane beside the queue, so that these jobs
+// do not block others. Other nodes may still steal them.
 
 import ClusterModel
 
@@ -22,7 +22,7 @@ struct SetAsideJobs: Sendable {
     var isEmpty: Bool { lanes.isEmpty }
     /// Jobs that are remembered.
     var count: Int { needs.count }
-    /// Second readers that have a lane, sorted.
+    /// The fallback engines that have a lane, sorted.
     var readers: [String] {
         lanes.keys.compactMap { if case .reader(let name) = $0 { name } else { nil } }.sorted()
     }
@@ -83,7 +83,7 @@ struct SetAsideJobs: Sendable {
         needs = [:]
     }
 
-    /// A lane of which a good part was taken and that has more in the ledger, with the place behind which to read.
+    /// A lane that is running low and has more jobs in the ledger, with the queue position after which to read.
     var wantsRefill: (need: JobNeed, after: QueuePosition)? {
         for need in lanes.keys.sorted() {
             if let lane = lanes[need], let readTo = lane.readTo, lane.entries.count < Limits.laneEntryCount / 4 {

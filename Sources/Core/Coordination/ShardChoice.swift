@@ -1,4 +1,4 @@
-// Which node answers for which shard when the whole cluster is asked something, so that every job is counted once.
+// Chooses one node to answer for each shard in a cluster-wide query, so that every job is counted once.
 
 import ClusterModel
 

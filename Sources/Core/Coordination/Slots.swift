@@ -1,4 +1,5 @@
-// The slots of this node: what each works at, and how long that takes.
+// The coordinator's view of this node's slots, each of which owns one worker process: their assignments, and how long
+// their jobs take.
 
 import ClusterModel
 
@@ -17,7 +18,7 @@ struct Slot: Sendable {
     var interruptPending = false
     /// Whether its job is one of those of which no end is known too often (`Coordinator.isSuspect`).
     var holdsSuspect = false
-    /// Whether one of its jobs is a second reader's: nothing is to wait behind a page that takes minutes.
+    /// Whether the slot has a job for a fallback engine. Nothing is queued behind a page that may take minutes.
     var holdsReading = false
     /// Whether its worker cannot start.
     var isClosed = false
@@ -36,7 +37,7 @@ struct Slots: Sendable {
     private(set) var all: [Slot]
     /// Of jobs that have ended here.
     private(set) var durations: [BatchID: DurationHistogram] = [:]
-    /// The second readers of the jobs that have one.
+    /// The fallback engine of each job that uses one.
     private var readers: [JobKey: String] = [:]
 
     init(count: Int) { all = (0..<count).map { _ in Slot() } }
@@ -47,12 +48,12 @@ struct Slots: Sendable {
     var recalledCount: Int { all.count(where: \.recallPending) }
     var hasSuspect: Bool { all.contains(where: \.holdsSuspect) }
 
-    /// Second readers for which slots have jobs.
+    /// The fallback engines that have jobs in slots.
     var usedReaders: Set<String> { Set(readers.values) }
 
     subscript(slot: SlotIndex) -> Slot { all[slot.rawValue] }
 
-    /// Jobs of a second reader that slots have.
+    /// The number of a fallback engine's jobs in slots.
     func readingCount(of reader: String) -> Int { readers.values.count { $0 == reader } }
 
     /// What a job takes in a slot, about; nil before any has ended.

@@ -1,4 +1,5 @@
-// What is under way for files of many pages (Coordinator+Splitting).
+// The state of splitting multi-page files into parts: parts that await admission, and searches for stale parts of files
+// that have become shorter. Coordinator+Splitting advances both.
 
 import ClusterModel
 
@@ -17,7 +18,7 @@ struct BeyondSearch: Sendable {
     let assignment: Assignment
     /// 0 for a file that is not split.
     let pageCount: Int
-    /// The next possible part, by its place among those behind the end, and how many are asked for at once.
+    /// The index of the next candidate among the parts beyond the end, and how many are requested at once.
     var next = 0
     var count = 1
     /// The submission that is under way.
@@ -70,7 +71,7 @@ struct Splits: Sendable {
         }
     }
 
-    /// Begins to look for parts that the file had when it was another one: it may have been if its job has begun anew.
+    /// Starts a search for parts left from an earlier version of the file, which may exist if its job has restarted.
     mutating func search(beyond pageCount: Int, of assignment: Assignment) {
         guard assignment.epoch > 0, assignment.specification.pages == .all,
             assignment.specification.fingerprint != nil, searches.count < Self.searchCount

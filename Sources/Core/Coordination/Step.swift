@@ -1,4 +1,4 @@
-// What the handlers of the core work with during one call.
+// The context that the coordinator passes to its handlers during one call: the time, the ledger and the effects.
 
 import ClusterModel
 

@@ -1,7 +1,9 @@
-// How many chunks of a submission are under way at once (docs/internals/coordination.md#submission).
+// Flow control for a submission: limits how many of its chunks are in flight
+// (docs/internals/coordination.md#submission).
 //
-// Many share a commit, which is fast. But other nodes have fixed times to answer in: chunks that spend those in a queue end
-// with too few copies, or unanswered. So there are as many as the cluster takes in about a second.
+// A large window is fast, because many chunks share a commit. But peers must answer within fixed timeouts, and a chunk
+// that spends them in a queue ends unanswered or with too few replicas. The window therefore holds as many chunks as
+// the cluster admits in about a second.
 
 import ClusterModel
 

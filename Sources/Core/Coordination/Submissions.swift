@@ -1,4 +1,5 @@
-// What is under way for submissions (Coordinator+Admission).
+// The state of submissions in progress: chunks that wait for their primaries, and admitted jobs that wait for
+// replication. Coordinator+Admission runs the protocol.
 
 import ClusterModel
 
@@ -17,6 +18,7 @@ struct PendingSubmission: Sendable {
     var ownParts = 0
     var admission = Admission()
     var deadline: Instant
+    /// When the unanswered parts are next resent, or given up if the deadline has passed.
     var nextCheck: Instant
     /// Whether the deadline was moved because a primary stopped answering.
     var isExtended = false
@@ -36,6 +38,7 @@ struct PendingSubmission: Sendable {
 
 /// Admitted jobs that wait for their copies before the one who asked is told.
 struct PendingAdmission: Sendable {
+    /// Who asked for an admission, and is answered once the jobs are replicated.
     enum Requester: Hashable, Sendable {
         case client(RequestID)
         case peer(NodeID, number: UInt64)
@@ -79,12 +82,12 @@ struct Submissions: Sendable {
 
     var isEmpty: Bool { byRequest.isEmpty && admitted.isEmpty }
 
-    /// When somebody is asked again, or has waited for copies for long enough.
+    /// The earliest time at which a submission is resent or an admission stops waiting for its replicas.
     var nextCheck: Instant? {
         [byRequest.values.map(\.nextCheck).min(), admitted.map(\.deadline).min()].compactMap(\.self).min()
     }
 
-    /// Whether somebody is to be told when the copies are there.
+    /// Whether an admission for this requester is still waiting for its replicas.
     func isAwaited(by requester: PendingAdmission.Requester) -> Bool { admitted.contains { $0.requester == requester } }
 
     /// What a peer was told that asks once more.

@@ -1,4 +1,5 @@
-// What this node knows of where work is to be had (Coordinator+Stealing).
+// The thief's state in work stealing: its outstanding request, and what earlier requests revealed
+// (Coordinator+Stealing).
 
 import ClusterModel
 
@@ -14,7 +15,7 @@ struct Thief: Sendable {
     var refusals = 0
     /// The node that granted the latest request, if any did.
     var lastVictim: NodeID?
-    /// What this node was found to lack for jobs that there are; looked at anew at that time.
+    /// The job requirements that this node was found to lack. They are checked again at `lackedUntil`.
     var lacked: Set<JobNeed> = []
     var lackedUntil = Instant.origin
     /// When anybody was last known to have work to do.

@@ -1,4 +1,4 @@
-// When the core does what it does from time to time.
+// The coordinator's timers. Each is only a deadline, which `Coordinator.nextDeadline` reports to the shell.
 
 import ClusterModel
 
@@ -10,7 +10,7 @@ enum Timer: Int, CaseIterable, Hashable, Sendable {
     case replacement
     /// The debts of an earlier process are given up whose targets have not been found.
     case retargeting
-    /// A look whether a language has been installed, or a reader answers again; not set without jobs that wait for anything.
+    /// Checks whether a missing language or option has become available; set only while jobs are set aside.
     case languages
     /// Expiries are looked for; not set without leases.
     case leases
@@ -32,9 +32,9 @@ enum Timer: Int, CaseIterable, Hashable, Sendable {
     case catalogue
     /// Holdings are compared with their marks; not set while no batch needs that.
     case audit
-    /// The primaries are asked for what others may have written to sinks; not set while nothing is unsunk here.
+    /// Asks peers which records they have delivered to sinks; set only while this node has undelivered records.
     case sinks
-    /// The next look at a drain.
+    /// The next poll of a drain's progress.
     case drain
     /// During a drain: somebody who stays is asked whether it has the same catalogue.
     case drainCatalogue

@@ -1,4 +1,4 @@
-// Jobs that failed on some nodes and may succeed on others (Coordinator+Referrals).
+// Tracks the nodes on which each job has failed, so that its next attempt runs elsewhere (Coordinator+Referrals).
 
 import ClusterModel
 

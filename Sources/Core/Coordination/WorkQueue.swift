@@ -1,4 +1,5 @@
-// The jobs that this node may start next: a window over the ledger's pending records (ARCHITECTURE.md#life-of-a-job).
+// The queue of jobs that this node may start next, and the jobs that are in backoff. Both are bounded windows over the
+// ledger's pending records (ARCHITECTURE.md#life-of-a-job).
 
 import ClusterModel
 
@@ -9,9 +10,9 @@ struct QueueEntry: Hashable, Sendable {
     /// Language specification.
     let language: String
     let models: Profile.ModelSet
-    /// From where this node fetches its file; nil where it reads it itself.
+    /// The host or peer from which this node fetches the job's file; nil if the slot opens the file itself.
     let origin: SourceOrigin?
-    /// The second reader that reads it; nil for a first reading.
+    /// The fallback engine that runs the job; nil if it uses none.
     var reader: String?
     /// See `JobNeed.support`.
     var support: [JobNeed] = []
@@ -132,6 +133,7 @@ struct DeferredJobs: Sendable {
         }
     }
 
+    /// A deferred job with its due time.
     private struct Location: Hashable, Sendable {
         let due: Instant
         let entry: QueueEntry
@@ -149,7 +151,7 @@ struct DeferredJobs: Sendable {
     var hasForgotten = false
     /// Those whose file nobody could read.
     private(set) var unreachableCount = 0
-    /// Those of them that come from another machine, by where from; no place that has none.
+    /// The number of unreachable jobs for each origin or unavailable folder. Origins without any are omitted.
     private(set) var unreachable: [SourceOrigin: Int] = [:]
     var nextDue: Instant? { order.last?.instant }
 

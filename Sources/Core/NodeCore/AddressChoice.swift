@@ -72,7 +72,7 @@ package struct AddressChoice: Sendable {
     package static let roundPause: Duration = .seconds(30)
 
     package private(set) var advertised: Endpoint
-    /// When `beginRound` is wanted; nil while nothing is in doubt.
+    /// When to call `beginRound`; nil while no check of the address is needed.
     package private(set) var nextRound: Instant?
 
     private let listen: Endpoint

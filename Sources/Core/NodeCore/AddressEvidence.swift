@@ -5,7 +5,7 @@
 
 package import ClusterModel
 
-/// Why a member did not reach a node; both are nil where it did.
+/// Why a member's call-back did not reach a node, over TCP and over UDP. Both are nil if the call-back succeeded.
 package struct ReachabilityProblem: Hashable, Sendable {
     package var tcp: String?
     package var udp: String?
@@ -47,7 +47,7 @@ package struct AddressEvidence: Sendable {
     /// Consecutive call-backs without a usable result after which the node stops asking.
     package static let inconclusiveCount: Int = 10
 
-    /// The problem that is proven; nil while there is none.
+    /// The reachability problem that call-backs have proven; nil while there is none.
     package private(set) var problem: ReachabilityProblem?
     /// Whether another call-back is needed.
     package private(set) var isOpen: Bool = true

@@ -1,4 +1,4 @@
-// The one rule for background work that any node could do: watches, listings, repairs, webhooks and sinks.
+// Decides which node performs background work that any node could do: watches, listings, repairs, webhooks and sinks.
 //
 // There is no leader. The nodes rank themselves for a duty. The first acts as soon as it is due, and each further one if it
 // is still due some time later. A node that fails backs off. Two nodes may therefore act at once, so every duty is
@@ -32,7 +32,7 @@ package struct DutyPolicy: Hashable, Sendable {
         self.backoff = backoff
     }
 
-    /// A node's place, from 0, in the order that all nodes derive from a duty's id. Nil if it is not among `nodes`.
+    /// A node's rank, from 0, in the order that all nodes derive from a duty's id. Nil if it is not among `nodes`.
     package static func rank(of node: NodeID, for id: UInt64, among nodes: [NodeID]) -> Int? {
         WatchPlacement.ranking(of: WatchID(Bits128(high: id, low: 0)), nodes).firstIndex(of: node)
     }
@@ -79,7 +79,7 @@ package struct Duties<Key: Hashable & Sendable>: Sendable {
         return true
     }
 
-    /// The duty was done, here or elsewhere. If it is due again, the waiting starts anew.
+    /// Notes that the duty was done, here or elsewhere. If it becomes due again, the wait restarts.
     package mutating func succeed(_ key: Key) { entries[key] = nil }
 
     /// This node could not do it, and backs off.

@@ -1,5 +1,5 @@
-// What all nodes of a cluster say about their disks, and whether the cluster could be switched off without losing anything.
-// `drain --cluster` and `[work] exit_when_idle` both rely on this one verdict.
+// Combines the nodes' reports about their disks into a verdict on whether the cluster can be shut down without losing
+// data. `drain --cluster` and `[work] exit_when_idle` both rely on it.
 
 package import ClusterModel
 
@@ -9,7 +9,7 @@ package struct NodeHoldings: Hashable, Sendable {
     package var pendingCount: UInt64
     /// Results of batches that have no sink.
     package var sinklessCount: UInt64
-    /// Results that have yet to be written to the sink of their batch.
+    /// The number of results that have yet to be written to the sink of their batch.
     package var undeliveredCount: UInt64
 
     package init(pendingCount: UInt64 = 0, sinklessCount: UInt64 = 0, undeliveredCount: UInt64 = 0) {

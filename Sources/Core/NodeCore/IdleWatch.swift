@@ -1,8 +1,8 @@
 // Decides when nodes with `[work] exit_when_idle` exit.
 //
-// One such node checks the cluster for all of them; the others hold back for as long as they are being asked. The checker
-// orders the exits, so they all follow from one proof of completeness. If the nodes decided one by one, the first departures
-// would make the data look unavailable to the rest, and those would never exit.
+// One such node checks the cluster for all of them; the others hold back for as long as they are being asked. The
+// checker tells the nodes to exit, so that all exits follow from one proof of completeness. If the nodes decided one by
+// one, the first departures would make the data appear unavailable to the rest, which would never exit.
 //
 // - Every node exits by itself and every result is in a sink: all stop together, and nothing is handed over.
 // - Some nodes never exit: the others drain to them.
@@ -13,7 +13,7 @@ package import ClusterModel
 
 /// One node's idle timer and its decisions. Has no clock and no I/O.
 package struct IdleWatch: Sendable {
-    /// What the checker orders.
+    /// What the checking node tells the cluster to do.
     package enum Decision: Hashable, Sendable {
         case stay
         /// These nodes hand over their records and leave.
@@ -32,7 +32,7 @@ package struct IdleWatch: Sendable {
         let receivedCount: UInt64
     }
 
-    /// Since when the work has been the same.
+    /// How long the cluster's work has been unchanged, which measures both idle time and stalls.
     private struct StallState {
         let since: Instant
         let extent: Extent
@@ -158,7 +158,7 @@ package struct IdleWatch: Sendable {
         Array(due.map(\.id).sorted().dropFirst(max(0, count - (serving.count - due.count))))
     }
 
-    /// How long the cluster must be idle before a node exits; nil if it does not.
+    /// How long the cluster must be idle before a node exits; nil if that node does not exit.
     private func timeout(of candidate: FleetState.Node) -> Duration? {
         hasSeenWork ? candidate.policy?.idleTime : candidate.policy?.firstWorkTime
     }

@@ -1,11 +1,11 @@
-// From the coordination core to the membership core: how busy this node is, so that the others hear it with every probe
+// Converts a coordinator snapshot into the load report that the membership core gossips with every probe
 // (docs/internals/membership.md).
 
 package import ClusterModel
 package import Coordination
 
 extension LoadMetrics {
-    /// What a node says of itself. What its machine costs is not known to the core, and left out.
+    /// Creates a node's load report from its snapshot. The machine's cost is left out: the core does not know it.
     ///
     /// - Parameters:
     ///   - busy: slots that work.

@@ -1,11 +1,11 @@
-// From the membership core to the coordination core: who is there, and how busy they are. A node and the simulator's
-// whole nodes run this same code, so that what a simulated cluster shows holds for a real one.
+// Converts the membership core's view into inputs for the coordinator: the list of members and their loads. Real nodes
+// and the simulator's whole nodes share this code, so that simulation results hold for a real cluster.
 
 package import ClusterModel
 package import Coordination
 package import Membership
 
-/// What a coordination core has been told of the members.
+/// Remembers the member list that the coordinator last received, so that it gets a new one only after a change.
 package struct MemberChangeTracker: Sendable {
     /// Each change recomputes the placement and starts comparisons with new partners. While a large cluster forms, arrivals
     /// are therefore collected for this long per member. Other changes are never held back.

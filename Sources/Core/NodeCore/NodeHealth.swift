@@ -3,8 +3,8 @@
 //
 //     serving ──own symptom, or the worse end of a broken link──▶ passed over ──clean period──▶ serving
 //
-// Only a node itself changes its standing, so no node can evict another. The shell runs this core beside gossip, which
-// continues while the step loop is stuck.
+// Only a node itself changes its service state, so no node can evict another. The shell runs this core beside gossip,
+// which continues while the step loop is stuck.
 //
 // Invariants:
 // - At most half of the nodes are passed over for their links. A symptom of the machine exceeds that only after a minute.
@@ -39,7 +39,7 @@ package struct VitalSigns: Hashable, Sendable {
 /// What a node announces about itself.
 package struct HealthVerdict: Hashable, Sendable {
     package var health = MemberHealth()
-    /// Whether its standing is to be `failing`.
+    /// Whether the node's service state is to be `failing`.
     package var isPassedOver = false
 
     package init() {}
@@ -63,7 +63,7 @@ package struct NodeHealth: Sendable {
     private static let deafness: Duration = .seconds(4)
     /// Peers that each miss more nodes than this are probably overloaded themselves, whatever they say about this node.
     private static let crowdedCount: UInt16 = 4
-    /// After this long a symptom is no longer taken for overload of the whole cluster.
+    /// After this long, a node's symptom is no longer attributed to an overload of the whole cluster.
     private static let overloadTimeout: Duration = .seconds(60)
     /// The time without any fault before a return. It doubles with each relapse within `probation` of a return.
     private static let shortestCleanPeriod: Duration = .seconds(20)
@@ -197,7 +197,7 @@ private struct PeerHealth {
     static let sufficientReports: Int = 2
 
     private let node: NodeID
-    /// Whether this node's own standing is `serving`.
+    /// Whether this node's own service state is `serving`.
     private(set) var isServing = true
     /// Serving members without a symptom, and those with one.
     private(set) var sound: [NodeID: MemberView] = [:]

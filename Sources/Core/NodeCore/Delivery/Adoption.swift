@@ -1,11 +1,12 @@
-// What is admitted for one submitted source of which the sink has jobs (docs/guides/sinks.md#resuming-on-a-new-cluster).
+// Decides which jobs to admit for a submitted source of which the sink already has jobs
+// (docs/guides/sinks.md#resuming-on-a-new-cluster).
 //
-// Each job goes to its primary together with the record that the sink has. The primary restores that record if it has lost
-// it, and then treats the submission as it treats any repeated one: the job is known, or its source has changed. A resume, a
-// repair, a restore and the closing of a sink all decide by this one rule.
+// Each job goes to its primary together with the sink's record. The primary restores that record if it has lost it, and
+// then treats the submission like any repeated one: the job is known, or its source has changed. A resume, a repair, a
+// restore and the closing of a sink all use this rule.
 //
-// Invariant: the further parts of a file are admitted before the job that was submitted. So a first part is done only when
-// the others are jobs, and a first part that runs finds those known that the sink has.
+// Invariant: a file's later parts are admitted before the submitted job, which is its first part. A first part is
+// therefore done only when the others are jobs, and if it runs, the parts that the sink has are already known.
 
 package import ClusterModel
 internal import Coordination
@@ -13,8 +14,11 @@ internal import Coordination
 /// What a core cannot do itself, because it knows no encoding.
 package struct SinkFormats: Sendable {
     let key: @Sendable (BatchID, SourceReference, PageRange) -> JobKey
+    /// Decodes a stored result, not necessarily with its outputs.
     let decodeSummary: @Sendable (StoredResult) -> JobResult?
+    /// Reduces a result to the stub that the ledger keeps after delivery; returns nil to keep it whole.
     let stub: @Sendable (StoredResult) -> StoredResult?
+    /// Whether a result has low-confidence pages that a fallback engine should recognise.
     let needsFallback: @Sendable (JobResult) -> Bool
 
     /// - Parameters:
@@ -31,7 +35,7 @@ package struct SinkFormats: Sendable {
     }
 }
 
-/// The submissions that take the place of one. Decides without I/O.
+/// The submissions that replace one submitted source, given what the sink has of it. Performs no I/O.
 package struct Adoption: Sendable {
     /// Further parts of the file: those that the sink has, and those that it lacks of a first part that is done.
     package private(set) var parts: [Submission] = []
@@ -50,7 +54,7 @@ package struct Adoption: Sendable {
     private struct Known {
         let copy: RecordCopy
         let isJournalled: Bool
-        /// Its text is in the sink, and its PDF is owed.
+        /// Whether the sink has the job's text but not yet its PDF.
         let isPDFPending: Bool
 
         var record: Record { copy.record }
@@ -86,7 +90,7 @@ package struct Adoption: Sendable {
             let expected = Set(ranges)
             further.removeAll { expected.contains($0.record.specification.pages) }
         } else {
-            // Only a job that has begun anew looks for parts beyond the new end of its file.
+            // Only a restarted job searches for parts beyond the new end of its file.
             let isChanged = head != nil || !further.allSatisfy(isCurrent)
             let epoch = isChanged ? NextEpoch.changedFile(after: head?.record.epoch ?? 0) : 0
             let line: Known? = head.flatMap { $0.isJournalled || $0.isPDFPending ? nil : $0 }
@@ -119,7 +123,7 @@ package struct Adoption: Sendable {
             isRestored: true)
     }
 
-    /// A job of the source of `entry`, with the line that the sink has of it or the order that its journal has.
+    /// Builds the submission for one job of `entry`'s source, with the sink's line or the journal's command for it.
     private func submission(
         _ specification: JobSpecification, epoch: UInt32, _ known: Known?, like entry: Submission
     ) -> Submission {

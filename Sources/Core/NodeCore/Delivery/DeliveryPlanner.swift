@@ -9,7 +9,7 @@ package import Coordination
 
 /// The delivery decisions of one node.
 package struct DeliveryPlanner: Sendable {
-    /// What the shell is to do, and to report with `end`.
+    /// A task for the shell: write the text or the PDFs of some shards of a batch to its sink, then report with `end`.
     package struct DeliveryTask: Hashable, Sendable {
         package enum Kind: Hashable, CaseIterable, Sendable { case text, pdfs }
 
@@ -20,7 +20,7 @@ package struct DeliveryPlanner: Sendable {
 
     /// The simulator shortens these.
     package struct Timing: Sendable {
-        /// How long a result waits for others to share a segment with, while its batch goes on.
+        /// How long a result waits for others to share a segment with, while its batch has pending jobs.
         package var timeout: Duration = .seconds(300)
         /// How long the last results of a batch wait: a hundredth of the time that it has taken, so that a watch does not
         /// write a segment for each file.
@@ -72,6 +72,7 @@ package struct DeliveryPlanner: Sendable {
     private var firstSeen: [BatchID: Instant] = [:]
     private var lastText: [BatchID: Instant] = [:]
     private var problems: [Lane: String] = [:]
+    /// The progress of PDF delivery for each batch.
     private var trackers: [BatchID: PDFDeliveryTracker] = [:]
 
     package init(node: NodeID, timing: Timing = Timing()) {
@@ -85,14 +86,15 @@ package struct DeliveryPlanner: Sendable {
         _modify { yield &trackers[batch, default: PDFDeliveryTracker()] }
     }
 
-    /// What keeps results from their sinks now. A problem with the text comes first.
+    /// For each batch, the problem that currently keeps results from its sink. A problem with the text takes
+    /// precedence.
     package var problemsByBatch: [BatchID: String] {
         problems.reduce(into: [:]) { found, entry in
             if entry.key.kind == .text || found[entry.key.batch] == nil { found[entry.key.batch] = entry.value }
         }
     }
 
-    /// The orders that are due.
+    /// Returns the delivery tasks that are due, and counts them as running until `end` is called.
     ///
     /// - Parameter waiting: all that the ledger has, of any shard.
     package mutating func plan(
@@ -120,11 +122,11 @@ package struct DeliveryPlanner: Sendable {
         }.map(\.delivery)
     }
 
-    /// Takes the end of an order.
+    /// Records the outcome of a delivery task.
     ///
     /// - Parameters:
     ///   - problem: why something was left undelivered.
-    ///   - backsOff: false if the trouble is with single files, which back off by themselves.
+    ///   - backsOff: false if the problem is with single files, which back off by themselves.
     package mutating func end(_ delivery: DeliveryTask, problem: String?, backsOff: Bool = true, at now: Instant) {
         let lane: Lane = Self.lane(of: delivery)
         problems[lane] = problem
@@ -143,7 +145,7 @@ package struct DeliveryPlanner: Sendable {
         lastText = lastText.filter { batches.contains($0.key) }
     }
 
-    /// The orders that one batch needs, each with the time that it should wait.
+    /// The delivery tasks that one batch needs, each with the time that it should wait before it starts.
     private mutating func candidateTasks(
         _ entry: UndeliveredBatch, _ snapshot: CoordinatorSnapshot, isLeaving: Bool,
         _ standbyBacklogs: inout [Standby: Backlog],

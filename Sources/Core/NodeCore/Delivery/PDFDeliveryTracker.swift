@@ -1,14 +1,15 @@
-// The two halves of delivering a result with a PDF: its line in a segment, and the PDF. They come in either order.
+// Tracks the two halves of delivering a result that has a PDF: its line in a segment, and the PDF itself. They reach
+// the sink in either order.
 //
 // Invariants:
-// - A line is written as `unprinted` unless its PDF is there, so another fleet knows what it owes.
-// - The record stays unsunk until both halves are in the sink, and the sink knows that. So another node knows it too, and
-//   this book need not outlive the process.
+// - A line is written as `pdfPending` unless its PDF is in the sink, so that another cluster knows which PDFs to write.
+// - A record stays undelivered until both halves are in the sink and the sink records that. Other nodes can therefore
+//   see what is missing, and the tracker need not outlive the process.
 
 package import ClusterModel
 internal import Coordination
 
-/// What one node has done for the unsunk records of one batch.
+/// Tracks which lines and PDFs one node has written for the undelivered records of a batch, and retries failed PDFs.
 package struct PDFDeliveryTracker: Sendable {
     /// What a record needs from the writer of segments.
     package enum Step: Hashable, Sendable {
@@ -21,7 +22,7 @@ package struct PDFDeliveryTracker: Sendable {
 
     /// Attempts at a PDF that fails for a reason that may pass.
     package static let attemptCount: Int = 3
-    /// How long an original may be unreachable. `retry` makes a PDF that was given up.
+    /// How long the source file may be unreachable before its PDF fails permanently. `retry` makes such a PDF again.
     package static let originalTimeout: Duration = .seconds(3_600)
 
     private var written: Set<RecordStamp> = []
@@ -32,13 +33,14 @@ package struct PDFDeliveryTracker: Sendable {
     package init() {}
 
     package var writtenCount: Int { written.count }
+    /// The number of tracked records whose PDF is in the sink, or that need none.
     package var deliveredPDFCount: Int { deliveredPDFs.count }
-    /// Everything that the book has, for `forget`.
+    /// The stamps of all tracked records, for `forget`.
     package var stamps: Set<RecordStamp> { written.union(deliveredPDFs).union(attempts.keys) }
 
     /// Whether a record's end may change its file's PDF. Even a failure does, if the file's other parts are done.
     ///
-    /// - Parameter hasLayer: false for a remainder, whose PDF is in the sink.
+    /// - Parameter hasLayer: false for a stub, whose PDF is in the sink.
     package static func concernsPDF(_ record: Record, hasLayer: Bool) -> Bool {
         guard record.outcome != .done else { return hasLayer && !record.lacksPDF }
         let hasNoParts: Bool = record.specification.pages == .all && record.attempts == 0 && record.epoch == 0
@@ -77,7 +79,7 @@ package struct PDFDeliveryTracker: Sendable {
         return !written.contains(stamp) ? .write(isOwed: isOwed) : isOwed ? .wait : .confirm
     }
 
-    /// The sink has these lines as `unprinted`.
+    /// Notes that the sink has the lines of these records as `pdfPending`.
     package mutating func noteWritten(_ stamps: [RecordStamp]) {
         written.formUnion(stamps.prefix(max(0, Limits.owedPDFCount - written.count)))
     }
@@ -99,7 +101,7 @@ package struct PDFDeliveryTracker: Sendable {
         return attempts[stamp] == nil || retries.isTurn(stamp, at: now)
     }
 
-    /// The sink has the PDF, or the record needs none.
+    /// Notes that the sink has a record's PDF, or that the record needs none.
     package mutating func markPDFDelivered(_ stamp: RecordStamp) {
         settle(stamp)
         deliveredPDFs.insert(stamp)

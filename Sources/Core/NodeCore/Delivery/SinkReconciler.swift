@@ -1,5 +1,5 @@
-// Decides whether the sink of a finished batch may be closed, and what is repeated first
-// (docs/internals/completeness.md#the-journal-of-a-sink). What only the sink has is restored by `Adoption`.
+// Decides whether the sink of a finished batch may be closed, and which lost results must be delivered again first
+// (docs/internals/completeness.md#the-journal-of-a-sink). `Adoption` restores the records that only the sink has.
 
 package import ClusterModel
 internal import Coordination
