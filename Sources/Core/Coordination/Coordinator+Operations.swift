@@ -108,9 +108,9 @@ extension Coordinator {
     ) {
         guard var pending = operations.asked[number] else { return }
         // A doubled answer names nothing that is still missing.
-        let changes = shards.shards.filter { pending.missing.contains($0) }
-        for shard in changes { pending.missing.remove(shard) }
-        if !changes.isEmpty {
+        let newShards = shards.shards.filter { pending.missing.contains($0) }
+        for shard in newShards { pending.missing.remove(shard) }
+        if !newShards.isEmpty {
             pending.changed += changed
             pending.found += found
         }

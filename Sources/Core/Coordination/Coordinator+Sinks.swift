@@ -21,23 +21,23 @@ extension Coordinator {
     /// Marks records as durable in their sinks, as reported by this node's shell or a peer, and reduces their results
     /// to stubs. Skips records that have changed since. Returns the stamps that were newly marked.
     mutating func applyDelivered(_ stamps: [RecordStamp], ledger: some Ledger) throws(LedgerError) -> [RecordStamp] {
-        var changes: [RecordStamp] = []
+        var newlyDelivered: [RecordStamp] = []
         for stamp in stamps.prefix(Limits.deliveredCount) {
             guard try ledger.isUndelivered(stamp.key), let record = try ledger.record(stamp.key), record.stamp == stamp
             else { continue }
             let result = record.outcome == .done ? try ledger.result(stamp.key) : nil
             try ledger.markDelivered(stamp.key, stub: result.flatMap(configuration.makeStub))
-            changes.append(stamp)
+            newlyDelivered.append(stamp)
         }
-        return changes
+        return newlyDelivered
     }
 
     /// Applies this node's own report of delivered records, and forwards it to the other replicas. A replica that
     /// misses the message asks later.
     mutating func markDelivered(_ stamps: [RecordStamp], in step: inout Step<some Ledger>) throws(LedgerError) {
-        let changes = try applyDelivered(stamps, ledger: step.ledger)
+        let newlyDelivered = try applyDelivered(stamps, ledger: step.ledger)
         var byReplica: [NodeID: [RecordStamp]] = [:]
-        for stamp in changes {
+        for stamp in newlyDelivered {
             for replica in placement.replicas(of: stamp.key) where replica != node {
                 byReplica[replica, default: []].append(stamp)
             }
@@ -49,10 +49,10 @@ extension Coordinator {
 
     /// Restores a record that a sink or a backup has and this node lacks, or has in an earlier state: the cluster is new, or
     /// has lost it. Called before its submission is admitted, so the job is never queued. Returns whether it was stored.
-    mutating func adopt(_ delivered: RecordCopy, by choice: inout CohortChoice, in step: inout Step<some Ledger>)
+    mutating func adopt(_ restored: RecordCopy, by choice: inout CohortChoice, in step: inout Step<some Ledger>)
         throws(LedgerError) -> Bool
     {
-        var record = delivered.record
+        var record = restored.record
         if let own = try step.ledger.record(record.key) {
             guard (own.epoch, own.outcome) < (record.epoch, record.outcome) else { return false }
             // Within an epoch the merge would give the result of one version of a source to another.
@@ -67,7 +67,7 @@ extension Coordinator {
             let cell = InventoryCell(key: record.key, pages: record.specification.pages, layout: layout)
             record.cohorts = cohorts(in: cell, by: &choice)
         }
-        try store(record, result: delivered.result, in: &step)
+        try store(record, result: restored.result, in: &step)
         return true
     }
 
@@ -88,9 +88,9 @@ extension Coordinator {
 
     /// Handles a peer's report that records are in their sinks, whether or not this node asked for it.
     mutating func handleDelivered(_ stamps: [RecordStamp], in step: inout Step<some Ledger>) throws(LedgerError) {
-        let changes = try applyDelivered(stamps, ledger: step.ledger)
+        let newlyDelivered = try applyDelivered(stamps, ledger: step.ledger)
         // Where a page of questions was worth it, the next one is too.
-        if !changes.isEmpty, undelivered.afterSequence > 0 { timers[.sinks] = step.now }
+        if !newlyDelivered.isEmpty, undelivered.afterSequence > 0 { timers[.sinks] = step.now }
     }
 
     /// Answers a peer that holds these records as undelivered, with those that this node knows to be in their sinks.

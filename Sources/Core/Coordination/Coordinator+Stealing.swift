@@ -48,9 +48,9 @@ extension Coordinator {
     }
 
     /// Takes new load reports. A thief that had found no victim tries again when one of them shows a backlog.
-    mutating func hear(of changes: some Sequence<LoadMetrics>, at now: Instant) {
-        if changes.contains(where: { $0.backlog > 0 || $0.busy > 0 }) { thief.lastWork = now }
-        if thief.asked == nil, changes.contains(where: { $0.backlog > 0 }) { timers.start(.stealing, at: now) }
+    mutating func hear(of reports: some Sequence<LoadMetrics>, at now: Instant) {
+        if reports.contains(where: { $0.backlog > 0 || $0.busy > 0 }) { thief.lastWork = now }
+        if thief.asked == nil, reports.contains(where: { $0.backlog > 0 }) { timers.start(.stealing, at: now) }
     }
 
     /// Asks a victim when the own work runs out.

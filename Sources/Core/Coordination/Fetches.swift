@@ -58,7 +58,7 @@ struct Fetches: Sendable {
     /// The number of tracked origins at which those without a fetch in progress are forgotten, except folders.
     private static let originCount = 1_024
     /// An origin is quiet once no file has arrived for this long, and for `timeoutFactor` times its typical fetch time.
-    private static let timeout = Duration.seconds(5)
+    private static let quietTimeout = Duration.seconds(5)
     private static let timeoutFactor = 3
     /// One quiet origin may use 1/`quietShare` of the connections, and all quiet origins together 1/`allQuietShare`.
     private static let quietShare = 8
@@ -100,14 +100,14 @@ struct Fetches: Sendable {
         guard let state = origins[origin] else { return false }
         if state.failure != nil { return true }
         guard state.underWay > 0 else { return false }
-        return now - state.quietSince >= max(Self.timeout, (state.typical ?? .zero) * Self.timeoutFactor)
+        return now - state.quietSince >= max(Self.quietTimeout, (state.typical ?? .zero) * Self.timeoutFactor)
     }
 
     /// The next time at which an origin becomes quiet unless a file arrives, or a failing origin may be retried.
     func nextChange(after now: Instant) -> Instant? {
         var next: Instant?
         for state in origins.values {
-            let quiet = state.quietSince + max(Self.timeout, (state.typical ?? .zero) * Self.timeoutFactor)
+            let quiet = state.quietSince + max(Self.quietTimeout, (state.typical ?? .zero) * Self.timeoutFactor)
             let change = state.failure == nil ? (state.underWay > 0 ? quiet : nil) : state.retryAt
             if let change, change > now { next = min(next ?? change, change) }
         }

@@ -134,7 +134,7 @@ struct DeferredJobs: Sendable {
     }
 
     /// A deferred job with its due time.
-    private struct Location: Hashable, Sendable {
+    private struct DeferredJob: Hashable, Sendable {
         let due: Instant
         let entry: QueueEntry
         let isUnreachable: Bool
@@ -142,7 +142,7 @@ struct DeferredJobs: Sendable {
         let folder: SourceOrigin?
     }
 
-    private var byKey: [JobKey: Location] = [:]
+    private var byKey: [JobKey: DeferredJob] = [:]
     /// Sorted, latest first, so that the next one is at the end.
     private var order: [Due] = []
 
@@ -163,7 +163,7 @@ struct DeferredJobs: Sendable {
             return
         }
         remove(entry.key)
-        byKey[entry.key] = Location(due: due, entry: entry, isUnreachable: isUnreachable, folder: folder)
+        byKey[entry.key] = DeferredJob(due: due, entry: entry, isUnreachable: isUnreachable, folder: folder)
         if isUnreachable { countUnreachable(at: folder ?? entry.origin, 1) }
         let next = Due(instant: due, key: entry.key)
         let index = order.firstIndex { $0 < next } ?? order.endIndex
@@ -186,7 +186,7 @@ struct DeferredJobs: Sendable {
         return taken
     }
 
-    private mutating func forget(_ key: JobKey) -> Location? {
+    private mutating func forget(_ key: JobKey) -> DeferredJob? {
         let found = byKey.removeValue(forKey: key)
         if let found, found.isUnreachable { countUnreachable(at: found.folder ?? found.entry.origin, -1) }
         return found

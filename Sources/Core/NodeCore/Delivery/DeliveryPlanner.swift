@@ -191,20 +191,20 @@ package struct DeliveryPlanner: Sendable {
             own.count += backlog.count
         }
         let tracker: PDFDeliveryTracker = self[id]
-        var candidateTasks: [(delivery: DeliveryTask, grace: Duration)] = []
+        var tasks: [(delivery: DeliveryTask, grace: Duration)] = []
         if isLeaving {
             let isRested: Bool = lastText[id].map { now - $0 >= Self.drainRest } ?? true
             let delivery = DeliveryTask(kind: .text, batch: entry.batch, shards: .all(placement.layout))
-            candidateTasks.append((delivery, isRested ? .zero : timing.timeout))
+            tasks.append((delivery, isRested ? .zero : timing.timeout))
         } else if own.count > 0 {
             let isFull: Bool = own.count - tracker.writtenCount >= Limits.segmentRecordCount
-            candidateTasks.append(
+            tasks.append(
                 (DeliveryTask(kind: .text, batch: entry.batch, shards: own.shards), isFull ? .zero : grace))
         }
         if own.count > 0, entry.batch.profile.outputs.contains(.pdfLayer) {
             let delivery = DeliveryTask(kind: .pdfs, batch: entry.batch, shards: own.shards)
-            candidateTasks.append((delivery, own.count > tracker.deliveredPDFCount ? .zero : Self.searchInterval))
+            tasks.append((delivery, own.count > tracker.deliveredPDFCount ? .zero : Self.searchInterval))
         }
-        return candidateTasks
+        return tasks
     }
 }
