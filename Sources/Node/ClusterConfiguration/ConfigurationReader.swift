@@ -191,6 +191,7 @@ struct ConfigurationReader {
         return fields
     }
 
+    /// The path of a key in the TOML document: the names of its tables, then its own name.
     private func keyPath(of key: ConfigurationKey) -> [String] { (key.table.map(Self.names(of:)) ?? []) + [key.name] }
 
     private static func names(of table: String) -> [String] { table.split(separator: ".").map(String.init) }

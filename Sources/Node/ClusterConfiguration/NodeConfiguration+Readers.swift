@@ -1,4 +1,4 @@
-// Second readers of doubtful pages: a table `[readers.NAME]` for each.
+// The configuration of fallback OCR engines for low-confidence pages: one `[readers.NAME]` table for each.
 
 import ClusterModel
 

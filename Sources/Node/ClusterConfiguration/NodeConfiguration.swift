@@ -173,7 +173,7 @@ package struct NodeConfiguration: Hashable, Sendable {
         package var provider = Provider.auto
         /// "http://HOST[:PORT]"; empty takes the cloud's own link-local address.
         package var metadataEndpoint = ""
-        /// Time between two looks.
+        /// The interval between polls for interruption notices.
         package var poll = Duration.seconds(5)
         /// What a drain leaves of the time that a notice gives.
         package var margin = Duration.seconds(10)

@@ -263,11 +263,11 @@ package final class Cluster: Sendable {
         }
     }
 
-    // MARK: Figures
+    // MARK: Status
 
-    /// Why this node is alone although it was told to join others; nil when it is not.
+    /// Why this node is still alone although it was told to join a cluster; nil otherwise.
     package var joinProblem: String? { joinState.problem ?? search.problem }
-    /// Why the others do not reach it at the address that it tells them; nil when they do, or nobody has tried.
+    /// Why other nodes cannot reach this node at its advertised address; nil if they can, or if none has tried.
     package var addressProblem: String? { address.problem }
 
     /// Whether that problem is only that datagrams are lost.

@@ -246,8 +246,8 @@ package enum ClusterFiles {
 
     // MARK: Identity
 
-    /// The node's id, kept beside the ledger: a ledger that is made anew, after a damaged one was set aside, belongs to
-    /// the same node. Nil when none is kept.
+    /// The node's ID; nil if none is stored. It is kept outside the ledger, so that a ledger that replaces a damaged
+    /// one belongs to the same node.
     package static func identity(directory: String) throws(OperationError) -> NodeID? {
         try read(identityPath(in: directory)).flatMap { text in
             Bits128(hex: text.trimmed).map(NodeID.init)

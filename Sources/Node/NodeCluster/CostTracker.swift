@@ -1,7 +1,8 @@
-// What the machines of a cluster cost, as every node knows it: each tells its own price and what it has cost so far with its
-// load, and all remember what they heard, so that a machine that is gone still counts.
+// Tracks what the machines of a cluster cost. Each node gossips its hourly price and its accumulated cost with its
+// load, and every node stores what it has received, so that a machine that has left still counts.
 //
-// What a machine has cost only grows: of two amounts of one node the greater is the newer, whoever says it.
+// Invariant: a machine's accumulated cost only grows. Of two amounts for one node, the greater is the newer, whichever
+// node reports it.
 
 import ClusterModel
 import Logging
@@ -25,7 +26,7 @@ package struct MachineCost: Hashable, Sendable {
     package static func dollars(_ micros: UInt64) -> Double { Double(micros) / 1e6 }
 }
 
-/// The costs of the machines that this node has heard of, kept in the data directory.
+/// The costs of this machine and of every other one that this node has heard of, saved in the data directory.
 package final class CostTracker: Sendable {
     private struct State {
         var others: [NodeID: MachineCost]
@@ -82,8 +83,8 @@ package final class CostTracker: Sendable {
         return costs
     }
 
-    /// Writes the file, when it is time or for the last time. Costs are figures for people: a disk that does not take them
-    /// ends nothing. Called on a queue where it may block.
+    /// Saves the costs if a save is due or `isLast` is set. Costs are only informational, so a write error is logged
+    /// and otherwise ignored. Call it on a queue that may block.
     package func keep(isLast: Bool, _ logger: Logger) {
         do throws(OperationError) {
             if isLast { try save(at: .now) } else { try saveWhenDue(at: .now) }

@@ -12,7 +12,8 @@ import NodeSupport
 import Transport
 
 package enum DirectoryCheck {
-    /// Looks, before the ledger is opened, whether somebody else has its identity. Changes nothing where nobody has.
+    /// Checks, before the ledger is opened, whether another running node has this directory's identity. Changes nothing
+    /// if none has.
     package static func run(_ options: NodeOptions, _ logger: Logger) async throws {
         let directory = options.dataDirectory
         let before = try ClusterFiles.machine(directory: directory)

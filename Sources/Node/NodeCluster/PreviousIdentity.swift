@@ -1,4 +1,5 @@
-// Asks a cluster whether a node runs, without being anybody in it: before a data directory that may be a copy speaks.
+// Asks a cluster whether a node is still running, without joining it. A data directory may be a copy, and must not use
+// its node ID while the original runs.
 
 import ClusterModel
 import Membership
@@ -6,7 +7,7 @@ import NodeSupport
 import Transport
 import Wire
 
-/// The node to which a data directory belongs, as the others know it.
+/// Searches the cluster for a running node with the ID that is stored in this data directory.
 struct PreviousIdentity: Sendable {
     enum Answer: Hashable, Sendable {
         /// It runs at that address.
@@ -18,7 +19,8 @@ struct PreviousIdentity: Sendable {
     }
 
     private static let callTime = Duration.seconds(2)
-    /// A node that has just ended is taken for alive for some seconds.
+    /// How long `find` retries a node that is listed but silent. One that has just exited stays listed for some
+    /// seconds.
     private static let timeout = Duration.seconds(20)
     private static let pause = Duration.milliseconds(500)
     private static let askedCount = 8
@@ -42,7 +44,7 @@ struct PreviousIdentity: Sendable {
             statusAgeSeconds: .max)
     }
 
-    /// Looks for it through these addresses, its own former one among them.
+    /// Searches for the node by asking the members at `endpoints`, which include its own previous address.
     func find(through endpoints: [Endpoint]) async -> Answer {
         let end = ContinuousClock.now + Self.timeout
         var answer = Answer.isUnknown
@@ -62,7 +64,8 @@ struct PreviousIdentity: Sendable {
 
     func close() async { await clients.close() }
 
-    /// Where it is according to the first who answers.
+    /// Asks several endpoints at once for the node's address. Returns the first address reported, and whether any
+    /// endpoint answered.
     private func probe(_ endpoints: [Endpoint]) async -> (found: Endpoint?, hasAnswer: Bool) {
         await withTaskGroup(of: (Endpoint?, Bool).self) { group in
             for endpoint in endpoints.prefix(Self.askedCount) {

@@ -11,7 +11,7 @@ struct SeedCheck: Sendable {
     let identity: MemberIdentity
     let feed: MemberFeed
 
-    /// Time for the seed to find a better address by its own call-backs.
+    /// How long a joining node gives its seed to find a better address through the seed's own call-backs.
     static let timeout: Duration = .seconds(15)
     private static let pause = Duration.milliseconds(500)
 

@@ -36,7 +36,7 @@ struct EngineCases: Sendable {
         lines += Profile.options.map { "\($0.name): \($0.text(profile))" }
         lines += ["engine: \(engine)", "differs: \(detail)"]
         try AtomicFile.replace(name.path + ".txt", with: (lines.joined(separator: "\n") + "\n").utf8)
-        // By its path, which opens the file anew, whatever it is called and whether it still has a name.
+        // Reading through this path reopens the file, whatever its name is and even if it has been unlinked.
         try AtomicFile.replace(name.path + ".image", with: Files.read("/proc/self/fd/\(image)", upTo: .max))
     }
 }

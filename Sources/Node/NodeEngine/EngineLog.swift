@@ -59,7 +59,7 @@ extension Logger {
         }
     }
 
-    /// Where and when a removal was ordered. Earlier releases record only the id of the node.
+    /// Describes on which node and when a batch's removal was requested. Earlier releases record only the node's ID.
     private static func requester(ofRemoval batch: Batch) -> String {
         guard let removal = batch.latestRemoval, removal.seconds > 0 else {
             return "as ordered on node \(batch.writer)"

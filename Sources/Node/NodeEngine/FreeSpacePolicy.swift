@@ -1,10 +1,13 @@
-// Whether a disk has room for a node's work. A trial of a few bytes says nothing: it finds a place where a result does not.
+// Checks whether a disk has enough free space for a node's work. A test write of a few bytes would prove nothing,
+// because it can succeed where a result does not fit.
 
 import ClusterModel
 import Glibc
 
+/// Tests a directory's file system for free space by allocating a temporary file.
 enum FreeSpacePolicy {
-    /// Takes and gives back `Limits.ledgerRoomByteCount` bytes: that knows of quotas, too. Blocks for a moment.
+    /// Whether `Limits.ledgerRoomByteCount` bytes can be allocated in `directory`, which also accounts for quotas.
+    /// Frees them again. Blocks briefly.
     static func isThere(in directory: String) -> Bool {
         let path = directory + "/room-probe"
         let file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)

@@ -15,7 +15,7 @@ package struct LedgerIndexes: Sendable {
     package init(_ reader: LedgerReader, _ facts: NodeFacts) throws(LedgerError) {
         search = try SearchIndex(reader: reader, node: facts.id) { body in
             (try? ResultCodec.decode(body, withOutputs: false)).flatMap { result in
-                // The text of a remainder is in a sink: it is not known, which is not the same as empty.
+                // A stub's text is in a sink: it is unknown here, which is not the same as empty.
                 guard result.isWhole else { return nil }
                 return IndexedText(pages: result.pages.map(\.text), filePageCount: result.filePageCount)
             }
@@ -35,7 +35,7 @@ package struct LedgerIndexes: Sendable {
             mayWork: mayWork, warn: { logger.warning("\($0)") })
         let indexer = SearchIndexer(
             update: { limit throws(LedgerError) in try search.update(limit: limit) },
-            // An index that an earlier program made is made anew also where results wait for a search otherwise.
+            // An index from an earlier release is rebuilt even if results are otherwise indexed only for a search.
             mayWork: { mayWork() && (indexesResults || search.isBeingRenewed) }, warn: { logger.warning("\($0)") })
         return indexesResults || search.isBeingRenewed ? [rater, indexer] : [rater]
     }

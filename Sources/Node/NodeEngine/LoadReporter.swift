@@ -11,7 +11,7 @@ import NodeSupport
 import ServiceLifecycle
 import Synchronization
 
-/// Reads the figures about once a second, on the gossip thread.
+/// Reads this node's load metrics about once a second, on the gossip thread.
 package final class LoadReporter: Service {
     private struct State {
         var lastTick: Instant?

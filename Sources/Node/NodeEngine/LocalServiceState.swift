@@ -1,5 +1,5 @@
-// What this node announces about itself. The drain, the step loop and the health core each know a part of it, and none may
-// overwrite what another has said.
+// Decides whether this node announces itself as serving, draining or failing. The drain, the step loop and the health
+// core each supply one part of that state, and none may overwrite another's part.
 
 import ClusterModel
 import Coordination
@@ -8,7 +8,7 @@ import NodeCluster
 import NodeCore
 import Synchronization
 
-/// This node's standing and health report, announced again with every change.
+/// This node's service state and health report, which it gossips again after every change.
 package final class LocalServiceState: Sendable {
     private struct State {
         var isDraining = false

@@ -232,7 +232,7 @@ package final class MachineFaults: Sendable {
         watch()
     }
 
-    /// Schedules the next look at the broken models, if there are any.
+    /// Schedules the next check of the broken models, if there are any.
     private func watch() {
         let isWanted: Bool = state.withLock { state in
             guard !state.isWatching, !state.broken.isEmpty, !state.isStopped else { return false }

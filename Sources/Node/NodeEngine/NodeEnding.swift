@@ -7,7 +7,7 @@ import NodeCluster
 import NodeSupport
 import Synchronization
 
-/// Takes what goes wrong for good, asks for the stop, and says in the end what it was.
+/// Records a node's fatal errors, requests its shutdown, and reports the cause when it exits.
 package final class NodeEnding: Sendable {
     private struct State {
         var ledger: LedgerError?

@@ -23,9 +23,10 @@ package struct NodeEngineParts: Sendable {
     package let logger: Logger
     /// Takes the place of worker processes; for measurements.
     package let makeExecutor: SlotExecutorFactory?
-    /// Takes messages for other nodes.
+    /// Sends the core's messages to other nodes.
     package let post: PeerSender
     package let cluster: ClusterReference
+    /// Told when writes to the ledger or the workers fail, and when they recover.
     package let serviceState: LocalServiceState
     package let ending: NodeEnding
 
@@ -109,7 +110,7 @@ package struct NodeEngine: Sendable {
         let faults = MachineFaults(options.workers, logger: parts.logger) {
             [serviceState = parts.serviceState] hasNoWorker in
             serviceState.note(symptom: hasNoWorker ? .failingWorkers : nil)
-            // Any input makes the core look at its slots.
+            // Any input makes the core check its slots.
             loop.post(.loads([]))
         }
         workerNote = WorkerNote(parts.logger, faults: faults)
@@ -220,7 +221,7 @@ package struct NodeEngine: Sendable {
             openSource: { sources.open($0) },
             validate: { stored in
                 guard let result = try? ResultCodec.decode(stored.body) else { return false }
-                // Only a sink makes a remainder of a result, never a worker.
+                // A result becomes a stub only through delivery to a sink, never in a worker.
                 return result.isWhole && ResultCodec.digest(of: result) == stored.digest
             },
             onOutcome: { slot, assignment, reported, milliseconds in

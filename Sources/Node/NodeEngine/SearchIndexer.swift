@@ -12,9 +12,9 @@ import SystemSupport
 final class SearchIndexer: Service {
     /// Results of one step: some 20 ms.
     private static let stepCount = 100
-    /// Between two looks at an index that was complete. A commit costs as much as indexing many results.
+    /// The pause between polls of an index that is up to date. A commit costs as much as indexing many results.
     private static let interval = Duration.seconds(5)
-    /// After an error, such as a full disk.
+    /// The pause after an error, such as a full disk.
     private static let timeout = Duration.seconds(60)
 
     private let name: String

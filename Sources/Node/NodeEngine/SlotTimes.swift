@@ -29,7 +29,7 @@ extension StepLoop {
     }
 }
 
-/// What is told of all slots of a node together; nil where it is not measured.
+/// Metrics of all slots of a node together. A value that is not measured is nil.
 package struct SlotMetrics: Hashable, Sendable {
     package var times: SlotTimes?
     /// Waiting for images in proportion to having a job, over the last minute.

@@ -21,7 +21,7 @@ package final class StepLoop: Sendable {
         package let executor: any JobExecutor
         /// Ends the use of the ledger; called last, on the loop's thread.
         package let close: () throws(LedgerError) -> Void
-        /// Whether the disk takes more than a word: looked at before the node serves again after it was full.
+        /// Whether the disk has enough free space. Checked before the node serves again after its disk was full.
         package let hasRoom: () -> Bool
         /// What the node can run now; asked before each step. Must not wait.
         package let abilities: () -> NodeAbilities
@@ -77,7 +77,7 @@ package final class StepLoop: Sendable {
     ///   - onEvent: called on the loop's thread after the commit of the step that made the event.
     ///   - onStep: called on the loop's thread after each step, before its events.
     ///   - onFailing: called when the ledger cannot be written but read, with the reason, and with nil when it can again.
-    ///   - onFailure: called once when the ledger failed for good; nothing that was not committed has been told to anybody.
+    ///   - onFailure: called once if the ledger fails permanently; nothing uncommitted has been told to anybody.
     package init(
         send: @escaping @Sendable (NodeID, [CoordinationMessage]) -> Void,
         onEvent: @escaping @Sendable (CoordinatorEvent) -> Void,
@@ -130,7 +130,8 @@ package final class StepLoop: Sendable {
         try await enqueue(make).value()
     }
 
-    /// Puts a request in, and returns at once: requests of one task are handled in the order of its calls.
+    /// Queues a request for the core and returns at once. The requests of one task are handled in the order of its
+    /// calls.
     package func enqueue(_ make: (RequestID) -> CoordinatorInput) -> Reply {
         let reply = Reply()
         let (request, failure) = shared.withLock { shared -> (RequestID, LedgerError?) in
@@ -283,7 +284,7 @@ package final class StepLoop: Sendable {
         return edges.isMultiple(of: 2) ? nil : edges
     }
 
-    /// Keeps what a core needs that is made anew.
+    /// Keeps the inputs that a restarted core needs again.
     func remember(_ input: CoordinatorInput) {
         switch input {
         case .members(let list): shared.withLock { $0.latestMembers = list }

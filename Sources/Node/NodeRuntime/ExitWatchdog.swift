@@ -85,6 +85,7 @@ final class ExitWatchdog: @unchecked Sendable {
         exit(failure)
     }
 
+    /// Tells the peers and the followers of the drain that this node is leaving. Blocks for a bounded time.
     private func announceLeave(_ failure: OperationError) {
         let (departure, gossip) = (parts.ending.departure, parts.cluster.loop)
         let comesBack = departure.mode == .restart || parts.ending.startsAgain

@@ -29,7 +29,7 @@ package struct Node: Sendable {
 
     /// Longest path of a Unix socket (sun_path, with its final zero).
     private static let socketPathByteCount = 108
-    /// How long streams that follow something may stay open at the end.
+    /// How long streams that follow progress may stay open during shutdown.
     private static let streamTimeout = Duration.seconds(3)
 
     /// - Parameter makeExecutor: makes what runs the jobs instead of worker processes; for measurements.
@@ -38,7 +38,7 @@ package struct Node: Sendable {
         makeExecutor: SlotExecutorFactory? = nil
     ) {
         var options = options
-        // One that was told to join and has found nobody yet goes on looking.
+        // A node that was told to join and has not found its cluster yet resumes the search.
         if options.seeds.isEmpty { options.seeds = ClusterFiles.seeds(directory: options.dataDirectory) }
         self.options = options
         self.logger = logger

@@ -27,7 +27,7 @@ extension NodeParts {
             let cancelCount = departure.cancelCount
             let parameters = DrainParameters(deadline: options.stopDeadline, endsAtDeadline: true, reason: name)
             Task { await drainControl.begin(parameters) }
-            // The deadline also holds against other orders with a later one.
+            // The deadline also holds against other drain requests with a later one.
             let delay = (options.stopDeadline + Self.enforcementDelay).inSeconds
             DispatchQueue.global().asyncAfter(deadline: .now() + delay) {
                 guard departure.cancelCount == cancelCount else { return }

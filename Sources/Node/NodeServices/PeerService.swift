@@ -56,7 +56,7 @@ package final class PeerReception: Sendable {
         }
     }
 
-    /// Messages of a stream that are small, and may be written before the connection has looked at them.
+    /// How many small messages of a stream may be written ahead of the connection.
     private static let lineWindow = 64
 
     /// All handlers.
@@ -157,7 +157,7 @@ package final class PeerReception: Sendable {
             let none = ShardSet(layout: own.facts.layout)
             return try await own.ownReport(request.shards.isEmpty ? none : try own.shards(request.shards))
         }
-        // Printed lines come thousands in a message.
+        // Formatted lines come by the thousand in one message.
         answers.stream(PeerMethod.ListJobs.self, window: { $0.form == .fields ? Self.lineWindow : 1 }) {
             [self] request, _, send in try await service.own.listHere(request, send)
         }

@@ -13,7 +13,7 @@ package func runUntilShutdown(_ loop: @escaping @Sendable () async -> Void) asyn
     task.cancel()
 }
 
-/// Stops a part that runs before its group does, at its place in the order of the shutdown.
+/// Stops a part that runs before its group does, at its position in the shutdown order.
 package struct ShutdownStep: Service {
     private let stop: @Sendable () async -> Void
 

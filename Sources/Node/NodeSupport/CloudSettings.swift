@@ -4,8 +4,9 @@ import CloudMetadata
 
 /// Where to listen for notices, and what to keep of the time that they give.
 package struct CloudSettings: Sendable {
+    /// The cloud metadata service that is polled for interruption notices.
     package var metadata: MetadataEndpoint
-    /// Time between two looks.
+    /// The interval between polls.
     package var poll = Duration.seconds(5)
     /// A drain ends so long before the machine does.
     package var margin = Duration.seconds(10)

@@ -1,28 +1,28 @@
-// How a node goes, from the first wish to the end of the process (docs/operating/scaling-down.md#drain-a-node). There
-// is one machine, and
-// everybody who wants to know how far it is asks it, or is told of its changes.
+// A node's departure, from the first request to the end of the process (docs/operating/scaling-down.md#drain-a-node).
+// There is one state machine, and every part that needs its stage asks it, or is told of its changes.
 //
 //     serving ──begin──▶ draining ──end──▶ finishing ──▶ leaving ──▶ left ──▶ over
 //        ▲  │               │                  ▲
 //        │  └──request──────┼──────────────────┘
 //        └──────cancel──────┘
 //
-// A drain ends when everything is elsewhere; at its deadline, if whoever ordered it wants the end then; or when nobody is
-// left to hand over to. One that passes its deadline otherwise is overdue: it goes on, and ends when it can. What can end
-// it is told to the machine: steps of the core, files that were handed over, the number of nodes that stay, the time.
+// A drain ends when everything is on other nodes; at its deadline, if the request says so; or when no node is left to
+// hand over to. Otherwise, a drain that passes its deadline is overdue: it continues, and ends when it can. The machine
+// is told of whatever can end a drain: steps of the core, files that were handed over, the number of nodes that stay,
+// and the time.
 
 import ClusterModel
 import Coordination
 import Dispatch
 import Synchronization
 
-/// What somebody wants of a drain.
+/// The parameters of a requested drain: its mode, its deadline, and what happens at the deadline.
 package struct DrainParameters: Sendable {
     package var mode = DrainDirective.Mode.leave
     package var deadline: Duration
     /// Whether the process ends at the deadline whatever is left: a signal, `--force`.
     var endsAtDeadline: Bool
-    /// Whether the machine goes at the deadline: no later order moves it back.
+    /// Whether the machine is terminated at the deadline, so that no later request can postpone it.
     package var isFinal = false
     /// Whether nobody has named the deadline: one that a drain under way has stays.
     var isUsualDeadline = false
@@ -85,13 +85,13 @@ package final class Departure: Sendable {
     private struct State {
         var stage = Stage.serving
         var end: End?
-        /// Of the drain under way, or of the one that the node ends with.
+        /// The parameters of the drain under way, or of the one with which the node exits.
         var parameters: DrainParameters?
         var deadline: ContinuousClock.Instant?
         var wasCancelled = false
         /// Tells whoever works for a drain that it is another one's turn.
         var number = 0
-        /// The core's figures; the last ones when the drain has ended.
+        /// The core's drain progress; its last value once the drain has ended.
         var core: DrainProgress?
         var isSpooled = true
         var spooling = SpoolingProgress()
@@ -109,7 +109,8 @@ package final class Departure: Sendable {
         var followers = 0
     }
 
-    /// So long nobody else has stayed before a node stops handing over: all of them are told to end at about the same time.
+    /// How long a node must be the only one left before it stops handing over. The nodes of a cluster are often told to
+    /// exit at about the same time.
     private static let aloneTimeout = Duration.seconds(1)
 
     private let state = Mutex(State())
@@ -118,12 +119,12 @@ package final class Departure: Sendable {
 
     // MARK: Drains
 
-    /// What became of an order to drain.
+    /// The outcome of a request to begin a drain.
     package struct Begun: Sendable {
         /// False where a drain was under way: its deadline has changed.
         package let isNew: Bool
         package let number: Int
-        /// With the deadline and the mode that count.
+        /// The parameters in effect, after merging the request with any drain under way.
         package let parameters: DrainParameters
     }
 
@@ -219,7 +220,7 @@ package final class Departure: Sendable {
         if isNew { check(after: Self.aloneTimeout) }
     }
 
-    /// Looks at once, and once more when the deadline has come.
+    /// Checks whether the drain can end, now and again at its deadline.
     package func checkAtDeadline() {
         check()
         if let seconds = remainingSeconds { check(after: .seconds(seconds)) }
@@ -231,7 +232,7 @@ package final class Departure: Sendable {
         DispatchQueue.global().asyncAfter(deadline: time) { [self] in check() }
     }
 
-    /// Ends the drain when it can end, or has to.
+    /// Ends the drain if it can end, or has to.
     private func check() {
         let left: Duration? = state.withLock { state in
             guard state.stage == .draining, state.end == nil, let parameters = state.parameters,
@@ -345,7 +346,7 @@ package final class Departure: Sendable {
         wake()
     }
 
-    /// Has everybody who waits look whether it is over.
+    /// Wakes every waiter, so that it checks its condition again.
     private func wake() {
         let watchers = state.withLock { state in
             defer { state.watchers = [] }
@@ -370,7 +371,7 @@ extension Departure {
     package var reason: String { state.withLock { $0.parameters?.reason ?? "" } }
     package var mode: DrainDirective.Mode? { state.withLock { $0.parameters?.mode } }
     package var spooling: SpoolingProgress { state.withLock { $0.spooling } }
-    /// The core's figures, the last ones when the drain has ended; nil without one.
+    /// The core's drain progress, or its last value once the drain has ended; nil without a drain.
     package var progress: DrainProgress? { state.withLock { $0.core } }
 
     /// What a node that has ended did not get to others, for people; nil when everything is elsewhere, or nobody was there.

@@ -6,7 +6,7 @@ package enum NodeEnd: Hashable, Sendable {
     case stopped
     /// By `[work] exit_when_idle`, with everything that it held proven to be elsewhere: its machine may go.
     case idle
-    /// The ledger was set aside: the program is to be started anew, with the same process id where somebody watches it. Signals,
-    /// files and sockets of this run would be in the way of another one in this process.
+    /// The ledger was set aside, and the program must restart, with the same process ID for any supervisor. The
+    /// signals, files and sockets of this run would interfere with a second run in this process.
     case startAgain
 }

@@ -15,7 +15,7 @@ package struct NodeOptions: Sendable {
     package var maximumFailures: UInt32 = 3
     package var maximumInterruptions = UInt32(Limits.interruptionCount)
     package var backoffBase: Duration = .seconds(1)
-    /// How long a place may bring nothing before its jobs are failed.
+    /// How long an origin may deliver no files before its jobs fail.
     package var sourcePatience = Duration.seconds(7 * 86_400)
     package var backoffCeiling: Duration = .seconds(60)
     /// Time that running jobs have when the node is asked to stop.
@@ -60,7 +60,7 @@ package struct NodeOptions: Sendable {
     package var reusesResults = true
     /// Whether results are taken into the full-text index as they come, and not when somebody searches.
     package var indexesResults = true
-    /// Second readers of doubtful pages, and how their endpoints are reached.
+    /// The fallback OCR engines for low-confidence pages, and how their endpoints are reached.
     package var readers: [ReaderDefinition] = []
     package var readerConditions = EndpointConditions()
     /// The URL of the dashboard; nil where none is served.

@@ -1,9 +1,9 @@
-// A time limit for work that does not notice a cancellation, such as a read from a disk that hangs.
+// A timeout for work that ignores cancellation, such as a read from a disk that hangs.
 
 import ClusterModel
 import Dispatch
 
-/// The result of `work`, or nil if it has not ended in time. It then continues in the background.
+/// Runs `work` and returns its result, or nil after `timeout`. Work that times out continues in the background.
 package func withTimeout<Value: Sendable>(
     _ timeout: Duration, _ work: @escaping @Sendable () async throws -> Value
 ) async throws -> Value? {

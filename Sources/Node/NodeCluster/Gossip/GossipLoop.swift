@@ -50,7 +50,7 @@ struct MemberNames {
 
 /// Runs a `Membership` core on its own OS thread.
 package final class GossipLoop: Sendable {
-    /// Work for every second. It runs on the gossip thread and must not wait.
+    /// A task that runs about once a second on the gossip thread. It must not block.
     package typealias PeriodicTask = @Sendable (Membership) -> Void
 
     private enum Item: Sendable {
@@ -70,10 +70,10 @@ package final class GossipLoop: Sendable {
         var endWaiters: [CheckedContinuation<Void, Never>] = []
     }
 
-    /// Datagrams that one turn takes before it looks at the clock again.
+    /// The most datagrams that one turn handles before it reads the clock again.
     private static let turnDatagramCount = 4_096
 
-    /// Chores run in the first turn after the lower bound, so as a rule with a probe and without a wake-up of their own.
+    /// Periodic tasks run in the first turn after the lower bound, so they usually share a probe's wake-up.
     private static let periodicTaskInterval: ClosedRange<Duration> = .milliseconds(800)...(.milliseconds(1_200))
 
     private let socket: DatagramSocket
@@ -111,10 +111,11 @@ package final class GossipLoop: Sendable {
     /// Accepts and uses these keys from the next turn on.
     package func replace(keyring: Keyring) { put(.keyring(keyring)) }
 
-    /// Runs a chore at once, and then about every second until the loop ends.
+    /// Runs a task on the gossip thread at once, and then about every second until the loop ends.
     package func add(periodicTask: @escaping PeriodicTask) { put(.periodicTask(periodicTask)) }
 
-    /// As `post`, for a chore: the loop is awake.
+    /// Queues an input for the membership core from a periodic task. Unlike `post`, it does not wake the loop, which is
+    /// already running.
     package func postFromPeriodicTask(_ input: MembershipInput) { shared.withLock { $0.items.append(.input(input)) } }
 
     private func put(_ item: Item) {
@@ -122,7 +123,7 @@ package final class GossipLoop: Sendable {
         socket.wake()
     }
 
-    /// Looks at the core between two turns; nil after the end.
+    /// Reads the membership core between two turns. Returns nil after the loop has ended.
     package func inspect<Value: Sendable>(
         _ read: @escaping @Sendable (Membership, DatagramCounts) -> Value
     ) async -> Value? {
@@ -314,7 +315,7 @@ package final class GossipLoop: Sendable {
 }
 
 extension MembershipEvent {
-    /// Whether the view of members is another one than before: identity, presence or standing of any.
+    /// Whether the event changes the member list: the identity, presence or service state of any member.
     var changesMembers: Bool {
         switch self {
         case .appeared, .restarted, .died, .departed, .forgotten, .serviceStateChanged, .healthChanged, .moved, .joined:

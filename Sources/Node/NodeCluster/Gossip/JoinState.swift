@@ -37,7 +37,7 @@ final class JoinState: Sendable {
 
     private let state = Mutex(State())
 
-    /// Why the node has not found the cluster that it was told to join; nil when it has, or was told of none.
+    /// Why the node has not found the cluster that it was told to join; nil if it has, or was not told to join one.
     var problem: String? {
         state.withLock { state in
             state.hasJoined || state.complaints.isEmpty ? nil : "no seed has accepted it: \(state.complaint)"

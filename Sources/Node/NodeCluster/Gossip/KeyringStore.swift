@@ -25,7 +25,7 @@ package actor KeyringStore {
     /// Runs `body` with the keyring, which cannot change meanwhile.
     func withCurrent(_ body: @Sendable (Keyring) -> Void) { body(ring) }
 
-    /// Does what is asked, by the operator or by a peer that passes an operator's wish on.
+    /// Performs a keyring request from the operator, or from a peer that forwards one.
     package func answer(_ request: Ocr_V1_KeyringRequest) async -> Ocr_V1_KeyringResponse {
         var response = Ocr_V1_KeyringResponse()
         do {

@@ -19,14 +19,14 @@ package final class MemberFeed: Sendable {
         var views: [NodeID: MemberView] = [:]
         var isOpen: Bool
         var memberChanges = MemberChangeTracker()
-        /// The membership core's digest and count of load news at the latest refresh, and when that was.
+        /// The membership core's digest and count of load updates at the latest refresh, and the time of that refresh.
         var refreshed: (digest: UInt64, loadUpdates: UInt64, at: Instant)?
         var isStopped = false
     }
 
     /// How often the members of an idle cluster are read, for their costs.
     private static let idleInterval: Duration = .seconds(10)
-    /// How long a node looks for the others before it takes itself for the only one.
+    /// How long a node searches for other members before it assumes that it is alone.
     private static let joinTimeout = DispatchTimeInterval.seconds(5)
 
     private let state: Mutex<State>
@@ -83,7 +83,7 @@ package final class MemberFeed: Sendable {
         tell(.loads(MemberChangeTracker.loads(members, at: time), stretch: core.gossipStretch))
     }
 
-    /// The first join has succeeded, or was looked for for long enough.
+    /// Starts reporting members to the coordinator, because the first join has succeeded or timed out.
     package func open() {
         state.withLock { $0.isOpen = true }
         takeAgain()
@@ -99,7 +99,7 @@ package final class MemberFeed: Sendable {
     }
 
     private func takeAgain() {
-        // Told under the lock: two threads must not tell in another order than they have looked.
+        // Posted under the lock, so that two threads post changes in the order in which they read them.
         state.withLock { state in
             guard state.isOpen, !state.views.isEmpty else { return }
             if let memberChanges = state.memberChanges.take(Array(state.views.values), at: now()) {
@@ -118,7 +118,7 @@ package final class MemberFeed: Sendable {
 
     package func endpoint(of id: NodeID) -> Endpoint? { state.withLock { $0.views[id]?.facts.endpoint } }
 
-    /// Where a node can be asked for files.
+    /// The endpoint at which a node can be asked for files, or the reason why it has none.
     package func location(of id: NodeID) -> PeerLocation {
         guard let view = state.withLock({ $0.views[id] }) else { return .gone("it is not known here") }
         switch view.status {

@@ -36,7 +36,7 @@ enum MembershipLog {
         case .serviceStateChanged(let id, .failing):
             if let problem = problem(of: id, names) { logger.warning("member \(problem.sentence)") }
         case .healthChanged(let id):
-            // A change of the standing follows most symptoms, and is logged with them.
+            // Most symptoms are followed by a change of the service state, and are logged with it.
             guard id == names.core.identity.id, let problem = problem(of: id, names) else { break }
             logger.notice("this node: \(problem.sentence)")
         case .moved(let id, let previous):

@@ -52,7 +52,8 @@ final class RegistryVisitor: Sendable {
         state = Mutex(State(registration: SeedRegistration(node: identity.id, seed: identity.session)))
     }
 
-    /// Why a node that is alone may have missed its cluster; nil when it has company or the registry works.
+    /// The registry problem that may have kept this node from finding its cluster; nil if it has peers or the registry
+    /// works.
     var problem: String? {
         state.withLock { state in
             guard state.isAlone else { return nil }

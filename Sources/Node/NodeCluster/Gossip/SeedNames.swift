@@ -7,7 +7,7 @@ import Transport
 /// Looks the names of seeds up again while the node runs (docs/operating/cluster.md#seeds).
 final class SeedNames: Sendable {
     private struct State {
-        /// Those of the latest look that found any.
+        /// The result of the latest lookup that found any address.
         var addresses: [Endpoint]
         var isAlone = true
         var task: Task<Void, Never>?
@@ -26,7 +26,7 @@ final class SeedNames: Sendable {
         state = Mutex(State(addresses: addresses))
     }
 
-    /// Why a node that is alone has asked nobody; nil where it is not, or has.
+    /// Why a node that is alone has no seed address to contact; nil if it has one, or has peers.
     var problem: String? {
         guard !names.isEmpty, state.withLock({ $0.isAlone && $0.addresses.isEmpty }) else { return nil }
         return "none of its seeds can be resolved: \(names.map(\.host).joined(separator: ", "))"
@@ -41,7 +41,8 @@ final class SeedNames: Sendable {
         }
     }
 
-    /// Looks until `stop`, or until `isAlone` is nil. Does nothing where all seeds are numeric.
+    /// Resolves the names repeatedly until `stop` is called or `isAlone` returns nil. Does nothing if all seeds are
+    /// numeric.
     func start(isAlone: @escaping @Sendable () async -> Bool?, report: @escaping @Sendable ([Endpoint]) -> Void) {
         guard !names.isEmpty else { return }
         let task = Task {

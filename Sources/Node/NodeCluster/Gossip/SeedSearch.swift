@@ -59,7 +59,7 @@ final class SeedSearch: Sendable {
         }
     }
 
-    /// Why a node that is alone has nobody to ask; nil otherwise.
+    /// Why seed names and registries have given a node that is alone nobody to contact; nil otherwise.
     var problem: String? { names.problem ?? visitors.compactMap(\.problem).first }
 
     /// Posts the seeds, and keeps them up to date until `stop`.

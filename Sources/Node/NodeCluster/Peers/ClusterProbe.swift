@@ -23,6 +23,7 @@ package struct ClusterProbe: Sendable {
     private let identity: MemberIdentity
 
     private static let tries = 3
+    /// How long each attempt of a probe waits for a reply.
     private static let attemptTimeout = Duration.seconds(1)
     /// How long a probe waits before its outcome is `silent`.
     package static let timeout: Duration = attemptTimeout * tries

@@ -1,10 +1,10 @@
-// The result of looking a node up among the members.
+// The result of looking up a node's address in the member list.
 
 import ClusterModel
 
-/// Where a node can be asked.
+/// The endpoint at which a peer can be called, or the reason why it has none.
 package enum PeerLocation: Sendable {
     case at(Endpoint)
-    /// Dead, left or not known: there is no use in trying. The text says which.
+    /// The peer is dead, has left or is unknown, so a call would fail. The text says which.
     case gone(String)
 }

@@ -1,10 +1,11 @@
-// Messages of this node's coordination core on their way to those of other nodes
+// Sends the messages of this node's coordination core to the cores of other nodes
 // (docs/internals/protocol.md#coordination-messages).
 //
 // Invariants:
-// - `post` never waits: a queue that is full loses its oldest messages. The cores ask again for what they miss.
-// - One call to a peer at a time, with all that has gathered meanwhile: a slow peer costs few calls, a fast one no wait.
-// - What a call that failed carried is not sent again.
+// - `post` never blocks: a full queue drops its oldest messages. The cores request again whatever they miss.
+// - At most one call per peer is in flight, and it carries the messages queued since the previous one. A slow peer
+//   therefore costs few calls, and a fast one sees no delay.
+// - The messages of a failed call are not resent.
 
 import ClusterModel
 import Coordination
@@ -12,7 +13,7 @@ import Membership
 import Synchronization
 import Transport
 
-/// What became of the messages since the start.
+/// Counters of the messages that a `PeerSender` has delivered and dropped since the node started.
 package struct SenderCounts: Sendable {
     var delivered = 0
     var deliveries = 0
@@ -20,8 +21,9 @@ package struct SenderCounts: Sendable {
     package var dropped = 0
 }
 
-/// Queues and delivers messages, by peer.
+/// Queues coordination messages for each peer and sends them in batches, without blocking the caller.
 package final class PeerSender: Sendable {
+    /// A message that waits to be sent, with its approximate size on the wire.
     struct QueuedMessage: Sendable {
         let message: CoordinationMessage
         let byteCount: Int

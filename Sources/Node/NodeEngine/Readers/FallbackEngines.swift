@@ -1,9 +1,9 @@
-// The second readers of this node, and what becomes of a page that one of them gets (docs/guides/fallback-engines.md).
+// Runs this node's fallback OCR engines on low-confidence pages (docs/guides/fallback-engines.md).
 //
-//     worker: pictures, doubts ──▶ reader ──▶ choice ──▶ result with both texts
-//                                     └──cannot read any page now──▶ the job waits, here or elsewhere
+//     worker: page images, fallback requests ──▶ engine ──▶ choice of text ──▶ result with both texts
+//                                                  └──unavailable──▶ the job waits, here or on another node
 //
-// All on the thread of the job's slot. Pictures are files below the data directory for that time.
+// Everything runs on the thread of the job's slot. Meanwhile, the page images are files in the data directory.
 
 import ClusterModel
 import FoundationEssentials
@@ -14,6 +14,7 @@ import Synchronization
 import SystemSupport
 import Wire
 
+/// The fallback OCR engines configured on this node, by name, and the jobs that they are reading.
 package final class FallbackEngines: Sendable {
     private struct JobAttempt: Hashable {
         let key: JobKey
@@ -77,8 +78,8 @@ package final class FallbackEngines: Sendable {
         }
     }
 
-    /// Whether doubtful pages of a language are worth a job of a reader. What others have is not known here: there it is looked
-    /// at again.
+    /// Whether low-confidence pages in `language` are worth a job for the named engine. True for an engine that this
+    /// node lacks: the node that has it checks again.
     package func mayRead(_ language: String, by name: String) -> Bool {
         readers[name]?.definition.reads(language) ?? true
     }
@@ -94,7 +95,7 @@ package final class FallbackEngines: Sendable {
         try? Data(bytes).write(to: file)
     }
 
-    /// Has the doubtful pages of a job read again, and chooses the text of each. Blocks.
+    /// Sends the low-confidence pages of a job to its fallback engine, and chooses the text of each page. Blocks.
     ///
     /// - Returns: the result with both texts; a failure where the reader can read no page now; `returned` when it was cancelled.
     package func complete(_ assignment: Assignment, _ outcome: WorkOutcome) -> WorkOutcome {

@@ -1,10 +1,12 @@
-// Questions and notes about contents on their way to other nodes (docs/internals/protocol.md, `Contents`).
+// Sends deduplication lookups and index updates (notes) to the home node of each content key
+// (docs/internals/protocol.md, `Contents`).
 //
 // Invariants:
-// - One call to a peer at a time, with all that has gathered meanwhile. Notes alone wait a little for company.
-// - A question ends within its time; a peer that let one pass is not asked again for a while, so that a slow or silent
-//   home costs one wait in that while and not one for each image.
-// - Everything is best effort: what is lost is recognised.
+// - At most one call per peer is in flight, and it carries what was queued since the previous one. Notes without a
+//   lookup are delayed briefly, so that they are batched.
+// - Every lookup has a timeout. A peer that misses it is not asked again for a while, so a slow or silent home node
+//   costs one wait in that period and not one per image.
+// - Delivery is best effort: if a message is lost, the image is recognised again.
 
 import ClusterModel
 import Dispatch
@@ -18,12 +20,13 @@ package struct ContentNote: Hashable, Sendable {
     package let job: JobKey
 }
 
-/// What goes to a peer in one call.
+/// The deduplication lookups and index updates that one call carries to a peer.
 package struct ContentMessage: Hashable, Sendable {
     var wanted: [ContentKey] = []
     package var notes: [ContentNote] = []
 }
 
+/// Queues deduplication lookups and index updates for each peer, and sends them in batches.
 final class ContentSender: Sendable {
     private struct Box {
         var questions: [Question] = []
@@ -124,7 +127,8 @@ final class ContentSender: Sendable {
         }
     }
 
-    /// The next letter; nil, and nobody calls any more, when nothing waits.
+    /// The next message for a peer, with the lookups that wait for its answer. If nothing is queued, returns nil and
+    /// marks the peer as having no call in flight.
     private func take(for peer: NodeID) -> (ContentMessage, [Question])? {
         boxes.withLock { boxes in
             guard var box = boxes[peer] else { return nil }

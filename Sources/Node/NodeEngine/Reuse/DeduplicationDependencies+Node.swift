@@ -1,4 +1,4 @@
-// Reuse in a running node: its ledger, its models, its calls to others.
+// Connects the `Deduplicator` to a running node: its ledger, its models and its calls to other nodes.
 
 import ClusterModel
 import Coordination
@@ -10,7 +10,7 @@ import OCR
 import Transport
 import Wire
 
-/// What the parts of a node have in common that find results.
+/// The parts of a running node from which its `DeduplicationDependencies` are built.
 struct DeduplicationParts: Sendable {
     let node: NodeID
     let layout: ShardLayout
@@ -26,6 +26,7 @@ struct DeduplicationParts: Sendable {
     private static let resultTimeout = Duration.milliseconds(500)
     private static let holderCount = 2
 
+    /// Builds the closures through which a `Deduplicator` uses this node's ledger, models and peers.
     func dependencies(names: ModelNames) -> DeduplicationDependencies {
         let post = ContentSender { await call($0, $1) }
         return DeduplicationDependencies(

@@ -1,5 +1,5 @@
-// The same image twice is recognised once: from an image whose bytes are here to a result that somebody has already
-// (docs/internals/workers.md#deduplication).
+// Deduplication: finds an existing result for a fetched image, on this node or another, so that identical images are
+// recognised only once (docs/internals/workers.md#deduplication).
 //
 //     expected ──prepare──▶ looked up ──answer──▶ reused
 //                               │            ├──▶ recognised here, as the first of its content
@@ -7,18 +7,18 @@
 //     ended, from every state ──▶ forgotten
 //
 // Invariants:
-// - A result is given for a job only after it was computed from the result itself that it is of the same bytes, pages,
-//   language, profile, engine and models (`KnownResult.copy`). The index, here or on another node, is a hint.
-// - Only jobs of epoch 0: what an operator wants again is recognised again.
-// - A job waits for another one only while that one is at a worker, and for a bounded time: waiting never takes longer
-//   than recognising would, and no two jobs wait for each other.
+// - A result is reused only after the result itself has shown that it is for the same bytes, pages, language, profile,
+//   engine and models (`KnownResult.copy`). The index, here or on another node, is only a hint.
+// - Only jobs of epoch 0 are deduplicated: a job that an operator asks for again is recognised again.
+// - A job waits for another only while a worker runs that one, and for a bounded time. Waiting therefore never takes
+//   longer than recognition would, and no two jobs wait for each other.
 
 import ClusterModel
 import ImageSources
 import SystemSupport
 import Wire
 
-/// What reuse asks of the ledger and of other nodes.
+/// What a `Deduplicator` needs from the ledger, the models and other nodes.
 struct DeduplicationDependencies: Sendable {
     var node: NodeID
     /// The libraries of this node's workers, as results name them.
@@ -40,7 +40,7 @@ struct DeduplicationDependencies: Sendable {
     var onRefusal: @Sendable (JobKey) -> Void
 }
 
-/// Figures since the start.
+/// Counters of a node's deduplication since it started.
 package struct DeduplicationMetrics: Hashable, Sendable {
     /// Jobs that got another one's result.
     package var reused = 0
@@ -53,6 +53,8 @@ package struct DeduplicationMetrics: Hashable, Sendable {
     package var refused = 0
 }
 
+/// Decides for each job whether to reuse the result of an identical image, wait for one, or recognise the image.
+///
 /// `@unchecked Sendable`: everything mutable is touched only between `lock` and `unlock` of `condition`.
 package final class Deduplicator: @unchecked Sendable {
     private let digests = DigestCache()
@@ -66,7 +68,7 @@ package final class Deduplicator: @unchecked Sendable {
     }
 
     private struct Entry {
-        /// Set when its image was looked at.
+        /// Set once the job's image has been hashed.
         var content: ContentKey?
         var found: StoredResult?
         var isCancelled = false
@@ -99,9 +101,10 @@ package final class Deduplicator: @unchecked Sendable {
         journal?.replay { index.note($0.content, $0.job) }
     }
 
+    /// The deduplication counters since the node started.
     package var metrics: DeduplicationMetrics { locked { statistics } }
 
-    /// Jobs that wait for another one now; for tests.
+    /// The number of jobs that are waiting for another job with the same content; for tests.
     var followerCount: Int { locked { followingCount } }
     private var followingCount = 0
 

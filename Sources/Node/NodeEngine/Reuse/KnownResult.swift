@@ -20,7 +20,7 @@ struct KnownResult: Hashable, Sendable {
 
     /// The result for another job with this content: the same recognition, marked as reused, without times and costs of its own.
     ///
-    /// Nil when this is not a result of the content, a remainder, or damaged.
+    /// Nil if this result is for other content, is a stub, or is damaged.
     func copy(for content: ContentKey) -> StoredResult? {
         guard var result = try? ResultCodec.decode(body), result.isWhole,
             ContentKeys.key(of: result, pages: pages, language: language) == content,

@@ -19,6 +19,7 @@ package final class ModelNames: Sendable {
         var lineModel: (location: LineModelLocation, digest: String)?
     }
 
+    /// A language and the model set from which its model is needed.
     private struct Requirement: Hashable {
         let language: String
         let set: Profile.ModelSet

@@ -10,7 +10,7 @@ extension SampleWorkers {
     /// - Parameters:
     ///   - configuration: of the workers, with the models' directory.
     ///   - prefetchBytes: memory for images on their way.
-    ///   - reader: the second reader that requests may name.
+    ///   - reader: the fallback engine that requests may name.
     ///   - directory: where the reader keeps what it needs while it reads.
     package convenience init(
         alone configuration: WorkerPoolConfiguration, stores: RemoteStores, prefetchBytes: Int,

@@ -1,5 +1,6 @@
-// Workers beside the queue: they recognise single images as a node would, with its limits, its sandbox and images fetched
-// ahead, and no ledger hears of it. `node plan` and `node verify` look at samples with them, the web page gets its pictures.
+// Workers outside the queue: they recognise single images as a node would, with its limits, sandbox and prefetching,
+// but record nothing in a ledger. `node plan` and `node verify` use them for samples, and the dashboard for page
+// images.
 //
 //     waiting ──a worker is free──▶ running ──▶ ended
 //        │                            │ ▲

@@ -11,6 +11,6 @@ package protocol DrainSpooling: Sendable {
         within deadline: Duration, progress: @escaping @Sendable (SpoolingProgress) -> Void
     ) async throws -> SpoolingProgress
 
-    /// Which files no other node has or can read, as far as that is known by the deadline; copies nothing.
+    /// Finds the files that no other node has or can read, as far as the deadline allows. Copies nothing.
     func check(within deadline: Duration) async throws -> SpoolingProgress
 }

@@ -18,7 +18,7 @@ package struct NodeSources: Sendable {
     package let spool: Spool
     package let resolver: SourceResolver
     package let prefetcher: SourcePrefetcher
-    /// Finds results of images that were recognised before; nil where each is recognised.
+    /// Finds the results of images that were recognised before; nil if deduplication is off.
     package let deduplicator: Deduplicator?
     private let reader: LedgerReader
     private let node: NodeID

@@ -177,6 +177,7 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
 
 /// The consumer, or the sender, wants no more of a stream.
 private struct NoMoreWanted: Error {}
+/// A peer sent a stream message that is empty or has an invalid header.
 private struct InvalidMessage: Error {}
 
 extension SourceDescription {

@@ -40,7 +40,7 @@ struct SpoolNeeds: Sendable {
     }
 }
 
-/// Looks through the spool at the start and then once a minute. Restores the replicas of uploads after the members change.
+/// Scans the spool at startup and then once a minute. Restores the replicas of uploads after the members change.
 package struct SpoolSweeper: Service {
     private static let interval: Duration = .seconds(60)
 

@@ -19,6 +19,7 @@ extension AdminService {
 
     // MARK: Join
 
+    /// How long a join may take, in seconds, unless the request sets a timeout.
     private static let joinTimeout = 60.0
     private static let joinTimeoutLimit = 86_400.0
 

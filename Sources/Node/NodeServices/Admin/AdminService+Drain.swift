@@ -1,4 +1,4 @@
-// `node drain`: refuses what would lose something, orders the rest, and tells how it goes
+// `node drain`: refuses a drain that would lose data, starts any other, and reports its progress
 // (docs/internals/coordination.md#drain).
 
 import ClusterModel
@@ -52,7 +52,7 @@ extension AdminService {
         try await departure.following { try await follow(first, write) }
     }
 
-    /// The time that running jobs get under an order.
+    /// The time that a drain request gives running jobs.
     func deadline(of request: Ocr_V1_DrainRequest) -> Duration {
         guard request.hasDeadlineMs else { return facts.stopDeadline }
         return .milliseconds(max(0, min(request.deadlineMs, Self.drainDeadlineLimitMs)))
@@ -62,8 +62,9 @@ extension AdminService {
     /// The shortest time between two messages of a drain, and the longest: the time that is left changes by itself.
     private static let messagePause = Duration.milliseconds(100)
     private static let messageInterval = Duration.seconds(1)
-    /// How long a progress message waits for the ledger, whose disk may hang, and how long a decision does.
+    /// How long a progress message waits for the ledger, whose disk may hang.
     private static let progressTimeout = Duration.seconds(3)
+    /// How long a decision about a drain, or its final message, waits for the ledger.
     private static let readTimeout = Duration.seconds(20)
     /// The message of a progress whose counts are unknown.
     private static let uncounted = "the ledger does not respond, so what exists only on this node is unknown"
@@ -158,7 +159,7 @@ extension AdminService {
         return replicaRefusal(request, remaining: remaining)
     }
 
-    /// Refuses to go below the replication factor, unless the order accepts that.
+    /// Refuses to go below the replication factor, unless the request allows that.
     func replicaRefusal(_ request: Ocr_V1_DrainRequest, remaining: Int) -> OperationError? {
         guard remaining < facts.replicas, !request.allowFewerReplicas else { return nil }
         return OperationError.refused(
@@ -249,8 +250,9 @@ extension AdminService {
         return progress
     }
 
+    /// How long the search for files that only this node can read may take.
     private static let fileCheckTimeout = Duration.seconds(10)
-    /// Looks at where the copies are, and the time between them: what is on its way arrives meanwhile.
+    /// How many times the replicas are checked, and the pause between checks, in which records in transit arrive.
     private static let proofCheckCount = 5
     private static let proofPause = Duration.milliseconds(250)
 

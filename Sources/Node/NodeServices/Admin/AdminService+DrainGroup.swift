@@ -1,4 +1,5 @@
-// `node drain` and `node stop` for several nodes or the whole cluster: one check for all of them, one order to each, one verdict.
+// `node drain` and `node stop` for several nodes or the whole cluster: one check for all of them, one request to each,
+// and one verdict.
 
 import ClusterModel
 import GRPCCore
@@ -10,7 +11,7 @@ import Synchronization
 import Transport
 import Wire
 
-/// The nodes that an order goes to.
+/// The nodes that a drain request is sent to.
 struct DrainTargets: Sendable {
     var others: [OtherNode]
     var includesSelf: Bool
@@ -18,7 +19,7 @@ struct DrainTargets: Sendable {
     var count: Int { others.count + (includesSelf ? 1 : 0) }
 }
 
-/// How one node answered an order.
+/// How one node answered a drain request.
 struct DrainOutcome: Sendable {
     let id: NodeID
     /// Its last message, with its name. A failure to ask it is a message with an exit code.
@@ -224,9 +225,9 @@ extension AdminService {
         return fleet
     }
 
-    // MARK: Orders
+    // MARK: Requests
 
-    /// Gives the order to all targets at once and waits for their last messages; by name.
+    /// Sends a drain request to all targets at once, and returns their last messages, sorted by node name.
     func send(_ drainRequest: Ocr_V1_DrainRequest, to targets: DrainTargets) async -> [DrainOutcome] {
         let follows = !drainRequest.detach && !drainRequest.dryRun && !drainRequest.cancel
         // This node may finish first, and must then keep relaying the others' progress.

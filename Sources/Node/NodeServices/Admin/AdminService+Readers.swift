@@ -1,4 +1,4 @@
-// Second readers that a command names: some node must have them.
+// Checks that some node has the fallback engine that a command names.
 
 import ClusterModel
 import Coordination

@@ -1,5 +1,5 @@
-// Second passes: what was recognised poorly is found and submitted again, to a batch of its own that knows which one it
-// betters (docs/guides/accuracy.md). What is better then replaces the first result: Coordinator+Improving.
+// Second passes: low-confidence results are found and resubmitted to a separate batch, which records the batch that it
+// improves (docs/guides/accuracy.md). A better result then replaces the first one: Coordinator+Improving.
 
 import ClusterModel
 import Coordination
@@ -9,7 +9,7 @@ import Ledger
 import NodeSupport
 import Wire
 
-/// What somebody wants to have recognised again, and how.
+/// The validated parameters of a `redo` request: which results to recognise again, and with which options.
 package struct RedoParameters: Hashable, Sendable {
     package let belowConfidence: Float
     /// Nil: each job keeps its own.
@@ -17,7 +17,7 @@ package struct RedoParameters: Hashable, Sendable {
     /// What differs from the first pass, by the names of `Profile.options`; all are valid.
     private let options: [String: String]
 
-    /// The second reader that is to read the pages; nil: none does.
+    /// The fallback engine that is to read the pages; nil if there is none.
     package var reader: String? { options["reader"].flatMap { $0.isEmpty ? nil : $0 } }
     var usesBestModels: Bool { options["models"] == Profile.ModelSet.best.rawValue }
     /// Whether it changes more than the models and the reader.
@@ -48,9 +48,10 @@ package struct RedoParameters: Hashable, Sendable {
         return (try? profile.applying(options)) ?? profile
     }
 
-    /// "letters.redo-best-deu", "letters.redo-better-psm6": the same wish again finds the same batch.
+    /// The name of the second-pass batch, such as "letters.redo-best-deu" or "letters.redo-better-psm6". The same
+    /// parameters always give the same name.
     package func name(of first: Batch) -> String {
-        // Release 0.1 has named these; a wish must find the batch that it made.
+        // Release 0.1 chose these names, and the same parameters must find the batches that it created.
         var others: [String: String] = options
         let isTurned: Bool = others["rotate_pages"] == "true" && others.removeValue(forKey: "rotate_pages") != nil
         let named: [String?] = [
@@ -122,13 +123,13 @@ extension AdminService {
         }
     }
 
-    /// Throws where this node lacks a model that the wish needs besides those of its languages.
+    /// Throws if this node lacks a model that the parameters need besides those of their languages.
     func checkModels(for parameters: RedoParameters, of first: Batch) async throws {
         if parameters.changesPages { try await admissions.requireModels(for: parameters.profile(of: first)) }
     }
 }
 
-/// The submission of one batch's poor results, a chunk at a time.
+/// The submission of one batch's low-confidence results, a chunk at a time.
 struct SecondPass {
     private let first: Batch
     private let parameters: RedoParameters

@@ -1,4 +1,4 @@
-// Second passes of single jobs that somebody has looked at.
+// Second passes of individual jobs that a user has selected.
 
 import ClusterModel
 import GRPCCore

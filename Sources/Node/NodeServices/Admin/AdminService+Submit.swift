@@ -222,7 +222,7 @@ private final class SubmitCall: Sendable {
     }
 }
 
-/// Holds the reader of one submission back while its window is full.
+/// Applies backpressure to one submission: stops reading its chunks while its window is full.
 private final class SubmissionBackpressure: Sendable {
     private let loop: StepLoop
     private let window = Mutex(SubmissionWindow())

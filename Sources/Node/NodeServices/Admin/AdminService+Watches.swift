@@ -53,7 +53,8 @@ extension AdminService {
         }
     }
 
-    /// The folder that a source names, nil of a prefix. What cannot be watched is refused before anything is changed.
+    /// The identity of the folder that a source names; nil for a prefix. Throws if the source cannot be watched, before
+    /// anything is changed.
     private func folderIdentity(_ source: SourceReference, _ queue: String) async throws -> FolderIdentity? {
         guard source.isPath else {
             try await checkPrefix(source, queue)

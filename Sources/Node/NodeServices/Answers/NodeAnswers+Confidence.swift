@@ -1,4 +1,4 @@
-// Poorly read pages of this node's jobs: how many there are, and which.
+// Counts and lists the low-confidence pages of this node's jobs.
 
 import ClusterModel
 import Ledger
@@ -8,13 +8,13 @@ import SystemSupport
 import Wire
 
 extension NodeAnswers {
-    /// For how long a status may look at new results, and a list of jobs between two of its lines.
+    /// How long the confidence index may spend on new results for one status, or for one step of a job listing.
     private static let catchUpTimeout = Duration.milliseconds(50)
-    /// Jobs that are looked up at once.
+    /// The number of jobs that one query of the confidence index returns.
     private static let lookupChunkCount = 50
 
-    /// The pages of this node's copies of some shards by batch, and whether every result has been looked at. Nil while the
-    /// index cannot be used, as with a full disk: that is no reason not to answer.
+    /// The page counts of this node's replicas of some shards by batch, and whether every result has been indexed. Nil
+    /// while the index is unusable, as with a full disk, which is no reason not to answer.
     func pages(_ shards: ShardSet) async -> (pages: [BatchID: PageTally], isComplete: Bool)? {
         let confidence = indexes.confidence
         return try? await ratings.run {
@@ -23,7 +23,8 @@ extension NodeAnswers {
         }
     }
 
-    /// This node's jobs of the named shards that have a page below a confidence, in order of arrival.
+    /// Streams this node's jobs in the requested shards that have a page below the confidence limit, in order of
+    /// arrival.
     func listLowConfidenceJobs(
         _ request: Ocr_V1_PeerListRequest, _ write: @Sendable (Ocr_V1_JobLine) async throws -> Void
     ) async throws {
@@ -77,7 +78,7 @@ extension NodeAnswers {
         return line
     }
 
-    /// Nil for a job of which no page is below the confidence any more.
+    /// A job's line in a listing of low-confidence jobs; nil if it no longer has a page below `limit`.
     private static func lowConfidenceLine(_ entry: ReadRecord, below limit: Float, _ batches: [Batch])
         -> Ocr_V1_JobLine?
     {

@@ -77,7 +77,7 @@ extension NodeAnswers {
         try await write(summary)
     }
 
-    /// Throws bad usage for what is no place.
+    /// Decodes the position after which an export resumes. Throws a usage error if it is invalid.
     static func position(_ after: Ocr_V1_ExportAfter) throws -> ExportPosition {
         let key = after.job.isEmpty ? JobKey(Bits128(high: 0, low: 0)) : Bits128(hex: after.job).map(JobKey.init)
         guard let key, after.source.count <= Limits.sourceByteCount, (after.firstPage == 0) == (after.lastPage == 0)
@@ -108,8 +108,8 @@ extension NodeAnswers {
         return row
     }
 
-    /// A job as a second pass looks for it; nil where it is good enough. An empty page has no confidence, and is not looked
-    /// at again.
+    /// The export row of a job that needs a second pass; nil if its result is good enough. An empty page has no
+    /// confidence, and is not recognised again.
     func lowConfidenceRow(_ entry: ReadRecord, below limit: Float) -> Ocr_V1_ExportRow? {
         guard let stored = entry.result, let result = try? ResultCodec.decode(stored.body, withOutputs: false),
             (result.confidence ?? limit) < limit || result.unreadInkPageCount > 0
@@ -133,7 +133,7 @@ extension NodeAnswers {
     }
 }
 
-/// An export's place in its batch.
+/// An export's position in its batch.
 ///
 /// `@unchecked Sendable`: used only by the blocks of one serial `BlockingQueue`, one after the other.
 private final class ExportCursor: @unchecked Sendable {

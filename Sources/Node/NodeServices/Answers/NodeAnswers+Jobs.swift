@@ -52,6 +52,7 @@ extension NodeAnswers {
         }
     }
 
+    /// The origins from which this node currently cannot fetch files, which explain why their jobs wait.
     private var failingOrigins: FailingOrigins { FailingOrigins(loop.snapshot?.waits ?? [], at: facts.id) }
 
     /// What a request names as the outcome to get the done jobs that have a damaged page.
@@ -82,7 +83,7 @@ extension NodeAnswers {
         }
     }
 
-    /// Jobs as printed lines, many in a message.
+    /// Streams jobs as formatted lines, many in each message.
     private func printHere(
         _ batches: [BatchID], _ outcome: Outcome?, _ shards: ShardSet, _ request: Ocr_V1_PeerListRequest,
         _ form: JobFormatter.Form, _ write: @Sendable (Ocr_V1_JobLine) async throws -> Void
@@ -107,7 +108,7 @@ extension NodeAnswers {
             var current = try await page(of: batch, after: 0, left)
             while let last = current.last?.sequence {
                 left -= current.count
-                // The next page is read while this one is printed and sent.
+                // The next page is read while this one is formatted and sent.
                 let rest = left
                 async let next = page(of: batch, after: last, rest)
                 let records = current.map { origins.explaining($0.record) }
@@ -182,7 +183,7 @@ extension NodeAnswers {
 }
 
 extension JobFormatter.Form {
-    /// Nil where jobs are not to be printed, or in a form that is not known here.
+    /// Nil if the jobs are not to be formatted, or if this node does not know the form.
     fileprivate init?(_ form: Ocr_V1_JobForm) {
         switch form {
         case .text: self = .text

@@ -15,13 +15,14 @@ import Wire
 extension NodeAnswers {
     private static let modelReads = BlockingQueue("model-digests")
 
-    /// This node's own figures, and the jobs of the named shards by batch: `counts.pending` are all that have not ended,
+    /// This node's own metrics, and the jobs of the named shards by batch: `counts.pending` are all that have not
+    /// ended,
     /// `counts.running` and `owed` those of this node whatever their shard.
     func ownReport(_ shards: ShardSet) async throws -> Ocr_V1_ReportResponse {
         let reader = reader
         let (held, undelivered, damaged) = try await reads.run {
             let held = try reader.accounts(shards: shards)
-            // After them: what ends in between is pending there, or unsunk here, never neither.
+            // Read second, so that a job that ends in between counts as pending or undelivered, never as neither.
             return (held, try reader.undelivered(shards: shards), try reader.damaged(shards: shards))
         }
         let totals = held.totals
@@ -92,7 +93,7 @@ extension NodeAnswers {
         return report
     }
 
-    /// This node's own figures, as its core has them at hand. `pending` is that of a node that is not alone.
+    /// This node's own metrics, as its core has them at hand. `pending` is that of a node that is not alone.
     package func ownStatus() async throws -> Ocr_V1_NodeStatus {
         guard let snapshot = loop.snapshot else {
             throw OperationError("the node is starting", kind: .unavailable, code: "starting")

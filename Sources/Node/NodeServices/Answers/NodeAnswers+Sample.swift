@@ -71,7 +71,8 @@ extension NodeAnswers {
 }
 
 extension LedgerReader {
-    /// Recognised jobs of a sample behind a place; those whose results repeat another one's are passed over, and counted.
+    /// The recognised jobs of a sample that rank after `after`. Jobs that were deduplicated or read by a fallback
+    /// engine are skipped and counted.
     fileprivate func samplePage(
         of batches: [BatchID], shards: ShardSet, after: SampleRank?, limit: Int
     ) throws -> SamplePage {

@@ -16,7 +16,7 @@ extension NodeAnswers {
     private static let indexStepCount = 1_000
     /// Between two words about an index that is being completed.
     static let progressInterval = Duration.seconds(1)
-    /// Suggestions may delay the answer that nothing was found by so long.
+    /// How long the search for suggestions may delay the answer that nothing was found.
     private static let suggestionTimeout: Duration = .seconds(2)
 
     static func hitCount(_ wanted: UInt32) -> Int {

@@ -13,7 +13,7 @@ import NodeSupport
 import SystemSupport
 import Wire
 
-/// What the workers of a node say of themselves.
+/// Gives access to the current metrics of a node's workers, prefetcher and fallback engines.
 package struct WorkerMetrics: Sendable {
     package let reports: @Sendable () -> [SlotReport]
     package let slots: @Sendable () -> SlotMetrics

@@ -16,7 +16,7 @@ import Synchronization
 package struct DeparturePurpose: Hashable, Sendable {
     /// All nodes stop together, so only sinks count as safe.
     var stopsCluster = false
-    /// `[work] exit_when_idle` ordered it.
+    /// `[work] exit_when_idle` requested the drain.
     package var isIdle = false
 }
 

@@ -1,5 +1,5 @@
-// What a node's exit status says about its disk. A node that was to leave for good exits with status 0 only if nothing is left
-// behind, and `[work] idle_command` runs only after that is proven.
+// What a node's exit status says about its disk. A node that was to leave permanently exits with status 0 only if
+// nothing is left behind, and `[work] idle_command` runs only after that is proven.
 
 import ClusterModel
 import Coordination
@@ -13,7 +13,7 @@ package enum ExitVerdict: Hashable, Sendable {
     case stopped(kept: String?)
     /// It exited for lack of work, and its disk is not needed.
     case idle
-    /// It was to leave for good, and the deadline came before other nodes had confirmed these records.
+    /// The node was to leave permanently, and the deadline came before other nodes had confirmed these records.
     case unreplicated(String)
     /// It was to exit for lack of work, but its disk is needed after all.
     case notIdle(String)
@@ -56,7 +56,7 @@ package enum ExitVerdict: Hashable, Sendable {
                 "\(lead); other nodes have all its data", hint: check, kind: isIdle ? .failed : .harmless)
         }
         let left = departure.leftBehind.map { "no other node has confirmed \($0)" } ?? "it may hold unreplicated data"
-        // Status 2 keeps a service manager from undoing an order to stop; a node that failed by itself is restarted.
+        // Status 2 keeps a service manager from undoing a requested stop; a node that failed by itself is restarted.
         return OperationError(
             "\(lead); \(left)", hint: "\(check), keep the directory and restart the node there",
             kind: departure.isUnderWay ? .incomplete : .failed)

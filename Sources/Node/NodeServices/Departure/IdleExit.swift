@@ -1,4 +1,4 @@
-// Runs `[work] exit_when_idle`: gives `IdleWatch` what the cluster says, and orders the exits that it decides.
+// Runs `[work] exit_when_idle`: gives `IdleWatch` the cluster's state, and requests the exits that it decides on.
 
 import ClusterModel
 import Coordination
@@ -23,7 +23,7 @@ package final class IdleExit: Sendable {
 
     /// How often the members' loads are read. That costs no message.
     private static let tick = Duration.seconds(1)
-    /// Rounds of stop orders: a machine may join, or miss its order, while the others stop.
+    /// Rounds of stop requests: a machine may join, or miss its request, while the others stop.
     private static let stopRoundCount = 5
 
     private let node: NodeID
@@ -115,6 +115,7 @@ package final class IdleExit: Sendable {
         _ = control.cancel()
     }
 
+    /// The request on which every idle exit is based: a detached drain that is marked as idle.
     private static var drainRequest: Ocr_V1_DrainRequest {
         var drainRequest = Ocr_V1_DrainRequest()
         drainRequest.idle = true
@@ -140,13 +141,13 @@ package final class IdleExit: Sendable {
             let others = await service.questions.otherNodes().filter { !stopping.contains($0.member.identity.id) }
             if others.isEmpty { break }
             stopping.formUnion(await send(drainRequest, to: DrainTargets(others: others, includesSelf: false), service))
-            // Time for the news of a machine that joined through one of them.
+            // Gives gossip time to report a machine that joined through one of them.
             guard (try? await Task.sleep(for: Self.tick)) != nil else { return }
         }
         _ = await send(drainRequest, to: DrainTargets(others: [], includesSelf: true), service)
     }
 
-    /// Returns the nodes that accepted the order.
+    /// Sends a drain request to the targets, and returns the nodes that accepted it.
     private func send(_ drainRequest: Ocr_V1_DrainRequest, to targets: DrainTargets, _ service: AdminService) async
         -> [NodeID]
     {

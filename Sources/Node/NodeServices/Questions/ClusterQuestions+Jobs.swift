@@ -223,7 +223,7 @@ extension ClusterQuestions {
         return shown
     }
 
-    /// Copies of a job with equal values of this are equal; the greatest is the newest.
+    /// Orders the replicas of a job: the greatest key is the newest, and replicas with equal keys are equal.
     private static func sortKey(_ detail: Ocr_V1_JobDetail) -> [UInt32] {
         let outcome = Outcome(name: detail.line.outcome)?.rawValue ?? 0
         return [detail.line.epoch, UInt32(outcome), detail.line.attempts]

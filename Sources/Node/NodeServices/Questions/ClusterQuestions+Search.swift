@@ -21,7 +21,7 @@ extension ClusterQuestions {
         var summary: Ocr_V1_SearchSummary?
     }
 
-    /// What comes from one of them, by its number.
+    /// Indexing progress or the final answer from one node of a search, which is identified by its index.
     private enum SearchEvent: Sendable {
         case indexing(node: Int, missing: UInt64)
         case end(node: Int, SearchPart)
@@ -127,7 +127,7 @@ extension ClusterQuestions {
         return pages.isEmpty ? [hit] : pages
     }
 
-    /// Moves the hits of each file to the place of its best one at the same distance.
+    /// Moves the hits of each file to the position of its best hit at the same distance.
     private static func byFile(_ hits: ArraySlice<Ocr_V1_SearchHit>) -> [Ocr_V1_SearchHit] {
         let files = hits.map {
             [UInt8(clamping: $0.distance)] + FileFilter.position(source: $0.source, batch: $0.batch)
@@ -153,7 +153,7 @@ extension ClusterQuestions {
                 var part = request
                 part.shards = shards.words
                 group.addTask { [part] in
-                    // However it ends, nobody may wait for news that do not come.
+                    // Always report an end, so that the loop below never waits for an event that does not come.
                     defer { maker.yield(.end(node: index, SearchPart())) }
                     let list = Mutex(SearchPart())
                     let receive: @Sendable (Ocr_V1_SearchHit) async throws -> Void = { hit in
@@ -183,7 +183,7 @@ extension ClusterQuestions {
             for await item in changes {
                 switch item {
                 case .end(let node, let list):
-                    // The first news of an end are those that count.
+                    // Only a node's first end event counts.
                     if open.remove(node) != nil { lists[node] = list }
                     missing[node] = 0
                 case .indexing(let node, let count): missing[node] = min(count, UInt64(UInt32.max))

@@ -72,7 +72,7 @@ extension ClusterQuestions {
         }
         work.deferred = reports.reduce(0) { $0 + $1.work.deferred }
         work.unreachable = survey.unreachable
-        // What a second pass reads as poorly is told with the first one.
+        // The low-confidence pages of a second pass are counted with its first pass.
         let unknownConfidence = batches.filter { $0.improves == nil }.compactMap { survey.lowConfidencePages[$0.id] }
         if !unknownConfidence.isEmpty || batches.isEmpty { work.poorPages = UInt64(unknownConfidence.reduce(0, +)) }
         work.poorPagesComplete = survey.hasLowConfidenceCounts
@@ -88,7 +88,8 @@ extension ClusterQuestions {
         return work
     }
 
-    /// What the machines have cost, are costing and will cost at this pace. Nothing where none has a price.
+    /// What the machines have cost, are costing and will cost at the current throughput. Adds nothing if none has a
+    /// price.
     private func addCosts(_ survey: ClusterSurvey, to work: inout Ocr_V1_WorkStatus) {
         for report in survey.nodes.values {
             for cost in report.costs {
@@ -123,7 +124,7 @@ extension ClusterQuestions {
         return response
     }
 
-    /// The figures of one batch, and how its sink does.
+    /// The statistics of one batch, and the state of its sink.
     static func status(of batch: Batch, _ survey: ClusterSurvey) -> Ocr_V1_BatchStatus {
         var status = status(of: batch.id, survey)
         status.completeness = survey.completenessStatus(of: [batch.id])
@@ -137,7 +138,7 @@ extension ClusterQuestions {
         return status
     }
 
-    /// The figures of one batch.
+    /// The statistics of one batch.
     static func status(of id: BatchID, _ survey: ClusterSurvey) -> Ocr_V1_BatchStatus {
         let counts = survey.counts[id] ?? OutcomeCounts()
         let running = survey.running(id)
@@ -156,7 +157,7 @@ extension ClusterQuestions {
         return status
     }
 
-    /// The shortest and the longest pause between two looks at a ledger that nobody shares.
+    /// The shortest and the longest pause between two polls of a node that is alone.
     private static let localPollInterval = WaitInterval.shortest
     private static let longestPollInterval = WaitInterval.longestInSmallCluster
 
@@ -182,8 +183,8 @@ extension ClusterQuestions {
             let survey = try await survey()
             var progress = try await progress(survey, name)
             let isShared = survey.members.count { $0.status != .left } > 1
-            // A job that ended between two answers of one look may be done at its primary and owed by the one that ran
-            // it, who was asked before: the second look sees it.
+            // A job that ended between two answers of one survey may be done at its primary and still owed by the node
+            // that ran it, which was asked earlier. The second survey sees it.
             let isFinished = progress.finished
             progress.finished = isFinished && (wasFinished || !isShared)
             wasFinished = isFinished
@@ -206,7 +207,7 @@ extension ClusterQuestions {
                 nodeCount: survey.members.count { $0.status != .left }, waited: .now - begin,
                 remaining: progress.hasEtaSeconds ? .seconds(min(progress.etaSeconds, 86_400)) : nil)
             try await Task.sleep(for: isFinished ? Self.localPollInterval : pause)
-            // A node alone has no news while nothing begins or ends.
+            // A node that is alone has nothing new to report until a job starts or ends.
             let idle = ContinuousClock.now
             while !isShared, progress.pending + progress.running > 0, OwnWork(loop.snapshot) == seen,
                 ContinuousClock.now - idle < Self.longestPollInterval
@@ -216,7 +217,7 @@ extension ClusterQuestions {
         }
     }
 
-    /// What of a node's work shows in the progress of its batches. Reading it costs a hundredth of a look.
+    /// The part of a node's work that shows in the progress of its batches. Reading it costs a hundredth of a survey.
     private struct OwnWork: Equatable {
         let counters: CoordinatorCounters?
         let running: [BatchID: Int]?
@@ -304,7 +305,7 @@ extension ClusterQuestions {
         return problems.prefix(nodeProblemLimit).map(\.sentence)
     }
 
-    /// The place that keeps most jobs waiting by bringing no files, and what it said; empty where none does.
+    /// The error of the origin that keeps the most jobs waiting for their files; empty if there is none.
     private static func obstacle(_ survey: ClusterSurvey) -> String {
         let waits = survey.nodes.values.flatMap(\.node.waits).filter { $0.kind == "place" && $0.seconds >= shortWait }
         guard let worst = waits.max(by: { ($0.jobs, $1.what) < ($1.jobs, $0.what) }) else { return "" }
@@ -322,7 +323,7 @@ extension ClusterQuestions {
         return ""
     }
 
-    /// A place that has not answered for less is not worth a word.
+    /// An origin that has been failing for fewer seconds than this is not reported.
     private static let shortWait = 10.0
 
     /// All batches, and how they do.

@@ -1,5 +1,5 @@
-// What every node knows, put together: each is asked for its own figures and for the jobs of the shards that fall to it,
-// so that every job is counted exactly once (ARCHITECTURE.md#cluster-wide-queries).
+// Combines what every node knows: each is asked for its own metrics and for the jobs of the shards that fall to it, so
+// that every job is counted exactly once (ARCHITECTURE.md#cluster-wide-queries).
 //
 // One round of calls is enough while everybody agrees: each node is asked for the shards of which it is primary as far as
 // this one knows. Where the answers say otherwise, those whose shards are others are asked again.
@@ -18,7 +18,7 @@ import Wire
 /// The answers of the members, and what they add up to.
 package struct ClusterSurvey: Sendable {
     var members: [MemberView]
-    /// The members' own figures; none of those that did not answer in time.
+    /// Each member's own metrics. Members that did not answer in time are absent.
     package var nodes: [NodeID: Ocr_V1_ReportResponse]
     /// Who answers for which shard; after a survey with their counts.
     var choice: ShardChoice
@@ -28,16 +28,16 @@ package struct ClusterSurvey: Sendable {
     package var running: [BatchID: Int] = [:]
     /// Records that any node still owes to another.
     var owed: [BatchID: Int] = [:]
-    /// Jobs of the chosen shards that have ended and are not in the sinks of their batches.
+    /// The number of jobs in the chosen shards that have ended but are not yet in their sink, by batch.
     var undelivered: [BatchID: Int] = [:]
     /// Of the done jobs of the chosen shards those of which a little is lost.
     package var damaged: [BatchID: Int] = [:]
-    /// Poor pages of the chosen shards by batch; none of nodes that do not tell.
+    /// The number of low-confidence pages in the chosen shards, by batch. Omits nodes that do not report it.
     package var lowConfidencePages: [BatchID: Int] = [:]
     /// Files and pages of the chosen shards by batch.
     var files: [BatchID: ReportedSum] = [:]
     var pages: [BatchID: ReportedSum] = [:]
-    /// What keeps a node from writing to the sink of a batch: "NAME: …", of the first by name.
+    /// Why a node cannot write to a batch's sink, as "node NAME: …", from the first such node by name.
     var sinkProblems: [BatchID: String] = [:]
     package var now: Instant
     /// What decides the completeness of each batch that any node knows to be live (ClusterSurvey+Completeness).
@@ -48,14 +48,14 @@ package struct ClusterSurvey: Sendable {
     var waivers: [BatchID: Inventory] = [:]
     /// The keys of each batch's jobs, without those that a node of a release before 0.2 answered for.
     var held: [BatchID: KeyTally] = [:]
-    /// Of the same batches: how their repairs stand.
+    /// The status of the repair of each batch that has lost jobs.
     var repairs: [BatchID: RepairStatus] = [:]
     /// The boot of each live member.
     var boots: [NodeID: Boot] = [:]
     /// Names that several live batches have.
     var twinNames: Set<String> = []
 
-    /// `lowConfidencePages` has those of every result.
+    /// Whether `lowConfidencePages` covers every result in the cluster.
     var hasLowConfidenceCounts: Bool { coversAllShards && nodes.values.allSatisfy(\.poorPagesComplete) }
 
     package var total: OutcomeCounts { counts.values.reduce(into: OutcomeCounts()) { $0 += $1 } }
@@ -114,6 +114,7 @@ package struct ClusterSurvey: Sendable {
         members.first { $0.identity.id == id }?.facts.name ?? String(id.description.prefix(8))
     }
 
+    /// Fills `sinkProblems` from the nodes' reports.
     fileprivate mutating func noteSinkProblems() {
         let reports = nodes.values.sorted { $0.node.name < $1.node.name }
         for report in reports {
@@ -176,11 +177,11 @@ extension ShardReport {
 }
 
 extension ClusterQuestions {
-    /// How long one member may take to answer before the figures go without it, and say so.
+    /// How long a member may take to report before the survey omits it, and says so.
     static let reportTimeout = Duration.seconds(2)
-    /// The same for a member that is unlikely to answer, and whose shards others answer for.
+    /// The report timeout for a member that is unlikely to answer, and whose shards other members cover.
     private static let shortTimeout = Duration.milliseconds(500)
-    /// Added for each member asked: the first survey makes a TLS handshake with all of them at once.
+    /// Added to `reportTimeout` for each member asked: the first survey makes a TLS handshake with all of them at once.
     private static let reportTimeoutPerMember: Duration = .milliseconds(20)
 
     /// Asks every present member once. Only what this node itself cannot read is an error.
@@ -220,7 +221,7 @@ extension ClusterQuestions {
                 survey.add(report.batchReports, countsOnly: false)
                 continue
             }
-            // Its figures of running jobs and debts count all the same.
+            // Its counts of running and owed jobs still apply.
             var rest = report.batchReports
             for index in rest.indices {
                 rest[index].counts.clearOutcomes()

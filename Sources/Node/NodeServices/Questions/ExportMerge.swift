@@ -56,7 +56,7 @@ struct ExportMerge {
     }
 }
 
-/// `ExportPosition`, as a row tells it.
+/// The key by which export rows are merged: source, page range and job. It is a row's form of `ExportPosition`.
 struct ExportSortKey: Comparable {
     /// As it is sorted.
     let source: SourceReference

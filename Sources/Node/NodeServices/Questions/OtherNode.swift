@@ -16,6 +16,7 @@ struct OtherNode: Sendable {
 
     /// Longest silence of a node that answers with a stream.
     static let silence = Duration.seconds(60)
+    /// How long a call to another node may take, unless the caller sets a timeout.
     static let defaultTimeout = Duration.seconds(10)
 
     var name: String { member.facts.name }
@@ -98,7 +99,7 @@ struct NamedNode: Hashable, Sendable {
         let wanted = text.lowercased()
         var found = nodes.filter { $0.id == wanted }
         if found.isEmpty { found = nodes.filter { $0.name == text } }
-        // A machine that was made anew has the name of the one that is gone.
+        // A recreated machine has the same name as the one that is gone.
         if found.count > 1, found.contains(where: \.isPresent) { found = found.filter(\.isPresent) }
         if found.isEmpty, !wanted.isEmpty { found = nodes.filter { $0.id.hasPrefix(wanted) } }
         guard let node = found.first else {

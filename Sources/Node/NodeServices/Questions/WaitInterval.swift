@@ -3,7 +3,7 @@
 // A survey asks every node. Far from the end of a batch, surveys are therefore spaced so that the whole cluster answers about
 // ten requests a second, whatever its size. They become frequent again as the estimated end approaches.
 
-/// The pause between two surveys of `wait`.
+/// Computes the pause between two surveys of `wait` from the cluster's size and the estimated time remaining.
 enum WaitInterval {
     static let shortest: Duration = .milliseconds(50)
     static let longestInSmallCluster: Duration = .milliseconds(500)

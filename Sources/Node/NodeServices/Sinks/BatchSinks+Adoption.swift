@@ -16,7 +16,7 @@ import Wire
 struct AdoptedChunk: Sendable {
     /// In the order of the chunk, each with the record that the sink has of it.
     var entries: [Submission]
-    /// Those whose end the sink has, for the source as it is now.
+    /// The number of entries that the sink already has as ended, for the current version of their source.
     var deliveredCount = 0
 }
 
@@ -63,7 +63,7 @@ extension BatchSinks {
         return adoptions
     }
 
-    /// Gives the batch's fallback engine the adopted pages that were still waiting for it (Coordinator+Doubtful).
+    /// Gives the batch's fallback engine the adopted pages that were still waiting for it (Coordinator+Fallback).
     func admitToReader(_ jobs: [JobSpecification], of batch: Batch) async throws {
         guard let reader = batch.profile.reader else { return }
         let readable = jobs.filter { mayRead($0.language, reader) }

@@ -48,8 +48,8 @@ extension BatchSinks {
     /// The record among a batch's submissions that changes with each reopening.
     private static let reopeningID: UInt64 = InventoryHash.of(Array("reopening".utf8))
 
-    /// Opens the sink of a batch that has got work without a new submission: an order, a second pass, a watch, or a chunk
-    /// of `submit --watch -`.
+    /// Opens the sink of a batch that has got work without a new submission: from a job command such as `retry`, a
+    /// second pass, a watch, or a chunk of `submit --watch -`.
     ///
     /// - Parameter waits: whether the other nodes know of it when this returns.
     func reopenSink(of id: BatchID, waits: Bool = true) async throws {

@@ -1,5 +1,5 @@
 // Makes a batch and its sink agree (docs/internals/completeness.md#the-journal-of-a-sink): the cluster gets the jobs that
-// only the sink has, and the sink the results that it has lost and the orders that it has not seen.
+// only the sink has, and the sink the results that it has lost and the job commands that it has not seen.
 
 import ClusterModel
 import Coordination
@@ -15,7 +15,8 @@ import Wire
 extension BatchSinks {
     /// Jobs that are repeated or restored from one list in memory. The next attempt to close the sink finds the others.
     private static let repeatedLimit: Int = 200_000
-    /// Records of one journal file with orders. The longest names keep it below `SegmentSummary.byteLimit`.
+    /// The most records of job commands in one journal file. Even with the longest names, the file stays below
+    /// `SegmentSummary.byteLimit`.
     private static let commandChunkCount: Int = 5_000
 
     /// Called when a batch has finished and its sink does not have the same jobs. Returns why the sink cannot be closed yet.
@@ -150,8 +151,9 @@ extension BatchSinks {
 
     // MARK: From the cluster to the journal
 
-    /// Adds the effect of `cancel`, `retry` or `relabel` to the journals, so that it outlives the jobs' replicas. The order
-    /// holds without that, because an operator must be able to cancel jobs while their sink is down.
+    /// Adds the effect of `cancel`, `retry` or `relabel` to the sinks' journals, so that it outlives the jobs'
+    /// replicas. The command takes effect even if this fails, because an operator must be able to cancel jobs while
+    /// their sink is down.
     ///
     /// - Returns: a warning for each sink that has not recorded it.
     func journalJobCommands(for selection: ClusterModel.Operation.Selection) async throws -> [String] {

@@ -104,7 +104,7 @@ extension BatchSinks {
 }
 
 extension JobResult {
-    /// Gives a remainder the texts and outputs of its line, if that is among these.
+    /// Fills in a stub's texts and outputs from its sink line, if `lines` has it.
     fileprivate mutating func complete(from lines: [Bits128: JobResult]) {
         guard let digest = wholeDigest, let line = lines[digest], line.pages.count == pages.count else { return }
         for index in pages.indices { pages[index].text = line.pages[index].text }

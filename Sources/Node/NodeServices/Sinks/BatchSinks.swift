@@ -117,7 +117,7 @@ package struct BatchSinks: ClusterUser {
         try await storage.write(SinkInventory.name, none.json)
     }
 
-    /// Throws unless a new batch may continue the jobs that a place has.
+    /// Throws unless a new batch may continue the jobs that `storage` holds.
     private func checkTakeOver(of storage: any SinkStorage, _ found: SinkLabel, _ draft: BatchDraft) async throws {
         var differences = found.differences(from: draft.profile, language: draft.language)
         if differences.isEmpty, found.options == nil {

@@ -48,7 +48,7 @@ struct SinkFolder: SinkStorage {
     func names(_ body: ([String]) async throws -> Void) async throws {
         let path = path
         let names: [String] = try await queue.run { () throws(SinkError) in
-            // As in a bucket, the place of a batch that has not begun is empty.
+            // As in a bucket, the folder of a batch that has not begun counts as empty.
             let isUnused = access(path, F_OK) != 0 && errno == ENOENT && access(Self.parent(of: path), F_OK) == 0
             return isUnused ? [] : try Self.entries(of: path)
         }

@@ -52,7 +52,7 @@ package actor SinkIndexes {
         try? FileManager.default.removeItem(atPath: directory)
     }
 
-    /// What the place of a batch holds.
+    /// What a batch's folder or prefix in a sink holds.
     ///
     /// - Parameter isFresh: whether every segment that exists now must be in it. Otherwise it may be some seconds old.
     func contents(of storage: any SinkStorage, isFresh: Bool) async throws -> SinkContents {

@@ -1,7 +1,7 @@
-// Writes the finished PDFs of a batch with `pdf-layer` to its sink (docs/guides/sinks.md#pdfs).
+// Writes the searchable PDFs of a batch with `pdf-layer` to its sink (docs/guides/sinks.md#pdfs).
 //
-// The parts of a long file belong to different nodes. Each stores its result in `layers/` and then looks for the others, so
-// the last of them finds all, and owes the PDF until it is written.
+// The parts of a split file belong to different nodes. Each node stores its part's result in `layers/` and then checks
+// for the other parts. The last node therefore finds them all, and is responsible for the PDF until it is written.
 
 import ClusterModel
 import ImageSources
@@ -15,7 +15,7 @@ import SystemSupport
 import Wire
 import WorkerPool
 
-/// Makes them for one node.
+/// Assembles searchable PDFs from original files and their text layers, and writes them to the sinks of their batches.
 package struct SinkPDFWriter: Sendable {
     private typealias Layer = (pages: PageRange, result: JobResult)
 

@@ -15,6 +15,7 @@ struct SinkPrefix: SinkStorage {
 
     var text: String { location.source.text }
 
+    /// The bucket and key of the object with this name under the prefix.
     private func objectLocation(_ name: String) -> S3Location {
         let slash = location.key.isEmpty ? [] : [UInt8(ascii: "/")]
         return location.with(key: location.key + slash + Array(name.utf8))
@@ -42,7 +43,7 @@ struct SinkPrefix: SinkStorage {
             }
             guard let key = found.objects.first?.key.dropFirst(base.key.count) else { break }
             let name = key.prefix { $0 != UInt8(ascii: "/") }
-            // "0" follows "/": what begins with it comes behind everything in the place.
+            // "0" follows "/", so a key that continues with it sorts after everything under the child prefix.
             after = base.key + name + (name.count < key.count ? [UInt8(ascii: "0")] : [])
             if name.count < key.count { names.append(String(decoding: name, as: UTF8.self)) }
         }

@@ -1,5 +1,5 @@
-// Where the results of a batch go: a folder that every node sees, or a prefix of a store. Both look the same from here:
-// files with names, in a place for each batch, that are written once and whole.
+// Where the results of a batch go: a folder that every node sees, or a prefix in an object store. Both have the same
+// interface: named files, in one location for each batch, that are written once and atomically.
 
 import ClusterModel
 import ImageSources
@@ -9,13 +9,13 @@ import Results
 /// Why a sink does not take or give something.
 package typealias SinkError = Complaint<Sink>
 
-/// The place of one batch in a sink, or a sink itself. Calls wait; none holds up the cooperative pool.
+/// A sink's root, or one batch's folder or prefix in it. Calls suspend; none blocks the cooperative pool.
 package protocol SinkStorage: Sendable {
     /// As users write it.
     var text: String { get }
-    /// The place below with a name.
+    /// The subfolder or child prefix with this name.
     func child(_ name: String) throws(SinkError) -> any SinkStorage
-    /// Names of places below that have results, in byte order, at most `limit`.
+    /// The names of the children that have results, in byte order; at most `limit`.
     func children(limit: Int) async throws(SinkError) -> [String]
     /// Gives the names of the files here, some at a time.
     func names(_ body: ([String]) async throws -> Void) async throws
@@ -28,13 +28,13 @@ package protocol SinkStorage: Sendable {
     /// The same of a file of any size in folders below, which replaces one of its name. Throws `Failure` for a name that
     /// the sink will never take, and otherwise `SinkError`.
     func write(_ components: [[UInt8]], from file: OpenFile) async throws
-    /// Makes the place of a batch, with its label. Where a sink must be seen by every node, a segment is written only where
-    /// the label is seen.
+    /// Creates a batch's location with its label. Where a sink must be visible to every node, a node writes a segment
+    /// only if it sees the label.
     func begin(_ label: [UInt8], name: String) async throws(SinkError)
 }
 
 extension SinkStorage {
-    /// The label of the batch whose place this is; nil where there is none.
+    /// The label of the batch that is stored here; nil if there is none.
     package func label() async throws(SinkError) -> SinkLabel? {
         guard let json = try await contents(SinkLabel.name, limit: SinkLabel.byteLimit) else { return nil }
         guard let label = SinkLabel(json: json) else {

@@ -1,4 +1,4 @@
-// One pass over the PDFs that unsunk records owe. Its fate is that of each file: one that fails holds up no other.
+// One pass over the pending PDFs of undelivered records. Each file succeeds or fails alone, and holds up no other.
 
 import ClusterModel
 import Ledger

@@ -24,7 +24,7 @@ extension SinkWriter {
         var damage: String?
     }
 
-    /// Writes the unsunk records of some shards. Returns why some are left.
+    /// Writes the undelivered records of some shards to the batch's sink. Returns why some are left.
     func writeText(_ batch: Batch, _ shards: ShardSet) async -> String? {
         guard let sink = batch.sink else { return nil }
         var problem: String?
@@ -61,7 +61,7 @@ extension SinkWriter {
         return problem
     }
 
-    /// Reads the next unsunk records, until there are enough for a segment. Blocks.
+    /// Reads the next undelivered records, until there are enough for a segment. Blocks.
     private func makeSegment(_ batch: Batch, _ shards: ShardSet, afterSequence: Int64) throws -> Segment {
         var segment = Segment()
         let writer = try SegmentWriter()
@@ -80,7 +80,7 @@ extension SinkWriter {
                 segment.seen.append(listed.stamp)
                 if withTracker(of: batch, { $0.step(for: listed.stamp) }) == .wait { continue }
             }
-            // One that is gone or was retried since is not unsunk any more.
+            // A record that was removed or retried since the listing no longer awaits delivery.
             guard let entry = try reader.records(at: [sequence]).first, entry.record.outcome != .pending else {
                 continue
             }
@@ -103,7 +103,7 @@ extension SinkWriter {
                     SinkEntry(kind: .pdfDelivered, record: record, stub: entry.result.flatMap(ResultCodec.stub)))
                 segment.delivered.append(stamp)
             case .write(let isOwed):
-                // A remainder says by itself that some sink has the whole: what it adds to that is written.
+                // A stub implies that some sink has the whole result, so only what it adds to that is written.
                 let lineCount = writer.lineCount
                 try writer.add(SegmentRecord(record, result, node: result.map { nodeName($0.node) }))
                 if writer.lineCount > lineCount {

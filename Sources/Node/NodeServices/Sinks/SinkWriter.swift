@@ -1,6 +1,6 @@
-// Carries out the orders of `DeliveryPlanner`: writes what has ended to the sinks of its batches (docs/guides/sinks.md).
+// Performs the tasks of `DeliveryPlanner`: writes ended jobs to the sinks of their batches (docs/guides/sinks.md).
 //
-//     unsunk ──segment, and PDF if it has one──▶ durable in the sink ──the core is told──▶ sunk
+//     undelivered ──segment, and PDF if it has one──▶ durable in the sink ──the core is told──▶ delivered
 //
 // Invariants:
 // - The core hears of a record only after the sink has all of it. A node that dies between the two writes it again: a record
@@ -36,8 +36,9 @@ package final class SinkWriter: Sendable {
         var flushEnd: AsyncStream<Void>.Continuation?
     }
 
+    /// The shortest pause between two polls for undelivered records.
     private static let pollInterval = Duration.milliseconds(250)
-    /// Looking takes time with what is unsunk: it gets a twentieth of it at most.
+    /// A poll costs more the more records are undelivered, so the writer rests this many times as long as it took.
     static let restFactor = 20
     /// How long the workers for PDFs stay after the last delivery.
     private static let workerLife: Duration = .seconds(30)
@@ -94,8 +95,8 @@ package final class SinkWriter: Sendable {
         await flush()
     }
 
-    /// Writes all unsunk records of this node, which is ending; nothing is written by itself afterwards. What a sink does not
-    /// take in time stays in the ledger. All calls share one deadline.
+    /// Writes all undelivered records when the node shuts down; nothing is written automatically afterwards. What a
+    /// sink does not accept in time stays in the ledger. All calls share one deadline.
     package func flush() async {
         let left = Duration.seconds(departure.remainingSeconds ?? 0)
         let (ended, end) = AsyncStream<Void>.makeStream()
@@ -147,10 +148,10 @@ package final class SinkWriter: Sendable {
         }
     }
 
-    /// What keeps the results of batches from their sinks now.
+    /// The problem that currently keeps each batch's results from reaching its sink.
     package var problems: [BatchID: String] { state.withLock { $0.planner.problemsByBatch } }
 
-    /// Starts the orders that are due. Returns whether anything is unsunk.
+    /// Starts the delivery tasks that are due. Returns whether any record is undelivered.
     private func poll(_ pdfWriter: SinkPDFWriter) async -> Bool {
         guard let snapshot = loop.snapshot else { return false }
         var waiting: [UndeliveredBatch] = []
@@ -192,7 +193,7 @@ package final class SinkWriter: Sendable {
         }
     }
 
-    /// Reads or changes how far the PDFs of a batch are.
+    /// Reads or changes a batch's `PDFDeliveryTracker` under the lock.
     func withTracker<Value: Sendable>(of batch: Batch, _ body: (inout PDFDeliveryTracker) -> Value) -> Value {
         state.withLock { body(&$0.planner[batch.id]) }
     }

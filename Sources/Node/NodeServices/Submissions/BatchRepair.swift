@@ -53,7 +53,7 @@ extension Ocr_V1_SubmitRecipe {
     var needsOrigin: Bool { isListable && (hasPaths || hasManifest) }
 }
 
-/// The repair of a batch that is short, as a survey has found it.
+/// The progress of the repair of a batch that has lost jobs, as a survey found it.
 struct RepairStatus: Sendable {
     let stage: BatchRepair
     /// Empty unless a repair has seen this loss.
@@ -63,7 +63,7 @@ struct RepairStatus: Sendable {
 }
 
 extension ClusterQuestions {
-    /// How the repair of a short batch stands.
+    /// The status of the repair of a batch that has lost jobs.
     /// - Parameter isOpen: the survey has seen the repair running. If it has ended since, `waivers` is out of date.
     func repairStatus(
         of batch: BatchID, waivers: ClusterModel.Inventory, isOpen: Bool

@@ -11,7 +11,7 @@ import Wire
 
 /// Lists prefixes and submits their images.
 actor PrefixListing {
-    /// What a listing acts on.
+    /// What a `PrefixListing` needs from its node to list objects, submit them and save checkpoints.
     struct Dependencies: Sendable {
         let lister: @Sendable (S3Location) -> any PrefixLister
         /// Admits at most `Limits.submissionChunkCount` entries.

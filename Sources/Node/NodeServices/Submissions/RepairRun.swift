@@ -1,5 +1,6 @@
-// One node's turn at restoring the lost jobs of a batch. Everything goes through normal admission, so results and orders
-// that are in the batch's sink are adopted. The sink also restores the jobs whose sources can no longer be listed.
+// One node's turn at restoring the lost jobs of a batch. Everything goes through normal admission, so results and job
+// commands that are in the batch's sink are adopted. The sink also restores the jobs whose sources can no longer be
+// listed.
 //
 // Invariant: a waiver is announced only for jobs that are proven to exist again: files by the checksum of their keys, parts
 // because the parts of every finished first part were checked. Waivers date from before the pass, so they cannot cover a

@@ -128,7 +128,8 @@ final class SubmissionTasks: Sendable {
         }
     }
 
-    /// Does what is due. Reads nothing while the inventories and the members stay the same.
+    /// Starts and stops the listings, repairs and audits that are due. Reads nothing while the inventories and the
+    /// members stay the same.
     func poll(_ snapshot: CoordinatorSnapshot, _ admissions: Admissions) {
         let now = ContinuousClock.now
         let isDue = state.withLock { state in

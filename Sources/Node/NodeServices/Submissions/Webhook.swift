@@ -38,7 +38,7 @@ package struct DueWebhook: Hashable, Sendable {
         return "msg_\(String(hash, radix: 16))_\(record.run)"
     }
 
-    /// This node's place in the order in which the serving nodes deliver it; nil if it is not serving.
+    /// This node's position in the order in which the serving nodes deliver the webhook; nil if it is not serving.
     package func rank(_ webhooks: Webhooks) -> Int? {
         let own: NodeAnswers = webhooks.changes.own
         return DutyPolicy.rank(

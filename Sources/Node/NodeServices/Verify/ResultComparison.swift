@@ -22,13 +22,13 @@ struct ResultComparison: Hashable, Sendable {
         case text
         /// The text is the same, how sure the engine is of it is not.
         case confidence
-        /// Number of words, size, resolution, rotation of a page.
+        /// A page's word count, size, resolution or rotation differs.
         case metrics = "figures"
-        /// hOCR, PDF, …; text and figures are the same.
+        /// hOCR, PDF, …; text and metrics are the same.
         case outputs
         /// Only the names of what made them.
         case nothing
-        /// The figures are the same; the text of one is in the sink of its batch.
+        /// The metrics are the same; the text of one result is in the sink of its batch.
         case unknown
     }
 

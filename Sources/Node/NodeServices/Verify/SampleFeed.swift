@@ -13,7 +13,7 @@ struct SamplePage: Sendable {
 }
 
 struct SampleFeed: Sendable {
-    /// Asks a node for its next jobs behind a place; nil: from the first.
+    /// Asks a node for its next jobs after a rank, or with nil for its first jobs.
     typealias Fetch = @Sendable (SampleRank?) async throws -> SamplePage
 
     private struct Part: Sendable {

@@ -21,8 +21,8 @@ struct Verifier: Sendable {
         (LanguageSpecification.names(in: language) ?? []).allSatisfy { report.languages.contains($0) }
     }
 
-    /// Who may look at a job: others than the node that recognised it, those that have its models if there are any; that
-    /// node itself where there is no other.
+    /// The nodes that may verify a job: those that did not recognise it, limited to those with its models if there are
+    /// any. If there is no other node, the one that recognised it.
     static func candidates(_ verifiers: [Verifier], for language: String, recognisedBy node: NodeID) -> [Verifier] {
         let others = verifiers.filter { $0.id != node }
         let able = others.filter { $0.has(language) }

@@ -45,9 +45,9 @@ struct VerifyRun: Sendable {
     /// Results that differ are compared one at a time: with their outputs they may be large.
     private let comparisons = BlockingQueue("verify-compare")
 
-    /// How long a node may look for its next jobs of the sample.
+    /// How long a node may take to find its next jobs for the sample.
     private static let sampleTimeout = Duration.seconds(600)
-    /// Times that the sample is taken up anew because a node did not answer.
+    /// How many times the sample is restarted because a node did not answer.
     private static let feedAttemptCount = 3
 
     /// - Parameters:
@@ -66,7 +66,7 @@ struct VerifyRun: Sendable {
 
     // MARK: The sample
 
-    /// Looks at so many jobs, or all that there are, and tells each as soon as it has ended.
+    /// Verifies the requested number of jobs, or all if there are fewer, and reports each as soon as it has ended.
     func run(
         _ wanted: Int, _ write: (Ocr_V1_VerifiedJob) async throws -> Void
     ) async throws -> Ocr_V1_VerifySummary {
@@ -200,7 +200,7 @@ struct VerifyRun: Sendable {
             let first = try ResultCodec.decode(body)
             return (first, ResultCodec.digest(of: first))
         }
-        // The queue had it recognised anew meanwhile.
+        // The queue has had the job recognised again meanwhile.
         guard digest != stored.digest else { return answer.end(.equal) }
         let sets = (first: survey.nodes[first.node]?.node.knownInstructionSet, second: verifier.instructionSet)
         let comparison = await comparisons.run { ResultComparison(first, second, instructionSets: sets) }

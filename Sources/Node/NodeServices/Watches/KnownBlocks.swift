@@ -1,7 +1,8 @@
 // What of a listing is known to be submitted, in a few bytes for each some hundred keys.
 //
-// The listing is cut into blocks behind keys whose hash says so, wherever they stand: a key that comes changes the block
-// that it falls into and no other. Of each block that is safe its digest is remembered. So a look at millions of keys of
+// The listing is cut into blocks after keys that are chosen by their hash, not their position, so a new key changes
+// only the block that it falls into. The digest of each safely submitted block is remembered. A scan of millions of
+// known keys therefore submits nothing, and one new key is submitted with a few hundred known ones.
 // which none is new submits nothing, and one at a prefix with a new key some hundred that are known and one that is new.
 
 import ClusterModel
@@ -22,7 +23,7 @@ struct KnownBlocks: Sendable {
     private var seen: Set<Int> = []
     private var block: [Entry] = []
 
-    /// Begins a look at all of the listing.
+    /// Begins a full scan of the listing.
     mutating func begin() {
         seen = []
         block = []
@@ -52,7 +53,7 @@ struct KnownBlocks: Sendable {
     /// A block that was given out is safe.
     mutating func note(safe block: [Entry]) { seen.insert(Self.digest(block)) }
 
-    /// The look is over: what is not in the listing any more is forgotten.
+    /// Ends the scan, and forgets the blocks that are no longer in the listing.
     mutating func finish() {
         known = seen
         seen = []

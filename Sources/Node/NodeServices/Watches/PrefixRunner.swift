@@ -1,12 +1,12 @@
-// A watch of a prefix of an object store: looks, and where there is a queue, messages between them
+// Watches a prefix in an object store by scanning it and, if there is a queue, by reading event messages between scans
 // (docs/guides/watch-folders.md).
 //
-// A complete look lists every key. Between two of them the end of the listing is looked at, behind the last key that was
-// seen: one request, which finds what is named by date or number. The pause between complete looks grows while they find
-// nothing, and is never shorter than some times what a look takes.
+// A full scan lists every key. Between full scans, a tail scan lists the keys after the last one seen: one request,
+// which finds objects that are named by date or number. The pause between full scans grows while they find nothing, and
+// is never shorter than a multiple of a scan's duration.
 //
-// Invariants: a message is deleted only after what it tells of is safe, and what is submitted for it is the object that is
-// there now, not the one that it tells of. What no message told of is found by a look.
+// Invariants: a message is deleted only after its objects are safely submitted, and what is submitted is the object
+// that exists now, not the version that the message describes. A scan finds any object that no message announced.
 
 import ClusterModel
 import FoundationEssentials
@@ -47,7 +47,7 @@ struct StorePrefix: PrefixLister {
     }
 }
 
-/// When the next complete look is due.
+/// Decides when the next full scan of a watched prefix is due. It backs off while scans find nothing new.
 struct ScanScheduler: Sendable {
     private static let restFactor = 10
     private static let growthLimit = 120
@@ -57,9 +57,9 @@ struct ScanScheduler: Sendable {
 
     init(interval: Duration) { self.interval = interval }
 
-    /// The pause after a complete look that took so long.
+    /// The pause after a full scan that took `duration` and listed `pages` pages.
     mutating func pause(afterScan duration: Duration, pages: Int, foundNew: Bool) -> Duration {
-        // A listing of one page costs as much as a look at its end.
+        // A listing of one page costs as much as a tail scan.
         growth = foundNew || pages <= 1 ? 1 : min(growth * 2, Self.growthLimit)
         return max(interval * growth, duration * Self.restFactor)
     }
@@ -76,7 +76,7 @@ final class PrefixRunner: WatchRunner {
     private let state = Mutex(WatchMetrics())
     private let tasks = Mutex<[Task<Void, Never>]>([])
 
-    /// After a failed look or question.
+    /// The pause after a failed scan or request.
     private static let retryPause = Duration.seconds(5)
 
     init(
@@ -102,8 +102,9 @@ final class PrefixRunner: WatchRunner {
 
     func stop() { for task in tasks.withLock({ $0 }) { task.cancel() } }
 
-    // MARK: Looks
+    // MARK: Scans
 
+    /// Runs full scans when they are due, and tail scans between them, until the task is cancelled.
     private func runScans() async {
         let interval = Duration.seconds(Int(watch.intervalSeconds))
         var pacing = ScanScheduler(interval: interval)
@@ -138,6 +139,7 @@ final class PrefixRunner: WatchRunner {
         }
     }
 
+    /// The outcome of one full scan of the prefix.
     private struct ScanResult {
         var pages = 0
         var lastKey: [UInt8]?
@@ -185,7 +187,7 @@ final class PrefixRunner: WatchRunner {
         if isSafe { blocks.note(safe: block) } else { scan.isSafe = false }
     }
 
-    /// Looks behind a key; returns the last one that is there now and safe.
+    /// Lists and submits the objects after `key`. Returns the last key that is now safely submitted.
     private func scanTail(behind key: [UInt8]) async throws(StoreError) -> [UInt8] {
         var last = key
         while true {
@@ -272,7 +274,7 @@ final class PrefixRunner: WatchRunner {
             let own = objects.filter {
                 $0.bucket == lister.prefix.bucket && $0.key.starts(with: lister.prefix.key)
             }
-            // Of a message that is of another place somebody else may be in want.
+            // A message about another bucket or prefix may be needed by another consumer.
             guard own.count == objects.count else { continue }
             done.append(message)
             keys.formUnion(own.map(\.key).filter { isImage($0) })

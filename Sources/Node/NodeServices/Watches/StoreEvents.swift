@@ -8,7 +8,7 @@ import FoundationEssentials
 import ObjectStorage
 
 enum StoreEvents {
-    /// Records of one message that are looked at.
+    /// The most records of one message that are read.
     static let recordCount = 1_000
 
     /// Where a message says that an object came or was overwritten; nowhere for one that tells of something else (a test, a

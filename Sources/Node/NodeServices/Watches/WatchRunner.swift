@@ -14,7 +14,7 @@ protocol WatchRunner: Sendable {
     func stop()
 }
 
-/// How a watch goes since this node took it up.
+/// The counters and current errors of a watch since this node started to run it.
 struct WatchMetrics: Sendable {
     var scanCount = 0
     var lastScan: ContinuousClock.Instant?
@@ -25,7 +25,7 @@ struct WatchMetrics: Sendable {
     var skippedReason = ""
     var unsettled = 0
     var messages = 0
-    /// What keeps it from working now: of the place, and of the submission.
+    /// What currently keeps the watch from working: an error of its folder or prefix, and one of the submission.
     var error = ""
     var submissionError = ""
     var note = ""
@@ -66,7 +66,7 @@ struct WatchSubmission: Sendable {
     var new = 0
     var changed = 0
     var known = 0
-    /// Sources that are refused for good.
+    /// The number of sources that are refused permanently.
     var skipped = 0
     var skippedReason = ""
     /// Why not everything is safe, empty when it is: the chunk is to be submitted again.
@@ -86,7 +86,7 @@ final class FolderRunner: WatchRunner, FolderWatchTarget {
 
     /// - Parameters:
     ///   - submit: submits at most `Limits.submissionChunkCount` entries.
-    ///   - onFolder: told of the folder after each look, from the watch's thread.
+    ///   - onFolder: told of the folder after each scan, from the watch's thread.
     init(
         _ watch: Watch, submit: @escaping @Sendable ([Ocr_V1_SubmitEntry]) async -> WatchSubmission,
         onFolder: @escaping @Sendable (FolderIdentity) -> Void

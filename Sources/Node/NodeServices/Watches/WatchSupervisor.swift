@@ -1,5 +1,5 @@
 // Runs the watches that fall to this node, gives up those that do not, and takes over folders whose node is away
-// (docs/guides/watch-folders.md). Looks at the core's snapshot a few times a second.
+// (docs/guides/watch-folders.md). Polls the core's snapshot a few times a second.
 //
 //     stands ──placement──▶ runs ──stopped, removed, placement, drain──▶ stands
 //     stands ──origin away, folder seen──▶ (claims it in the catalogue) ──▶ runs
@@ -87,7 +87,7 @@ package final class WatchSupervisor: Sendable {
         return (running.map { $0.value.runner.metrics.message($0.key) } + failed).sorted { $0.id < $1.id }
     }
 
-    // MARK: Looking
+    // MARK: Polling
 
     private func poll(_ admissions: Admissions) {
         guard let snapshot = loop.snapshot else { return }
@@ -168,7 +168,7 @@ package final class WatchSupervisor: Sendable {
         return try FolderRunner(
             watch, submit: { await admissions.submit($0, of: watch) },
             onFolder: { [loop] folder in
-                // The folder was made anew: who takes the watch over has to find this one.
+                // The folder was recreated: a node that takes the watch over has to find the new one.
                 let now = loop.snapshot?.watches.first { $0.id == watch.id }
                 if let now, now.folder != folder { loop.post(.claimWatch(now, folder)) }
             })

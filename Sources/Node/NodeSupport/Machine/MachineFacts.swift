@@ -24,7 +24,7 @@ package struct MachineFacts: Hashable, Sendable {
     /// The zone that the node had.
     package var zone = ""
 
-    /// Why a directory that was used under `earlier` may be in use elsewhere; nil when it is where it was.
+    /// Why a data directory that was last used under `earlier` may be a copy; nil if nothing suggests that.
     package func copyEvidence(since earlier: MachineFacts) -> String? {
         if !earlier.directory.isEmpty, !directory.isEmpty, earlier.directory != directory {
             return "the data directory was copied or moved since it was last used"
@@ -36,7 +36,7 @@ package struct MachineFacts: Hashable, Sendable {
         if !earlier.machine.isEmpty, !machine.isEmpty, earlier.machine != machine {
             return "it was last used on another machine"
         }
-        // Started anew, or started from an image of the machine.
+        // Rebooted, or started from an image of the machine.
         return "the machine has rebooted since it was last used"
     }
 
