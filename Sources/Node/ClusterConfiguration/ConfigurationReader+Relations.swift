@@ -51,7 +51,7 @@ extension ConfigurationReader {
         _ holds: Bool, _ name: String, _ value: String, _ expected: String, other: String
     ) throws(ConfigurationError) {
         guard !holds else { return }
-        let keyPath = lines.exactLine(of: ["membership", name]) == nil ? other : name
-        throw refusal(["membership", keyPath], "[membership] \(name)", "is \(value)", expected)
+        let blamedKey = lines.exactLine(of: ["membership", name]) == nil ? other : name
+        throw refusal(["membership", blamedKey], "[membership] \(name)", "is \(value)", expected)
     }
 }

@@ -15,7 +15,7 @@ final class SearchIndexer: Service {
     /// The pause between polls of an index that is up to date. A commit costs as much as indexing many results.
     private static let interval = Duration.seconds(5)
     /// The pause after an error, such as a full disk.
-    private static let timeout = Duration.seconds(60)
+    private static let retryPause = Duration.seconds(60)
 
     private let name: String
     private let isStopping: Mutex<Bool> = Mutex(false)
@@ -63,7 +63,7 @@ final class SearchIndexer: Service {
             } catch {
                 if !hasFailed { warn("new results are not in the \(name) index: \(error.message)") }
                 hasFailed = true
-                pause(for: Self.timeout)
+                pause(for: Self.retryPause)
             }
         }
     }

@@ -96,8 +96,8 @@ final class ExitWatchdog: @unchecked Sendable {
             change { hasAnnouncedLeave = true }
         }
         condition.lock()
-        let timeout = ContinuousClock.now + Self.leaveTimeout
-        while !hasAnnouncedLeave, condition.wait(until: timeout) {}
+        let announcementEnd = ContinuousClock.now + Self.leaveTimeout
+        while !hasAnnouncedLeave, condition.wait(until: announcementEnd) {}
         let sent = ContinuousClock.now + Self.sendingTime
         while condition.wait(until: sent) {}
         condition.unlock()

@@ -137,15 +137,15 @@ package final class PeerReception: Sendable {
         }
         answers.answer(PeerMethod.Contents.self) { [self] request, _ in
             let service = try service
-            let letter: ContentMessage
+            let message: ContentMessage
             do {
-                letter = try ContentCodec.decode(request)
+                message = try ContentCodec.decode(request)
             } catch {
                 service.malformed.add(1)
                 throw error
             }
             // A node that reuses nothing remembers nothing.
-            return ContentCodec.encode(found: service.deduplicator?.answer(letter) ?? [])
+            return ContentCodec.encode(found: service.deduplicator?.answer(message) ?? [])
         }
     }
 

@@ -102,8 +102,8 @@ package final class MemberFeed: Sendable {
         // Posted under the lock, so that two threads post changes in the order in which they read them.
         state.withLock { state in
             guard state.isOpen, !state.views.isEmpty else { return }
-            if let memberChanges = state.memberChanges.take(Array(state.views.values), at: now()) {
-                tell(memberChanges)
+            if let input = state.memberChanges.take(Array(state.views.values), at: now()) {
+                tell(input)
             }
         }
     }

@@ -35,7 +35,7 @@ package final class PeerSender: Sendable {
     }
 
     private struct Outbox {
-        var letters: [QueuedMessage] = []
+        var queued: [QueuedMessage] = []
         var byteCount = 0
         /// Link probes go with the next delivery, however long the queue is. One of each kind.
         var probes: [CoordinationMessage] = []
@@ -62,14 +62,14 @@ package final class PeerSender: Sendable {
 
     /// Queues messages together, so that they share a call. Called on the step loop's thread.
     package func post(_ messages: [CoordinationMessage], to peer: NodeID) {
-        let letters = messages.map { QueuedMessage(message: $0, byteCount: $0.approximateByteCount) }
+        let queued = messages.map { QueuedMessage(message: $0, byteCount: $0.approximateByteCount) }
         let starts = state.withLock { state in
-            for letter in letters {
-                if !letter.message.isLinkProbe {
-                    state.outboxes[peer, default: Outbox()].letters.append(letter)
-                    state.outboxes[peer]?.byteCount += letter.byteCount
-                } else if state.outboxes[peer]?.probes.contains(letter.message) != true {
-                    state.outboxes[peer, default: Outbox()].probes.append(letter.message)
+            for item in queued {
+                if !item.message.isLinkProbe {
+                    state.outboxes[peer, default: Outbox()].queued.append(item)
+                    state.outboxes[peer]?.byteCount += item.byteCount
+                } else if state.outboxes[peer]?.probes.contains(item.message) != true {
+                    state.outboxes[peer, default: Outbox()].probes.append(item.message)
                 }
             }
             state.counts.dropped += Self.shorten(&state.outboxes[peer, default: Outbox()])
@@ -84,13 +84,13 @@ package final class PeerSender: Sendable {
     private static func shorten(_ outbox: inout Outbox) -> Int {
         var count = 0
         var byteCount = outbox.byteCount
-        while outbox.letters.count - count > Limits.postMessageCount
-            || (byteCount > Limits.postByteCount && outbox.letters.count - count > 1)
+        while outbox.queued.count - count > Limits.postMessageCount
+            || (byteCount > Limits.postByteCount && outbox.queued.count - count > 1)
         {
-            byteCount -= outbox.letters[count].byteCount
+            byteCount -= outbox.queued[count].byteCount
             count += 1
         }
-        outbox.letters.removeFirst(count)
+        outbox.queued.removeFirst(count)
         outbox.byteCount = byteCount
         return count
     }
@@ -123,21 +123,21 @@ package final class PeerSender: Sendable {
     /// The next delivery; nil, and nobody delivers any more, when nothing waits.
     private func take(for peer: NodeID) -> [CoordinationMessage]? {
         state.withLock { state in
-            guard var outbox = state.outboxes[peer], !outbox.letters.isEmpty || !outbox.probes.isEmpty else {
+            guard var outbox = state.outboxes[peer], !outbox.queued.isEmpty || !outbox.probes.isEmpty else {
                 state.outboxes[peer] = nil
                 return nil
             }
             var count = 0
             var byteCount = 0
-            while count < min(outbox.letters.count, Limits.deliveryMessageCount - outbox.probes.count),
-                count == 0 || byteCount + outbox.letters[count].byteCount <= Limits.deliveryByteCount
+            while count < min(outbox.queued.count, Limits.deliveryMessageCount - outbox.probes.count),
+                count == 0 || byteCount + outbox.queued[count].byteCount <= Limits.deliveryByteCount
             {
-                byteCount += outbox.letters[count].byteCount
+                byteCount += outbox.queued[count].byteCount
                 count += 1
             }
-            let taken = outbox.probes + outbox.letters[..<count].map(\.message)
+            let taken = outbox.probes + outbox.queued[..<count].map(\.message)
             outbox.probes = []
-            outbox.letters.removeFirst(count)
+            outbox.queued.removeFirst(count)
             outbox.byteCount -= byteCount
             state.outboxes[peer] = outbox
             return taken

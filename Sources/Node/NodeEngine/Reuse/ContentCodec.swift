@@ -5,10 +5,10 @@ import FoundationEssentials
 import Wire
 
 package enum ContentCodec {
-    package static func encode(_ letter: ContentMessage) -> Ocr_V1_ContentsRequest {
+    package static func encode(_ contents: ContentMessage) -> Ocr_V1_ContentsRequest {
         var message = Ocr_V1_ContentsRequest()
-        message.wanted = letter.wanted.map { Data($0.bits.bytes) }
-        message.notes = letter.notes.map(encode)
+        message.wanted = contents.wanted.map { Data($0.bits.bytes) }
+        message.notes = contents.notes.map(encode)
         return message
     }
 

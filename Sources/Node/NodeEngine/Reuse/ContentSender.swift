@@ -118,8 +118,8 @@ final class ContentSender: Sendable {
     }
 
     private func run(_ peer: NodeID) async {
-        while let (letter, questions) = take(for: peer) {
-            let found = await call(letter, peer)
+        while let (message, questions) = take(for: peer) {
+            let found = await call(message, peer)
             if found == nil { keepQuiet(peer) }
             let jobs = Dictionary(
                 (found ?? []).map { ($0.content, $0.job) }, uniquingKeysWith: { first, _ in first })

@@ -28,11 +28,11 @@ struct DeduplicationParts: Sendable {
 
     /// Builds the closures through which a `Deduplicator` uses this node's ledger, models and peers.
     func dependencies(names: ModelNames) -> DeduplicationDependencies {
-        let post = ContentSender { await call($0, $1) }
+        let sender = ContentSender { await call($0, $1) }
         return DeduplicationDependencies(
             node: node, engine: Recogniser.engineVersion, models: { names.models(of: $0, profile: $1) },
             learn: { names.learn($0, of: $1, profile: $2) }, home: { home(of: $0) },
-            ask: { post.ask($0, at: $1, cancellation: $2) }, tell: { post.note($0, to: $1) }, own: { own($0) },
+            ask: { sender.ask($0, at: $1, cancellation: $2) }, tell: { sender.note($0, to: $1) }, own: { own($0) },
             others: { others($0, $1) },
             onRefusal: { job in
                 logger.notice("the result of job \(job) belongs to a different image: recognising again")
@@ -43,12 +43,13 @@ struct DeduplicationParts: Sendable {
         loop.snapshot.flatMap { content.home(among: $0.placement.alive) }
     }
 
-    private func call(_ letter: ContentMessage, _ peer: NodeID) async -> [ContentNote]? {
+    private func call(_ message: ContentMessage, _ peer: NodeID) async -> [ContentNote]? {
         guard let cluster = cluster.value, let endpoint = cluster.feed.endpoint(of: peer) else { return nil }
         let answer = await cluster.clients.ask(
-            PeerMethod.Contents.self, ContentCodec.encode(letter), at: endpoint, member: peer, timeout: Self.callTimeout
+            PeerMethod.Contents.self, ContentCodec.encode(message), at: endpoint, member: peer,
+            timeout: Self.callTimeout
         )
-        return (try? answer.get()).map { ContentCodec.decode($0, wanted: letter.wanted) }
+        return (try? answer.get()).map { ContentCodec.decode($0, wanted: message.wanted) }
     }
 
     /// A job that cannot be read is one that is not here.

@@ -86,7 +86,7 @@ package final class Deduplicator: @unchecked Sendable {
     private var recent = RecentResults()
     private var index = ContentIndex()
     private var foundByteCount = 0
-    private var statistics = DeduplicationMetrics()
+    private var counters = DeduplicationMetrics()
     private var isStopped = false
 
     /// Blocks while the journal is read.
@@ -102,7 +102,7 @@ package final class Deduplicator: @unchecked Sendable {
     }
 
     /// The deduplication counters since the node started.
-    package var metrics: DeduplicationMetrics { locked { statistics } }
+    package var metrics: DeduplicationMetrics { locked { counters } }
 
     /// The number of jobs that are waiting for another job with the same content; for tests.
     var followerCount: Int { locked { followingCount } }
@@ -160,7 +160,7 @@ package final class Deduplicator: @unchecked Sendable {
             if isStopped || entry.isCancelled { return .givenBack }
             let known = recent.result(content).flatMap { $0.job == assignment.key ? nil : $0.copy(for: content) }
             if let result = entry.found ?? known {
-                statistics.reused += 1
+                counters.reused += 1
                 return .reused(result)
             }
             // Its worker ended before it took the job.
@@ -170,7 +170,7 @@ package final class Deduplicator: @unchecked Sendable {
                 entries[name]?.isFirst = true
                 return .recognise
             }
-            if end == nil { statistics.followed += 1 }
+            if end == nil { counters.followed += 1 }
             let limit = end ?? ContinuousClock.now + timeout
             end = limit
             followingCount += 1
@@ -182,7 +182,7 @@ package final class Deduplicator: @unchecked Sendable {
 
     /// An assignment has ended, however. Its result, where it has one, is what the next job with the same image gets.
     func ended(_ assignment: Assignment, _ outcome: WorkOutcome) {
-        var changes: (content: ContentKey, result: KnownResult, isOwn: Bool)?
+        var learned: (content: ContentKey, result: KnownResult, isOwn: Bool)?
         if case .recognised(let stored) = outcome, let result = try? ResultCodec.decode(stored.body),
             // What could not be read once may be read another time.
             result.unreadPageCount == 0
@@ -190,7 +190,7 @@ package final class Deduplicator: @unchecked Sendable {
             let (pages, language) = (assignment.specification.pages, assignment.specification.language)
             let known = KnownResult(
                 job: assignment.key, pages: pages, language: language, recordDigest: stored.digest, body: stored.body)
-            changes = (ContentKeys.key(of: result, pages: pages, language: language), known, result.reused == nil)
+            learned = (ContentKeys.key(of: result, pages: pages, language: language), known, result.reused == nil)
             if result.reused == nil { dependencies.learn(result.models, language, assignment.profile) }
         }
         locked {
@@ -198,15 +198,15 @@ package final class Deduplicator: @unchecked Sendable {
                 foundByteCount -= entry.found?.body.count ?? 0
                 if entry.isFirst, let content = entry.content { underWay.remove(content) }
             }
-            if let changes {
-                recent.note(changes.content, changes.result)
-                index.note(changes.content, changes.result.job)
+            if let learned {
+                recent.note(learned.content, learned.result)
+                index.note(learned.content, learned.result.job)
             }
             condition.broadcast()
         }
-        if let changes { journal?.append(ContentNote(content: changes.content, job: changes.result.job)) }
-        if let changes, changes.isOwn, let home = dependencies.home(changes.content), home != dependencies.node {
-            dependencies.tell(ContentNote(content: changes.content, job: changes.result.job), home)
+        if let learned { journal?.append(ContentNote(content: learned.content, job: learned.result.job)) }
+        if let learned, learned.isOwn, let home = dependencies.home(learned.content), home != dependencies.node {
+            dependencies.tell(ContentNote(content: learned.content, job: learned.result.job), home)
         }
     }
 
@@ -229,10 +229,10 @@ package final class Deduplicator: @unchecked Sendable {
     // MARK: Other nodes
 
     /// The answer to another node's questions; what it tells is remembered.
-    package func answer(_ letter: ContentMessage) -> [ContentNote] {
+    package func answer(_ message: ContentMessage) -> [ContentNote] {
         locked {
-            for note in letter.notes { index.note(note.content, note.job) }
-            return letter.wanted.compactMap { content in
+            for note in message.notes { index.note(note.content, note.job) }
+            return message.wanted.compactMap { content in
                 index.job(content).map { ContentNote(content: content, job: $0) }
             }
         }
@@ -248,8 +248,8 @@ package final class Deduplicator: @unchecked Sendable {
         }
         let job = dependencies.ask(content, home, cancellation)
         locked {
-            statistics.asked += 1
-            if job != nil { statistics.found += 1 }
+            counters.asked += 1
+            if job != nil { counters.found += 1 }
         }
         guard let job, job != key, job != known else { return nil }
         return result(of: job, content, cancellation)
@@ -262,7 +262,7 @@ package final class Deduplicator: @unchecked Sendable {
             return nil
         }
         if let copy = known.copy(for: content) { return copy }
-        locked { statistics.refused += 1 }
+        locked { counters.refused += 1 }
         dependencies.onRefusal(job)
         return nil
     }

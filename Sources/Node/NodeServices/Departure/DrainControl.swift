@@ -31,7 +31,7 @@ package final class DrainControl: Sendable {
 
     package let departure: Departure
     package let idle: IdleExit
-    private let requested = Mutex<(purpose: DeparturePurpose, relayEnd: ContinuousClock.Instant?)>(
+    private let departureState = Mutex<(purpose: DeparturePurpose, relayEnd: ContinuousClock.Instant?)>(
         (DeparturePurpose(), nil))
     private let loop: StepLoop
     private let cluster: ClusterReference
@@ -57,14 +57,14 @@ package final class DrainControl: Sendable {
     package var spooling: (any DrainSpooling)? { cluster.value == nil ? nil : files }
 
     /// Of the departure under way.
-    package var purpose: DeparturePurpose { requested.withLock { $0.purpose } }
+    package var purpose: DeparturePurpose { departureState.withLock { $0.purpose } }
 
     /// How much longer a command may be following other nodes through this one.
-    package var relayTime: Duration { requested.withLock { $0.relayEnd }.map { max(.zero, $0 - .now) } ?? .zero }
+    package var relayTime: Duration { departureState.withLock { $0.relayEnd }.map { max(.zero, $0 - .now) } ?? .zero }
 
     /// Notes that a command follows other nodes through this one, which drain within that deadline.
     func relay(for deadline: Duration) {
-        requested.withLock { $0.relayEnd = ContinuousClock.now + deadline + Self.relayMargin }
+        departureState.withLock { $0.relayEnd = ContinuousClock.now + deadline + Self.relayMargin }
     }
 
     /// Nodes that stay and could take over: present, not on their way out themselves.
@@ -74,7 +74,7 @@ package final class DrainControl: Sendable {
 
     /// Begins a drain, or changes the deadline of the one that is under way. Without another node it stops the process.
     package func begin(_ requested: DrainParameters, purpose: DeparturePurpose = DeparturePurpose()) async {
-        self.requested.withLock { current in
+        departureState.withLock { current in
             if purpose.stopsCluster { current.purpose.stopsCluster = true }
             if purpose.isIdle { current.purpose.isIdle = true }
         }
@@ -100,7 +100,7 @@ package final class DrainControl: Sendable {
     /// Calls the drain off. Returns false when none is under way, or the process is ending already.
     package func cancel() -> Bool {
         guard departure.cancel() else { return false }
-        requested.withLock { $0.purpose = DeparturePurpose() }
+        departureState.withLock { $0.purpose = DeparturePurpose() }
         loop.post(.cancelDrain)
         serviceState.note(isDraining: false)
         logger.info("the drain was cancelled")

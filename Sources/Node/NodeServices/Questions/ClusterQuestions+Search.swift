@@ -147,7 +147,7 @@ extension ClusterQuestions {
         tell: (UInt64) async throws -> Void
     ) async throws -> [SearchPart] {
         var lists: [SearchPart] = Array(repeating: SearchPart(), count: nodes.count)
-        let (changes, maker) = AsyncStream.makeStream(of: SearchEvent.self)
+        let (events, maker) = AsyncStream.makeStream(of: SearchEvent.self)
         try await withThrowingTaskGroup(of: Void.self) { group in
             for (index, (node, shards)) in nodes.enumerated() {
                 var part = request
@@ -180,7 +180,7 @@ extension ClusterQuestions {
             var missing = Array(repeating: 0 as UInt64, count: nodes.count)
             var toldAt: ContinuousClock.Instant?
             var open = Set(nodes.indices)
-            for await item in changes {
+            for await item in events {
                 switch item {
                 case .end(let node, let list):
                     // Only a node's first end event counts.

@@ -73,8 +73,8 @@ extension ClusterQuestions {
         work.deferred = reports.reduce(0) { $0 + $1.work.deferred }
         work.unreachable = survey.unreachable
         // The low-confidence pages of a second pass are counted with its first pass.
-        let unknownConfidence = batches.filter { $0.improves == nil }.compactMap { survey.lowConfidencePages[$0.id] }
-        if !unknownConfidence.isEmpty || batches.isEmpty { work.poorPages = UInt64(unknownConfidence.reduce(0, +)) }
+        let lowConfidenceCounts = batches.filter { $0.improves == nil }.compactMap { survey.lowConfidencePages[$0.id] }
+        if !lowConfidenceCounts.isEmpty || batches.isEmpty { work.poorPages = UInt64(lowConfidenceCounts.reduce(0, +)) }
         work.poorPagesComplete = survey.hasLowConfidenceCounts
         if let rate = survey.jobsPerSecond { work.jobsPerSecond = rate }
         work.watches = UInt64(own.watchCounts.values.reduce(0, +))

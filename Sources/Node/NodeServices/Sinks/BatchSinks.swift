@@ -40,9 +40,9 @@ package struct BatchSinks: ClusterUser {
     }
 
     func sinkDiffers(_ existing: Batch) -> OperationError {
-        let storage = existing.sink.map { "its results go to \($0)" } ?? "its results stay in the cluster"
+        let destination = existing.sink.map { "its results go to \($0)" } ?? "its results stay in the cluster"
         return OperationError.refused(
-            "sink-differs", "the batch \(existing.id.name) exists, and \(storage)",
+            "sink-differs", "the batch \(existing.id.name) exists, and \(destination)",
             hint: "submit without --sink, or to another --batch")
     }
 

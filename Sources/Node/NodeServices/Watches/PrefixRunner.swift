@@ -107,23 +107,23 @@ final class PrefixRunner: WatchRunner {
     /// Runs full scans when they are due, and tail scans between them, until the task is cancelled.
     private func runScans() async {
         let interval = Duration.seconds(Int(watch.intervalSeconds))
-        var pacing = ScanScheduler(interval: interval)
+        var scheduler = ScanScheduler(interval: interval)
         var blocks = KnownBlocks()
         var lastKey: [UInt8]?
-        var nextCheck = ContinuousClock.now
+        var nextFullScan = ContinuousClock.now
         while !Task.isCancelled {
             var pause = interval
             do throws(StoreError) {
                 let start = ContinuousClock.now
-                if start >= nextCheck {
+                if start >= nextFullScan {
                     let scan = try await scan(&blocks)
                     lastKey = scan.lastKey
-                    nextCheck =
+                    nextFullScan =
                         .now
-                        + pacing.pause(
+                        + scheduler.pause(
                             afterScan: .now - start, pages: scan.pages, foundNew: scan.foundNew)
                     // What could not be submitted is tried again soon.
-                    if !scan.isSafe { nextCheck = .now + min(interval, Self.retryPause) }
+                    if !scan.isSafe { nextFullScan = .now + min(interval, Self.retryPause) }
                 } else if let key = lastKey {
                     lastKey = try await scanTail(behind: key)
                 }
@@ -132,9 +132,9 @@ final class PrefixRunner: WatchRunner {
                 if error.kind == .cancelled { return }
                 state.withLock { $0.error = error.text }
                 pause = max(Self.retryPause, interval)
-                nextCheck = .now
+                nextFullScan = .now
             }
-            pause = min(pause, max(.zero, nextCheck - .now))
+            pause = min(pause, max(.zero, nextFullScan - .now))
             do { try await sleep(max(pause, .milliseconds(10))) } catch { return }
         }
     }

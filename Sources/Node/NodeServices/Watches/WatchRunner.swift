@@ -125,16 +125,16 @@ final class FolderRunner: WatchRunner, FolderWatchTarget {
         return answer.isSafe
     }
 
-    func note(_ changes: FolderWatchState) {
+    func note(_ folderState: FolderWatchState) {
         let hasScanned = state.withLock { state in
-            let hasScanned = changes.scanCount > state.scanCount
+            let hasScanned = folderState.scanCount > state.scanCount
             if hasScanned { state.lastScan = .now }
-            state.scanCount = changes.scanCount
-            state.unsettled = changes.unsettled
-            state.note = changes.note
-            state.error = changes.error.isEmpty ? "" : "\(watch.source.text) \(changes.error)"
+            state.scanCount = folderState.scanCount
+            state.unsettled = folderState.unsettled
+            state.note = folderState.note
+            state.error = folderState.error.isEmpty ? "" : "\(watch.source.text) \(folderState.error)"
             return hasScanned
         }
-        if hasScanned, let folder = changes.folder { onFolder(folder) }
+        if hasScanned, let folder = folderState.folder { onFolder(folder) }
     }
 }
