@@ -30,7 +30,7 @@ package final class KeptOriginals: Sendable {
         }
     }
 
-    /// Starts a file's time anew, because its job has ended.
+    /// Restarts the retention period of a job's file, because the job has ended.
     package func renew(_ key: JobKey) {
         entries.withLock { entries in
             guard let index = entries.firstIndex(where: { $0.key == key }) else { return }

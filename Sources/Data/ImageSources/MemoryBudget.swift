@@ -7,7 +7,7 @@ internal import SystemSupport
 
 /// Why memory is asked for; shared by whoever fetches and whoever waits.
 package final class FetchTicket: Sendable {
-    /// Rises with the assignments.
+    /// The position of the ticket among all tickets. Later assignments have higher numbers.
     let sequence: UInt64
     package let cancellation: SourceCancellation
 
@@ -42,12 +42,12 @@ final class MemoryBudget: @unchecked Sendable {
     private var held = 0
     private var peak = 0
     private var waiters: [Waiter] = []
-    /// Orders of tickets for which a slot waits.
+    /// The sequence numbers of the tickets that a slot is waiting for.
     private var urgent: Set<UInt64> = []
 
     init(limit: Int) { self.limit = limit }
 
-    /// Bytes granted now, and at most so far.
+    /// The number of bytes that are granted now, and the most that were ever granted at once.
     var metrics: (held: Int, peak: Int) {
         condition.lock()
         defer { condition.unlock() }
@@ -107,7 +107,7 @@ final class MemoryBudget: @unchecked Sendable {
         condition.unlock()
     }
 
-    /// Lets all that wait look again, and make room again: something may be there now that can give way.
+    /// Wakes all waiters, so that they check the budget and try to make room again: something may be evictable now.
     func wake() {
         condition.lock()
         condition.broadcast()

@@ -5,8 +5,8 @@
 //        └───────────────one unequal──▶ not shared ◀──────────────────┘
 //
 // A mount of one file server looks the same everywhere; a copied tree looks the same until somebody changes a file. So
-// the first files of a directory are compared by their digests, and one difference ends the belief for good. What was
-// forgotten (the memory is bounded) is proven again.
+// the first files of a directory are compared by their digests, and one difference marks it as not shared permanently.
+// The number of directories is bounded, and one that was evicted is proven again.
 
 package import ClusterModel
 import Synchronization
@@ -26,6 +26,8 @@ package final class SharedDirectories: Sendable {
         }
     }
 
+    /// Whether a directory is known to hold the same files on this node and on another. While that is unproven, `equal`
+    /// counts the files that have matched.
     package enum ShareStatus: Hashable, Sendable {
         case unproven(equal: Int)
         case shared
@@ -38,6 +40,7 @@ package final class SharedDirectories: Sendable {
 
     package var count: Int { statuses.withLock { $0.count } }
 
+    /// Returns whether a directory is shared with the other node. One that is not recorded is unproven.
     package func status(_ directory: Directory) -> ShareStatus {
         statuses.withLock { $0.value(directory) } ?? .unproven(equal: 0)
     }

@@ -23,7 +23,7 @@ import Glibc
 import Synchronization
 internal import SystemSupport
 
-/// Figures since the start.
+/// Counters of a `SourcePrefetcher` since it started, and the memory that it holds.
 package struct PrefetchStatistics: Hashable, Sendable {
     /// Images that were there when their slot asked, and those that it had to wait for.
     package var hits = 0
@@ -151,6 +151,8 @@ package final class SourcePrefetcher: @unchecked Sendable {
         threads = []
     }
 
+    /// Returns the prefetcher's statistics, including waits in progress and the memory held now. Drops expired images
+    /// first.
     package func metrics() -> PrefetchStatistics {
         forgetExpired()
         let memory = budget.metrics
@@ -164,14 +166,14 @@ package final class SourcePrefetcher: @unchecked Sendable {
         return metrics
     }
 
-    /// Images that are open, or being opened, for assignments that have not taken them.
+    /// The number of images that are prefetched, or being prefetched, for assignments that have not taken them yet.
     var prefetchingCount: Int {
         condition.lock()
         defer { condition.unlock() }
         return aheadCount
     }
 
-    /// Images that are here for assignments that have not taken them.
+    /// The number of prefetched images that are ready for assignments that have not taken them yet.
     var readyCount: Int {
         condition.lock()
         defer { condition.unlock() }

@@ -98,7 +98,7 @@ package struct SourceResolver: Sendable {
     /// For files that are fetched outside of any job.
     private let originals = MemoryBudget(limit: MemoryFile.byteLimit)
 
-    /// Times that a file is asked for anew because it is larger than was said.
+    /// How many times a file is requested when it turns out to be larger than announced.
     private static let sizeAttemptCount = 3
 
     package init(

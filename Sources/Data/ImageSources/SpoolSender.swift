@@ -97,7 +97,8 @@ package struct SpoolSender: Sendable {
         self.name = name
     }
 
-    /// Places the files of all candidates, blocking, until the deadline. What comes after it is counted as left.
+    /// Spools the files of all candidates to other nodes, and blocks until that is done or the deadline passes.
+    /// Candidates that remain at the deadline are counted as left.
     ///
     /// - Parameters:
     ///   - deadline: nil for none.
@@ -138,6 +139,8 @@ package struct SpoolSender: Sendable {
         }
     }
 
+    /// Offers the file of each candidate to its target nodes in turn until one takes it, and records the outcome in
+    /// `run`.
     private func assign(
         _ candidates: [SpoolCandidate], _ run: SpoolRun, isOver: @escaping @Sendable () -> Bool,
         _ cancellation: SourceCancellation

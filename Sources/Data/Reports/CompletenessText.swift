@@ -96,7 +96,7 @@ extension Ocr_V1_BatchesResponse {
 }
 
 extension StatusReport {
-    /// Batches that are short or have an interrupted submission, and batches that share a name.
+    /// The problems of batches that lack jobs, have an interrupted submission, or share a name.
     var batchProblems: [StatusProblem] {
         let incomplete = response.batches.compactMap { batch -> StatusProblem? in
             guard batch.completeness.value?.isFinal == true, let problem = batch.completeness.problem else {

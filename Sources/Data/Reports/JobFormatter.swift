@@ -1,24 +1,24 @@
-// Jobs as `node jobs` writes them. A list may have millions: bytes are put together as they come, without a value for each
-// field.
+// Formats the output of `node jobs`, as text or JSON Lines. A listing may have millions of jobs, so each line is
+// appended directly to a byte buffer, without building a value for each field.
 
 import ClusterModel
 import Results
 import Wire
 
-/// Prints jobs one after the other.
+/// Formats jobs as the lines of `node jobs`, one line per job.
 package struct JobFormatter: Sendable {
     package enum Form: Sendable { case text, json }
 
     private let form: Form
     private let running: Set<JobKey>
 
-    /// - Parameter running: jobs that slots work at; those among them that are pending are shown as running.
+    /// - Parameter running: the jobs that slots are processing. Those that are pending are shown as running.
     package init(_ form: Form, running: Set<JobKey> = []) {
         self.form = form
         self.running = running
     }
 
-    /// Appends the line of a job, with its end.
+    /// Appends the line for a job's record to `output`, including the newline.
     package func print(_ record: Record, to output: inout [UInt8]) {
         let specification = record.specification
         let isRunning = record.outcome == .pending && !running.isEmpty && running.contains(record.key)
@@ -32,7 +32,7 @@ package struct JobFormatter: Sendable {
         print(job, to: &output)
     }
 
-    /// The same of what a node has sent that prints nothing itself.
+    /// Appends the line for a job that a node sent without formatting it, including the newline.
     package func print(_ line: Ocr_V1_JobLine, to output: inout [UInt8]) {
         var job = FormattedJob(
             key: Bits128(hex: line.job) ?? Bits128(high: 0, low: 0), source: SourceText.text(line.source),
@@ -54,6 +54,7 @@ package struct JobFormatter: Sendable {
     }
 }
 
+/// The fields that `node jobs` shows of one job, and their text and JSON forms.
 private struct FormattedJob {
     let key: Bits128
     let source: String

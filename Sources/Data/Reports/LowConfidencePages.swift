@@ -1,17 +1,19 @@
-// What is said of pages that were read, and poorly.
+// The notes and advice that commands give about pages that were recognised with low confidence.
 
 import ClusterModel
 import Results
 import Wire
 
+/// Builds the note about low-confidence pages, and chooses the option that is most likely to improve them.
 package enum LowConfidencePages {
-    /// "12 pages below confidence 60 (try --quality better, …): node jobs --below 60"; nil where there is none.
+    /// Returns a note such as "12 pages below confidence 60 (try --quality better, …): node jobs --below 60", or nil if
+    /// `count` is 0.
     ///
     /// - Parameters:
-    ///   - quality: the level at which they were read; nil if it is not known.
-    ///   - isComplete: false where some results were not looked at: there may be more.
-    ///   - batch: the one that was asked for; nil for all.
-    ///   - isListed: whether a cluster is there that can list them.
+    ///   - quality: the quality level at which the pages were recognised; nil if it is not known.
+    ///   - isComplete: false if some results were not counted, so that there may be more pages.
+    ///   - batch: the batch that was asked for; nil for all.
+    ///   - isListed: whether a running cluster can list the pages.
     package static func note(
         _ count: UInt64, quality: String?, isComplete: Bool = true, batch: String? = nil, isListed: Bool = true
     ) -> String? {
@@ -33,7 +35,7 @@ package enum LowConfidencePages {
 
     private static func rank(_ quality: String?) -> Int { steps.firstIndex { $0.quality == quality } ?? 0 }
 
-    /// The option to try for a page that was read poorly at a quality level; nil stands for the default level.
+    /// The option to try for a page that had low confidence at a quality level. A nil level stands for the default.
     package static func nextOption(after quality: String?) -> String { steps[rank(quality)].option }
 
     /// The lowest quality level among the batches that have pages to review.

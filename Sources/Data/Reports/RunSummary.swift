@@ -1,4 +1,4 @@
-// What `node run` came to: what failed with what helps, and the pages that a person should look at.
+// The summary of `node run`: its failures with their fixes, and the pages that a person should review.
 
 import ClusterModel
 import Results
@@ -25,7 +25,7 @@ package struct RunSummary: Sendable {
     package private(set) var cancelled: UInt64 = 0
     /// Jobs that have not ended.
     package private(set) var pending: UInt64 = 0
-    /// The pages to review, those with unread ink included.
+    /// The number of low-confidence pages, including those with unread ink.
     package private(set) var lowConfidencePages: UInt64 = 0
     /// The quality level of the run, on which the advice for those pages depends.
     package var quality: String?

@@ -1,16 +1,16 @@
-// What an operator has to know before anything else: is something lost or waiting for him, which node is the cause, what does
-// he type.
+// Derives the problems that `node status` and the dashboard show first. Each tells the operator what is lost or
+// waiting, which nodes are the cause, and how to fix it.
 
 import Results
 import Wire
 
-/// One thing that somebody should see to.
+/// A problem of the cluster that needs an operator's attention, with its fix.
 package struct StatusProblem: Hashable, Sendable {
-    /// What is so, with its cause.
+    /// A description of the problem and its cause.
     package var text: String
-    /// What to do about it.
+    /// What the operator should do about the problem.
     package var action: String
-    /// Names of the nodes that are the cause; none where it is none of them.
+    /// The names of the nodes that cause the problem; empty if no particular node does.
     package var nodes: [String]
     /// What happens to the jobs of a running cluster. It does not apply to a `run` that has ended.
     private var outlook: String?
@@ -19,7 +19,7 @@ package struct StatusProblem: Hashable, Sendable {
         (self.text, action, self.outlook, self.nodes) = (text, fix, outlook, nodes)
     }
 
-    /// The advice that `status` gives.
+    /// The fix that `node status` shows: the action, followed by what then happens to the jobs. Its JSON key is "cure".
     package var fix: String { outlook.map { "\(action): \($0)" } ?? action }
 
     var line: String { "! \(text) → \(fix)" }
@@ -32,13 +32,13 @@ package struct StatusProblem: Hashable, Sendable {
 extension StatusReport {
     /// Names that a text has room for.
     private static let nameCount = 3
-    /// A place that has not answered for less is not worth a word.
+    /// The number of seconds for which jobs must have waited for an origin before that is reported.
     private static let shortWait = 10.0
     /// Room for a hundred thousand pages at least.
     private static let lowDiskBytes: UInt64 = 1 << 30
     private static let resuming: String = "the jobs resume automatically"
 
-    /// The worst first.
+    /// All problems of the cluster, the most serious first.
     package var problems: [StatusProblem] {
         let groups: [[StatusProblem]] = [
             batchProblems, pause, disks, healthProblems, Self.machineProblems(on: present),
@@ -82,7 +82,8 @@ extension StatusReport {
         }
     }
 
-    /// Unhealthy nodes, those with a symptom first. A node that says why it cannot write is among `disks`.
+    /// The problems of unhealthy nodes. If any node has a symptom or is passed over, only such nodes are reported. A
+    /// node that says why it cannot write its ledger is reported by `disks` instead.
     package var healthProblems: [StatusProblem] {
         let nodes = present.filter { $0.hasHealth && $0.ledger.isEmpty }.sorted { $0.name < $1.name }
         let degraded = nodes.filter { $0.health.passedOver || !$0.health.symptom.isEmpty }
@@ -155,7 +156,7 @@ extension StatusReport {
         }
     }
 
-    /// Languages that no node has. One that some have is no trouble: their jobs go there.
+    /// Languages that no node has. A language that some nodes have is no problem, because its jobs go to them.
     private var languages: [StatusProblem] {
         waits("language").compactMap { found in
             let names = found.wait.what.split(separator: "+").map(String.init).filter { $0 != "auto" }
@@ -178,7 +179,7 @@ extension StatusReport {
         }
     }
 
-    /// Why a reader reads on none of some nodes; nil where it works on one.
+    /// Returns why the named fallback engine is unavailable on all of `nodes`, or nil if it works on at least one.
     package static func problem(ofReader name: String, on nodes: [Ocr_V1_NodeStatus]) -> String? {
         let problems = nodes.flatMap(\.readers).filter { $0.name == name }.map(\.trouble)
         return problems.contains("") ? nil : HumanText.printable(problems.min() ?? "no node has it")
@@ -201,7 +202,7 @@ extension StatusReport {
         }
     }
 
-    /// Second readers that no node has, or that cannot read now.
+    /// Fallback engines that jobs wait for, and that no node has or that are unavailable.
     private var readers: [StatusProblem] {
         waits("reader").compactMap { found in
             let known = present.flatMap(\.readers).filter { $0.name == found.wait.what }
@@ -215,6 +216,7 @@ extension StatusReport {
         }
     }
 
+    /// Origins of files, such as servers and mounted folders, that jobs have waited for at least `shortWait`.
     private var origins: [StatusProblem] {
         waits("place").compactMap { found in
             guard found.longest.seconds >= Self.shortWait else { return nil }
@@ -292,9 +294,10 @@ extension StatusReport {
 
     // MARK: Screen
 
-    /// Lines of a screen that troubles may take.
+    /// The most lines that problems may take on the status screen.
     private static let lineCount = 5
 
+    /// The problems as lines of the status screen. If they do not all fit, the last line counts the rest.
     package var problemLines: [String] {
         let all = problems
         let more =

@@ -16,7 +16,7 @@ extension Ocr_V1_WaitingStatus {
 }
 
 extension StatusReport {
-    /// One problem for each unusable model file of a node, and one for its workers that cannot start.
+    /// Returns a problem for each unusable model file on each of `nodes`, and for each node whose workers cannot start.
     package static func machineProblems(on nodes: [Ocr_V1_NodeStatus]) -> [StatusProblem] {
         var problems: [StatusProblem] = []
         for node in nodes.sorted(by: { $0.name < $1.name }) {

@@ -121,14 +121,15 @@ extension Failure.Code {
         }
     }
 
-    /// `fix` for one reason. Some limits are constants, and their reasons name no key.
+    /// Returns the fix for a failure with this code and the given reason. Some limits are constants that no setting
+    /// raises; their reasons name no configuration key.
     package func fix(for reason: String) -> String {
         (self == .tooManyBytes || self == .tooManyPages) && !reason.contains("[limits]")
             ? "split or unpack the file" : fix
     }
 
-    /// What helps, as docs/reference/failures.md#failure-codes has it, for somebody who has the file and repeats the
-    /// command.
+    /// The fix for a failure with this code, as in docs/reference/failures.md#failure-codes. It is worded for a user
+    /// who has the file and will rerun the command.
     package var fix: String {
         switch self {
         case .undecodable: "scan or copy the file again"

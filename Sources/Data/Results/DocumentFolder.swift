@@ -12,7 +12,7 @@ import SystemSupport
 
 /// Writes documents of any number of passes over a batch; each adds what has ended since the one before.
 package final class DocumentFolder {
-    /// How a source stood in the current pass.
+    /// Whether a source has a document in the current pass, and if not, why.
     private enum SourceStatus {
         /// It has a document, of this content.
         case delivered(UInt64)
@@ -34,7 +34,7 @@ package final class DocumentFolder {
     /// The folder of the last document: the next one is most often in it as well.
     private var cached: (components: [[UInt8]], descriptor: CInt)?
     private var origins: DocumentOrigins
-    /// Of the current pass, by the hash of the source.
+    /// The status of each source in the current pass, by the hash of the source.
     private var statuses: [UInt64: SourceStatus] = [:]
     /// The documents that the current pass has written or found up to date.
     private var current: Set<UInt64> = []
@@ -216,12 +216,15 @@ package final class DocumentFolder {
         return try? FileDigest.of(file).prefix
     }
 
+    /// Installs all finished documents of a source in the output folder.
     private func install(_ finished: SourceDocuments.Finished) throws(ExportError) {
         // A source without tables is delivered too: those that an earlier run wrote for it are stale.
         if finished.pieces.isEmpty { statuses[InventoryHash.of(finished.source.bytes)] = .delivered(finished.content) }
         for piece in finished.pieces { try install(piece, of: finished) }
     }
 
+    /// Moves one finished document to its path in the output folder, unless it is already there or conflicts with the
+    /// document of another source.
     private func install(_ piece: DocumentPiece, of finished: SourceDocuments.Finished) throws(ExportError) {
         let components = TreeName.relativePath(
             of: finished.source, below: base, finished.kind, piece: piece.nameMark, isBare: isBare, job: finished.job)

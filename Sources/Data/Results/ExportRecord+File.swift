@@ -30,7 +30,7 @@ extension [ExportRecord] {
     }
 }
 
-/// Keeps the pages of a file's earlier versions out of a stream of rows, which come in the order of an export.
+/// Filters the pages of a file's earlier versions out of a stream of rows. The rows must arrive in export order.
 package struct StalePageFilter: Sendable {
     private var source: SourceReference?
     /// The file of the latest row, as far as its rows have come.

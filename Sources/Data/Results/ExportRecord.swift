@@ -63,9 +63,8 @@ package struct ExportRecord: Hashable, Sendable {
         (epoch, version) = (row.epoch, row.hasVersion ? row.version : nil)
     }
 
-    /// The columns of docs/reference/json.md#jobs in their order. A figure of a job without a result is null; width,
-    /// height, dpi
-    /// and rotation are those of its first page.
+    /// The columns of docs/reference/json.md#jobs in their order. The metrics of a job without a result are null.
+    /// Width, height, dpi and rotation are those of the job's first page.
     package var columns: [(String, JSONValue)] {
         let first = result?.pages.first
         return [
@@ -85,7 +84,8 @@ package struct ExportRecord: Hashable, Sendable {
         ]
     }
 
-    /// "damaged: page 2: not read: …" or "no PDF: …": the `reason` of a done job in formats that have no other place for it.
+    /// "damaged: page 2: not read: …" or "no PDF: …": the `reason` of a done job in formats that have no other field
+    /// for it.
     var damageReason: String? {
         let damage: String? = result?.damage(firstPage: page ?? 1).map { "damaged: \($0)" }
         let reasons: [String] = [result?.pdfFailure.map { PageNotes.noPDFMark + $0 }, damage].compactMap(\.self)

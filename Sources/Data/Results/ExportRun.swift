@@ -140,7 +140,7 @@ package final class ExportRun {
     }
 }
 
-/// A folder in the system's place for temporary files, removed with it.
+/// A folder in the system's temporary directory, which is removed when this object is released.
 package final class ScratchFolder: Sendable {
     package let path: [UInt8]
     private static let prefix = "node-export-"

@@ -22,14 +22,16 @@ package struct ExportTally: Codable, Hashable, Sendable {
     private var remarked: Int?
     /// Of the cancelled jobs, those that count for nothing: withdrawn rejections, and pages of earlier versions.
     private var withdrawn: Int? = 0
-    /// Done jobs whose PDF the sink lacks.
+    /// The number of done jobs whose PDF the sink lacks. The name is a key in saved export state, so it must not
+    /// change.
     private var unprinted: Int?
     private var worst: FileVerdict? = .whole
-    /// Pages below `Limits.lowConfidenceThreshold`.
+    /// The number of pages below `Limits.lowConfidenceThreshold`. The name is a key in saved export state, so it must
+    /// not change.
     private var poor: Int? = 0
     /// Counted only by an export of tables.
     private var tables: Int?
-    /// Pages that each second reader had, and what all of them cost, in millionths of a dollar.
+    /// The number of pages that each fallback engine read, and the total cost in millionths of a dollar.
     private var readers: [String: Int]? = [:]
     private var spentMicros: Int? = 0
     private var engines: [String: Int] = [:]
@@ -41,6 +43,7 @@ package struct ExportTally: Codable, Hashable, Sendable {
 
     package init() {}
 
+    /// The number of exported pages below `Limits.lowConfidenceThreshold`.
     package var lowConfidencePageCount: Int { poor ?? 0 }
     /// Pages with a remark, such as that something in their file was not read.
     package var remarkPageCount: Int { remarked ?? 0 }

@@ -9,9 +9,10 @@ internal import Wire
 package final class HeldRecords {
     private static let memoryByteLimit: Int = 16 << 20
 
-    /// The rows without their texts and outputs.
+    /// The rows that were added, without their texts and outputs. `record(_:)` returns a whole row.
     package private(set) var summaries: [ExportRecord] = []
     private var results: [Int: JobResult] = [:]
+    /// The byte ranges of the results in the temporary file, by row index.
     private var ranges: [Int: (offset: Int64, count: Int)] = [:]
     private var memoryByteCount: Int = 0
     private var file: (folder: ScratchFolder, descriptor: FileDescriptor, byteCount: Int64)?
@@ -90,7 +91,7 @@ package struct HeldSource: Sendable {
     }
 }
 
-/// Where a source stands in a document of several.
+/// The position of a source within a document that `--join` makes from several sources.
 package struct JoinedPosition: Hashable, Sendable {
     package let document: SourceReference
     /// Pages before the source's first, and pages of the document.

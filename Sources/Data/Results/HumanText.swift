@@ -1,4 +1,4 @@
-// Figures and names as people read them.
+// Formats numbers and names for people to read.
 
 /// Formats for the screen.
 package enum HumanText {
@@ -37,7 +37,7 @@ package enum HumanText {
     package static func amount(_ value: Double?) -> String {
         guard let value, value.isFinite, value >= 0, value < 1e15 else { return "–" }
         if value >= 1_000 { return count(UInt64(value.rounded())) }
-        // Two figures of a cent while it is less than a dollar.
+        // Amounts below a dollar get four decimal places.
         let digits = value < 1 ? 4 : 2
         let scale: UInt64 = value < 1 ? 10_000 : 100
         let parts = UInt64((value * Double(scale)).rounded())

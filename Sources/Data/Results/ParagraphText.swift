@@ -1,4 +1,4 @@
-// Text as one reads it, not as it was printed: a paragraph is a line, and words that were divided for the printer are whole.
+// Reflows text for reading: each paragraph becomes one line, and words that were hyphenated at a line end are rejoined.
 
 import ClusterModel
 

@@ -34,7 +34,7 @@ final class TarWriter: ExportWriter {
         close(folder)
     }
 
-    // An archive that was interrupted begins anew: its index and its last document are not in it yet.
+    // An interrupted archive restarts from the beginning: its index and its last document are not in it yet.
     var isCheckpointDue: Bool { false }
     func checkpoint(_ state: inout ExportState) throws(ExportError) {}
 

@@ -97,7 +97,7 @@ package enum TreeKind: String, CaseIterable, Sendable {
         return bytes + rest
     }
 
-    /// What keeps the place of pages that are missing, where pages are known by their place only.
+    /// Placeholders for `count` missing pages, in formats that identify a page only by its position.
     func gap(of count: Int) -> [UInt8] {
         let page: [UInt8] = self == .text ? [0x0C] : self == .words ? Array("[]\n".utf8) : []
         return Array(repeatElement(page, count: max(count, 0)).joined())
@@ -336,7 +336,7 @@ final class DocumentFile {
         defer { Glibc.close(first) }
         try create(name)
         guard lseek(first, 0, SEEK_SET) == 0 else { throw .system("\(label) cannot be read") }
-        // Nil after the place. A source's name cannot have the mark: its quotes are entities.
+        // Nil once the mark has been found. A source's name cannot contain the mark: its quotes are entities.
         var head: [UInt8]? = []
         try FileDescriptor.readPieces(of: first, label) { piece throws(ExportError) in
             guard var bytes = head.map({ $0 + piece }) else { return try write(piece) }

@@ -51,8 +51,9 @@ enum TreeName {
         relativePath(of: source, below: [], kind, piece: piece, isBare: isBare, job: job)
     }
 
-    /// The path of a source's document in a folder that is a copy of the tree below `base`; elsewhere it has the source's
-    /// whole path. As in `path`, what had to be altered has the job in its name.
+    /// Returns the components of the path of a source's document, relative to an output folder that mirrors the tree
+    /// below `base`. A source outside `base` keeps its whole path. As in `path`, a name that had to be altered includes
+    /// the job.
     static func relativePath(
         of source: SourceReference, below base: [[UInt8]], _ kind: TreeKind, piece: String = "", isBare: Bool = false,
         job: String

@@ -274,7 +274,7 @@ package struct TreeFiles: Codable, Hashable, Sendable {
 }
 
 extension ExportRecord {
-    /// The figures alone. The index needs no text: a file of many parts has many rows.
+    /// The record without its texts and outputs. The index needs no text, and a file of many parts has many rows.
     package var withoutBodies: ExportRecord {
         var record = self
         guard var result else { return record }

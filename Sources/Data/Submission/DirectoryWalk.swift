@@ -53,7 +53,7 @@ package struct DirectoryWalk {
         }
     }
 
-    /// What a walk would find of one file; nil for a directory.
+    /// Returns what a directory walk would report for the single file at `path`, or nil if it is a directory.
     package static func source(at path: [UInt8]) -> FoundSource? {
         var result: FoundSource?
         withoutActuallyEscaping({ (found: FoundSource) in

@@ -26,7 +26,8 @@ struct FileFacts {
         fingerprint = SourceFingerprint(byteCount: Int64(status.st_size), modifiedNanoseconds: nanoseconds)
     }
 
-    /// Looks at `name` below an open directory (or at a whole path). Nil with errno set when it cannot be looked at.
+    /// Returns the metadata of `name`, which is relative to the open `directory` or an absolute path. Returns nil, with
+    /// errno set, if fstatat(2) fails.
     static func examine(at name: [UInt8], in directory: CInt = AT_FDCWD, followLinks: Bool) -> FileFacts? {
         var status = stat()
         let result = CPath.with(name) {

@@ -12,7 +12,7 @@ final class FolderEvents {
         case file([UInt8])
         /// A folder that came into being or was moved here: it has to be walked.
         case folder([UInt8])
-        /// Events were lost, or a folder was moved away: all has to be looked at anew, with a new listener.
+        /// Events were lost, or a folder was moved away. Everything must be scanned again, with a new listener.
         case disorder
     }
 

@@ -1,11 +1,11 @@
-// A folder that is still filling, as a stream of complete files (docs/guides/watch-folders.md).
+// Turns a watch folder into a stream of complete files (docs/guides/watch-folders.md).
 //
-// A file is complete when the kernel says that its writer closed it or moved it here; or, found by a look, when nobody has
-// it open for writing; or, where that is not known (a file system that other machines write to), when its size and time
-// stayed the same for a whole interval.
+// A file is complete when the kernel says that its writer closed it or moved it here. A file found by a scan is
+// complete when nobody has it open for writing or, where that is not known (a file system that other machines write
+// to), when its size and time stayed the same for a whole interval.
 //
 // Invariants:
-// - A folder is listened to before its names are read; a complete look follows in every interval, and at once when events
+// - A folder is listened to before its names are read; a full scan follows in every interval, and at once when events
 //   were lost. So nothing stays unseen for longer than an interval.
 // - A file is remembered only after it was handed over with success; one that changes is handed over again.
 // - Memory is bounded by `Limits.watch…Count`.
@@ -23,13 +23,14 @@ package struct WatchedFile: Hashable, Sendable {
 
 /// How a watch of a folder goes.
 package struct FolderWatchState: Hashable, Sendable {
+    /// The number of full scans of the folder that have finished.
     package var scanCount = 0
     package var unsettled = 0
     /// What keeps it from working; empty when nothing does.
     package var error = ""
     /// What makes it slower than it could be, or is passed over.
     package var note = ""
-    /// The folder that was looked at last.
+    /// The identity of the folder that was scanned last.
     package var folder: FolderIdentity?
 
     package init() {}
@@ -39,7 +40,7 @@ package struct FolderWatchState: Hashable, Sendable {
 package protocol FolderWatchTarget: AnyObject {
     /// Takes at most `Limits.submissionChunkCount` files. Returns false when they are not all safe: they come again.
     func take(_ files: [WatchedFile]) -> Bool
-    /// The state has changed, or a look has ended.
+    /// Reports that the state has changed, or that a scan has ended.
     func note(_ state: FolderWatchState)
 }
 
@@ -51,7 +52,7 @@ package final class FolderWatch: @unchecked Sendable {
         let fingerprint: SourceFingerprint
         /// Since when it has been so.
         let since: Int64
-        /// When it is looked at again, and after which pause.
+        /// When the file is checked again, and the pause that precedes that check.
         var due: Int64
         var pause: Int64
     }
@@ -66,13 +67,14 @@ package final class FolderWatch: @unchecked Sendable {
 
     private var events: FolderEvents?
     private var remembered: Set<Int> = []
-    /// During a look: what of `remembered` is still there.
+    /// The keys in `remembered` that the current scan has found again; nil between scans.
     private var current: Set<Int>?
     private var unsettled: [[UInt8]: Unsettled] = [:]
     private var ready: [WatchedFile] = []
+    /// When the next full scan is due, in nanoseconds of the monotonic clock.
     private var nextScan: Int64 = 0
     private var nextSettling = Int64.max
-    /// After a look that took long, no other one before.
+    /// The end of the pause that follows a scan, so that slow scans do not run back to back.
     private var restsUntil: Int64 = 0
     private var unreadable = 0
     private var unreadableExample = ""
@@ -80,15 +82,15 @@ package final class FolderWatch: @unchecked Sendable {
     private var state = FolderWatchState()
 
     private static let second: Int64 = 1_000_000_000
-    /// Files that could not be handed over are tried again, and a folder that is away is looked for again, after this.
+    /// The delay before files that could not be handed over, or a missing folder, are tried again.
     private static let retryNanoseconds = 5 * second
     /// The kernel tells of a closed file a moment before it takes the writer away.
     private static let closingNanoseconds = 20 * second / 1_000
-    /// A look that took so long is followed by a pause of at least so many times that.
+    /// The pause after a scan is at least this many times as long as the scan took.
     private static let restFactor: Int64 = 10
 
     /// - Parameters:
-    ///   - listens: whether the kernel is asked for events; without, everything is found by looks.
+    ///   - listens: whether the kernel is asked for events. If not, files are found only by scans.
     ///   - target: kept by the caller.
     /// Throws when the process has no more descriptors.
     package init(
@@ -130,7 +132,7 @@ package final class FolderWatch: @unchecked Sendable {
 
     private var isStopped: Bool { stopper.isClosed }
 
-    /// Waits for events, for the next look, or for the stop.
+    /// Waits for events, for the next scan, or for the stop.
     private func wait() {
         let left = max(0, min(nextScan, nextSettling) - Self.now())
         // Rounded up: a wait that ends too early would be repeated at once.
@@ -140,8 +142,9 @@ package final class FolderWatch: @unchecked Sendable {
         _ = poll(&polled, nfds_t(polled.count), milliseconds)
     }
 
-    // MARK: Looks
+    // MARK: Scans
 
+    /// Walks the whole folder, hands over the complete files that are new, and schedules the next scan.
     private func scan() {
         let start = Self.now()
         nextScan = start + interval
@@ -262,7 +265,7 @@ package final class FolderWatch: @unchecked Sendable {
         }
     }
 
-    /// Whether a file has not been written to for so long that it need not be looked at twice.
+    /// Whether a file has been unchanged for so long that it needs no second check.
     private func isOld(_ fingerprint: SourceFingerprint) -> Bool {
         var time = timespec()
         clock_gettime(CLOCK_REALTIME, &time)
@@ -286,7 +289,7 @@ package final class FolderWatch: @unchecked Sendable {
         }
     }
 
-    /// Looks again at files that were not complete.
+    /// Checks the incomplete files again when they are due.
     private func settle() {
         let now = Self.now()
         guard now >= nextSettling else { return }

@@ -3,7 +3,7 @@
 internal import ClusterModel
 
 enum ForeignFile {
-    /// What a file is, and how a list is made of it.
+    /// The name of a file format, and the fix that tells the user what to pass instead.
     struct Kind: Hashable {
         let name: String
         let fix: String

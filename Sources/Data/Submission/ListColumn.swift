@@ -43,7 +43,7 @@ enum ListColumn: String, CaseIterable {
         ["bestand"], ["imageurl", "fileurl", "downloadurl", "scanurl"], ["url", "urls", "uri", "link"],
     ]
 
-    /// Longest name that is looked at.
+    /// The length of the longest column name that is matched.
     private static let nameByteLimit = 100
 
     /// The name as it is compared.
@@ -51,7 +51,7 @@ enum ListColumn: String, CaseIterable {
         String(name.lowercased().filter { !$0.isWhitespace && $0 != "_" && $0 != "-" })
     }
 
-    /// Which of some columns or keys hold our values.
+    /// The indices of the columns, or JSON keys, that hold each of the values that a manifest can give.
     struct Indices: Hashable {
         var found: [ListColumn: Int] = [:]
         /// Several that may hold the same value: none of them is taken.
@@ -60,6 +60,7 @@ enum ListColumn: String, CaseIterable {
         var unread: [ListColumn: [Int]] = [:]
     }
 
+    /// Matches the names of a header's columns, or of a JSON object's keys, to the known columns.
     static func indices(in names: [String]) -> Indices {
         let known = names.map { $0.utf8.count <= nameByteLimit ? plain($0) : "" }
         var indices = Indices()

@@ -1,10 +1,12 @@
-// Where a manifest is, and what the locations in a METS file mean from there.
+// Resolves the file locations in a METS document against the location of the document itself, which may be a local
+// path, an object in a bucket or a web URL.
 
 internal import ClusterModel
 
+/// The location of a manifest, against which the relative locations in it are resolved.
 struct ManifestLocation {
     let isRemote: Bool
-    /// What is relative in the manifest begins here.
+    /// The folder or URL prefix that holds the manifest. Relative locations start here.
     let folder: [UInt8]
     private let isWeb: Bool
 

@@ -1,8 +1,10 @@
-// Where a path is, as other machines know it too: the export of a file server.
+// Identifies a path on a network file system by the export that it is mounted from. Unlike a device number, that is the
+// same on every machine, so a folder gets the same default batch name wherever it is submitted.
 
 internal import ClusterModel
 internal import Glibc
 
+/// Finds the file server export that holds a path, from /proc/self/mountinfo.
 package enum MountLocation {
     /// Longest line of the kernel's list that is read.
     private static let lineByteLimit = 16 << 10

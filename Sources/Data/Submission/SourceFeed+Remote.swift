@@ -41,7 +41,7 @@ extension SourceFeed {
             })
     }
 
-    /// Gives out one object or file, which is not looked at.
+    /// Passes one object or file to `body` without accessing it.
     func giveRemote(
         _ given: SourceReference, language: String?, priority: Int?, _ body: (FeedItem) -> Bool
     ) -> Bool {

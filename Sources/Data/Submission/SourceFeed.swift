@@ -9,7 +9,7 @@ package struct SourceEntry: Hashable, Sendable {
     package let source: SourceReference
     package let language: String?
     package let priority: Int?
-    /// Nil where the source was not looked at.
+    /// Nil if the source was not examined.
     package let fingerprint: SourceFingerprint?
     /// Nil unless a listing or an inventory has named it.
     package let storageClass: StorageClass?

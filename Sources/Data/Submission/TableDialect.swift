@@ -5,7 +5,7 @@ internal import ClusterModel
 
 /// A table's form, as its beginning shows it.
 struct TableDialect {
-    /// Bytes from the beginning that are looked at, and rows in which the header is looked for.
+    /// How many leading bytes are examined, and how many rows are searched for the header.
     static let beginningByteCount = 64 << 10
     private static let headerRowCount = 30
 

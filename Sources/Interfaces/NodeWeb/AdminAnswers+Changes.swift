@@ -74,7 +74,7 @@ extension AdminAnswers {
         fill(&request)
         if let language = reading.language { request.language = language }
         request.asked = reading.options
-        // No deadline: a look at the results of a million jobs takes its time.
+        // No deadline: scanning the results of a million jobs takes a long time.
         let passes = try await client.redo(request) { response in
             var passes: [Ocr_V1_RedoProgress] = []
             for try await progress in response.messages where progress.finished { passes.append(progress) }

@@ -22,7 +22,7 @@ extension Overview {
         departed = Set(status.nodes.map(\.name)).subtracting(nodes.map(\.name)).sorted()
     }
 
-    /// What the screen of `node status` tells in its figures.
+    /// Problem rows for under-replicated shards and divergent jobs, which `node status` shows among its statistics.
     private static func warnings(_ status: Ocr_V1_StatusResponse) -> [ProblemRow] {
         var warnings: [ProblemRow] = []
         let (shards, jobs) = (status.cluster.underReplicatedShards, status.work.divergent)

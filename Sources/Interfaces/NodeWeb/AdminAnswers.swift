@@ -31,7 +31,7 @@ struct AdminAnswers: Answers {
 
     /// Jobs that are listed to find the worst among them: those of one step of confidence may be many.
     private static let reviewedCount = 10_000
-    /// Longer nobody looks at a page that is empty.
+    /// The timeout of calls to the node. Nobody waits longer than this for an empty page.
     private static let timeout = Duration.seconds(60)
 
     init(
@@ -70,6 +70,7 @@ struct AdminAnswers: Answers {
         }
     }
 
+    /// Returns the values for `/metrics`. This node's own are current; those of the cluster may come from a cache.
     func metrics() async throws(OperationError) -> NodeMetrics {
         try await Self.asking {
             if let recent = clusterMetrics.recent(at: .now) {
@@ -96,7 +97,7 @@ struct AdminAnswers: Answers {
         }
     }
 
-    /// Failures of a batch, or of all. They are listed again only when there are others, and not at every look.
+    /// The failures of a batch, or of all batches. They are cached, so that not every poll lists them again.
     private func failures(_ total: UInt64, in batch: String? = nil) async throws -> FailureSummary {
         // Not remembered: the first failure must show at once.
         guard total > 0 else { return FailureSummary() }
@@ -109,7 +110,7 @@ struct AdminAnswers: Answers {
         return summary
     }
 
-    /// What was changed shows at the next look.
+    /// Clears the cached answers, so that a change shows in the next poll.
     func forget() {
         failures.forget()
         distributions.forget()
@@ -198,7 +199,7 @@ struct AdminAnswers: Answers {
         }
     }
 
-    /// The distribution of a batch, asked for again when other jobs are done, and not at every look.
+    /// The confidence distribution of a batch. It is cached, so that not every poll asks for it again.
     private func confidences(_ done: UInt64, in batch: String) async throws -> [UInt64] {
         if let known = distributions.value(of: batch, with: done, at: .now) { return known }
         let counts = try await distribution(of: batch)

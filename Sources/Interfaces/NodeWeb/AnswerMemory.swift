@@ -1,9 +1,9 @@
-// What open pages need not ask anew: there are many of them, and each would ask the whole cluster.
+// A cache of answers for the dashboard. Without it, each of many open dashboards would query the whole cluster.
 
 import ClusterModel
 import Synchronization
 
-/// Answers about batches or pages, each with a count of theirs that tells whether something has changed.
+/// A cache of answers about batches or pages. Each is stored with a count that reveals whether its subject has changed.
 final class AnswerMemory<Value: Sendable>: Sendable {
     private struct Entry {
         let count: UInt64
@@ -11,7 +11,7 @@ final class AnswerMemory<Value: Sendable>: Sendable {
         let value: Value
     }
 
-    /// While the count moves, an answer may be so old.
+    /// The maximum age of an answer whose count has changed.
     private static var timeout: Duration { .seconds(15) }
 
     /// Answers at once; with one more all are forgotten.

@@ -1,13 +1,12 @@
-// What scrapes of `/metrics` share.
+// Caches the cluster's status between scrapes of `/metrics` (docs/reference/http.md#metrics).
 
 import ClusterModel
 import Dashboard
 import Synchronization
 import Wire
 
-/// What `/metrics` tells of the whole cluster (docs/reference/http.md#metrics). Every node is scraped, and each of them
-/// has to ask all
-/// others: the more there are, the less often they do.
+/// A cache of the cluster-wide values of `/metrics`. Every node is scraped, and each has to query all the others, so
+/// the cache lasts longer the more nodes there are.
 final class ClusterMetrics: Sendable {
     private struct Known {
         let status: Ocr_V1_StatusResponse
@@ -15,12 +14,12 @@ final class ClusterMetrics: Sendable {
         let at: ContinuousClock.Instant
     }
 
-    /// So no node is asked more than twice a second, however many are scraped.
+    /// The cache's lifetime per live node. No node is then queried more than twice a second, however many are scraped.
     private static let agePerNode = Duration.milliseconds(500)
 
     private let known = Mutex<Known?>(nil)
 
-    /// Nil when it is time to ask, and always on a node that is alone: it asks itself only.
+    /// Returns the cached values, or nil if they have expired. Always nil on a single node, which queries only itself.
     func recent(at now: ContinuousClock.Instant) -> (status: Ocr_V1_StatusResponse, failures: FailureSummary)? {
         known.withLock { known in
             guard let known else { return nil }

@@ -37,6 +37,7 @@ package final class DownloadProcess: Sendable {
     private let process: SpawnedProcess
     private let output: FileDescriptor
     private let errors: FileDescriptor
+    /// Counts this download against the limit on concurrent downloads for as long as it exists.
     private let permit: Permits.Permit
     /// The child's TMPDIR. A child that is killed cannot remove its own files.
     private let scratch: ScratchFolder

@@ -1,4 +1,4 @@
-// The values of `/metrics`.
+// Derives the values of `/metrics` from the cluster's status, its failures and this machine's gauges.
 
 import Dashboard
 import NodeEngine
@@ -7,7 +7,7 @@ import Reports
 import Wire
 
 extension NodeMetrics {
-    /// - Parameter status: with all members; the figures are those of the one that answered.
+    /// - Parameter status: the status of all members. The per-node metrics are those of the member that answered.
     init(_ status: Ocr_V1_StatusResponse, failures: FailureSummary, _ machine: MachineGauges) {
         let node = status.nodes.first { $0.id == status.answeredBy } ?? Ocr_V1_NodeStatus()
         self.init(version: node.version, engine: node.engine)

@@ -26,7 +26,7 @@ extension PageAnswer {
         next = location(of: page + 1, from: job, in: batch, others: others)
     }
 
-    /// The job that has a page of this file; nil if the file has no such page. Valid after `findNeighbours`.
+    /// Returns the location of a page of this file, or nil if no job has such a page. Valid after `findNeighbours`.
     func location(of page: Int, from job: Ocr_V1_JobDetail, in batch: BatchID, others: FileParts) -> PageLocation? {
         if (firstPage...lastPage).contains(page) { return PageLocation(job: self.job.job, page: page) }
         let specification = JobSpecification(job, batch: batch)

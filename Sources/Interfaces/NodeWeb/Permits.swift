@@ -1,11 +1,11 @@
-// Bounds on what HTTP callers may have in progress.
+// Limits what HTTP callers may have in progress at once, such as requests, downloads and uploaded bytes.
 
 import ClusterModel
 import Synchronization
 
-/// A number of units, such as requests or bytes. Nobody waits for one.
+/// A counting semaphore over units such as requests or bytes. It never waits: `take` throws if too few are free.
 final class Permits: Sendable {
-    /// Given back with its last reference.
+    /// Units taken from `Permits`. They are returned when the last reference to the permit is released.
     final class Permit: Sendable {
         private let permits: Permits
         private let count: Int

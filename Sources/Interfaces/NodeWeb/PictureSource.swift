@@ -1,4 +1,4 @@
-// Images of pages for a browser, and the places of their words, made by workers beside those of the queue.
+// Page images for a browser, and the positions of their words, made by workers separate from those of the queue.
 
 import ClusterModel
 import Dashboard
@@ -9,7 +9,7 @@ import SystemSupport
 import Wire
 import WorkerPool
 
-/// Reads images as slots do, from wherever they are. Its workers are there only while somebody looks at pages.
+/// Reads images as slots do, from wherever they are. Its workers run only while somebody is viewing pages.
 struct PictureSource: Sendable {
     /// The longer side of a thumbnail: twice its size on a page, for dense screens.
     private static let thumbnailSidePixels: Int = 240
@@ -77,7 +77,7 @@ struct PictureSource: Sendable {
             let named: Batch = try await batch(job.line.batch)
             var profile: Profile = named.profile
             (profile.outputs, profile.reader, profile.coordinates) = ([.text, .words], nil, .upright)
-            // A second pass may have had a higher quality level, or have turned the page.
+            // A second pass may have had a higher quality level, or have rotated the page.
             let engine: String = try ResultCodec.decode(Array(job.result), withOutputs: false).engine
             if profile.quality == .plain, engine.contains(" rules-") { profile.quality = .better }
             if profile.quality == .plain {

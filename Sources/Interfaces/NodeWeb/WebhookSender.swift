@@ -24,7 +24,7 @@ struct WebhookSender: Sendable {
     private static let interval: Duration = .seconds(1)
     /// The least that Standard Webhooks recommends: a slow receiver holds up a whole round.
     private static let timeout: Duration = .seconds(15)
-    /// How long one node repeats a failing delivery before it gives up for all.
+    /// How long one node retries a failing webhook delivery before it gives up on behalf of all nodes.
     private static let retryPeriod: Duration = .seconds(86_400)
     /// Batches whose state one node checks, or whose webhooks it sends, at the same time.
     private static let concurrency: Int = 16
@@ -32,7 +32,7 @@ struct WebhookSender: Sendable {
     /// Runs until its task is cancelled.
     func run() async {
         var reader = WebhookReader()
-        // The time until a takeover counts from the end of a batch, which only a look at the batch reveals.
+        // The time until a takeover counts from the end of a batch, which only polling the batch reveals.
         var (polls, deliveries) = (Duties<String>(.webhook), Duties<String>(.webhook))
         var rotation: Int = 0
         while (try? await Task.sleep(for: Self.interval)) != nil {

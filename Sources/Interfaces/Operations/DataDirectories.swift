@@ -44,7 +44,7 @@ package enum DataDirectories {
         return absolute(String(decoding: directory, as: UTF8.self))
     }
 
-    /// Whether two paths lead to one existing place.
+    /// Whether two paths resolve to the same existing file or directory.
     package static func isSame(_ one: String, _ other: String) -> Bool {
         let (first, second) = (realpath(one, nil), realpath(other, nil))
         defer {

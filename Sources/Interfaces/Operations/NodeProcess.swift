@@ -46,7 +46,7 @@ extension OperationContext {
         return process
     }
 
-    /// What the node has said for its end: the last "error: …" of a log from a place on, and the hint below it.
+    /// Returns why the node exited: the last "error: …" in its log from offset `start` on, and the hint below it.
     private static func lastError(in path: String, from start: off_t) -> (message: String, hint: String?)? {
         guard let file = try? FileDescriptor.open(bytes: Array(path.utf8)) else { return nil }
         defer { file.release() }

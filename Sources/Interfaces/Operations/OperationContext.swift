@@ -29,7 +29,7 @@ package enum OperationEvent: Sendable {
     case phaseEnded
 }
 
-/// The surroundings in which operations run.
+/// The environment in which operations run.
 package struct OperationContext: Sendable {
     /// The data directory of the node to ask. Its error is thrown only by operations that need it.
     package let dataDirectory: Result<[UInt8], OperationError>

@@ -20,7 +20,7 @@ package struct SystemService: Sendable {
 
     package static let configurationDirectory: String = "/etc/ocr-cluster"
     private static let unitDirectories: [String] = ["/etc", "/usr/local/lib", "/usr/lib", "/lib"]
-    /// Above the unit's time limits for a stop and a start.
+    /// How long to wait for the service to restart. It exceeds the unit's timeouts for stopping and starting.
     private static let restartTimeout: Duration = .seconds(240)
 
     package let user: UInt32

@@ -37,7 +37,7 @@ extension StatusReport {
         let room = size.height.map { max(0, $0 - lines.count - drops.count - last.count - 1) }
         lines += [""] + MemberTable(response).lines(width: size.width, room: room, usesColor: usesColor)
         lines += drops
-        // One node alone: what its workers do is the news. With more of them it is in `node status NODE`.
+        // On a single node, the screen shows what its workers are doing. With more, `node status NODE` does.
         if response.nodes.count == 1, let node = response.nodes.first {
             lines += machineLine(node)
             if !node.slots.isEmpty { lines += [""] + slotTable(node, width: size.width) }
@@ -54,7 +54,7 @@ extension StatusReport {
         lines.map { StyledLine.cut($0, width: width) }.joined(separator: "\n") + "\n"
     }
 
-    /// A line that is too long as several, broken at blanks and indented. A cure begins a line of its own.
+    /// Wraps a long line at spaces, and indents the continuation lines. A fix starts a line of its own.
     static func wrapped(_ line: String, width: Int) -> [String] {
         let indent = "  "
         guard line.count > width, width > 2 * indent.count else { return [line] }
@@ -211,7 +211,7 @@ extension StatusReport {
         return table.lines
     }
 
-    /// Behind an empty line, what is to be looked at although it is done.
+    /// An empty line and the note about low-confidence pages; no lines if there are no such pages.
     private var lowConfidenceLines: [String] {
         let work = response.work
         return LowConfidencePages.note(

@@ -13,7 +13,7 @@ struct IdleCommand: Sendable {
     /// A cloud's API may throttle a whole fleet that calls it at once.
     private static let attemptCount = 3
     private static let retryPauseSeconds = 2.0...10.0
-    /// How long one attempt may take.
+    /// How long the process of one attempt may run.
     private static let timeout = Duration.seconds(300)
 
     private let path: String

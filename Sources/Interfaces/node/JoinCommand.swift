@@ -36,11 +36,11 @@ package struct JoinCommand: AsyncParsableCommand {
     @Flag(help: "Print the result as JSON.")
     package var json = false
 
-    /// Wait for a running node when no --timeout is given.
+    /// How long the command waits for a running node to join when no --timeout is given.
     private static let defaultTimeout = Duration.seconds(60)
     /// What the answer may take on top of the time that the node itself was given.
     private static let answerMargin = Duration.seconds(5)
-    /// Time for a node that gave up to close its ledger.
+    /// How long a node that has given up joining gets to close its ledger and exit.
     private static let endTimeout = Duration.seconds(10)
 
     package init() {}

@@ -185,9 +185,9 @@ package struct RunOptions: ParsableArguments {
 
 }
 
-// MARK: The node's place in a cluster
+// MARK: Cluster setup
 
-/// Where a node listens, by what it is admitted, and through whom it finds the others.
+/// The settings with which a node joins a cluster: its seeds, addresses, zone and key file.
 package struct ClusterSetup: Hashable, Sendable {
     package var seeds: [String]
     /// Nil: 0.0.0.0:7400 with a key, 127.0.0.1:7400 without.
@@ -199,8 +199,8 @@ package struct ClusterSetup: Hashable, Sendable {
 }
 
 extension RunOptions {
-    /// Merges the flags over the configuration. Throws `OperationError` where a node would be reachable, or should
-    /// reach others, without a key that anybody shares.
+    /// Returns the node's cluster setup, in which flags override the configuration. Throws `OperationError` if the
+    /// named key file is missing, or if the node has no cluster key but would be reachable or would join others.
     package func setup(
         _ configuration: NodeConfiguration, seeds named: [String], directory: String,
         environment: [String: String] = [:], exists: (_ path: String) -> Bool

@@ -1,15 +1,17 @@
-// What second readers made of a job, and cost, after its text had gone to the sink: a line that adds to the one with the text.
+// A segment line that records the readings of fallback engines, and their cost, for a job whose text had already been
+// delivered to the sink. It supplements the line that has the text.
 //
 // Earlier versions rank it below every line with a text, and pass it over.
 
 import ClusterModel
 
-/// What a line says of second readers: of a page, or of one reading.
+/// The fields of a segment line that describe fallback readings, either of a page or of a single reading.
 struct ReadingFields: Decodable {
     let reader: String?
     let kept: Bool?
     let cost: Double?
     let milliseconds: Int?
+    /// Why the fallback engine returned no text; nil if it returned one.
     let problem: String?
     let others: [ReadingFields]?
 
@@ -50,7 +52,7 @@ struct ReadingsLine: Decodable {
         case pages = "page_results"
     }
 
-    /// Nil where second readers had no page.
+    /// Returns the readings line for a record, or nil if no fallback engine had any of its pages.
     static func line(of record: ExportRecord, epoch: UInt32) -> [UInt8]? {
         let pages = record.result?.pages ?? []
         guard pages.contains(where: { !$0.notes.readings.isEmpty }) else { return nil }

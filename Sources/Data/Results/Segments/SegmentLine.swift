@@ -35,8 +35,8 @@ package struct SegmentRecord: Hashable, Sendable {
         self.init(record: exported, epoch: record.epoch, digest: record.resultDigest)
     }
 
-    /// The line, with its end. Of a remainder, whose text an earlier one has: what second readers made of its pages since, or
-    /// nothing.
+    /// The record's line, including the newline. For a stub, whose text is in an earlier line, this is a
+    /// `ReadingsLine`, or empty if no fallback engine had any of its pages.
     package var line: [UInt8] {
         guard record.result?.isWhole ?? true else { return ReadingsLine.line(of: record, epoch: epoch) ?? [] }
         let outputs = (record.result?.outputs ?? []).map { output in
@@ -71,7 +71,8 @@ package struct SegmentRecord: Hashable, Sendable {
     }
 }
 
-/// Where a line belongs, and whether it counts; read without the text.
+/// The fields of a segment line that decide where it sorts and whether it supersedes another line. Decoding them skips
+/// the text.
 struct SegmentSortKey: Decodable {
     let job: String
     let source: String
@@ -145,6 +146,7 @@ struct SegmentFields: Decodable {
             case droppedLines = "dropped_lines"
         }
 
+        /// How the page was enhanced for recognition; nil unless the line has all three fields.
         var enhancement: PageEnhancement? {
             guard let readScale, let readings, let droppedLines else { return nil }
             return PageEnhancement(scale: readScale, readings: readings, droppedLines: droppedLines)
@@ -158,7 +160,7 @@ struct SegmentFields: Decodable {
         }
     }
 
-    /// A page, and what second readers made of it.
+    /// A page of a segment line, with its fallback readings.
     struct ReadPage: Decodable {
         let page: Page
         let readings: [FallbackReading]

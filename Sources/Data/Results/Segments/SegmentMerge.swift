@@ -22,6 +22,7 @@ package final class SegmentMerge {
     private let order: SourceOrder
     private let batch: BatchID?
 
+    /// The position of a job in the merged order: its source, then its page range.
     private struct SortKey {
         let source: [UInt8]
         let firstPage: Int

@@ -1,5 +1,6 @@
-// The journal of a sink: every job that its batch has accepted, and the orders that changed jobs before they had a line in a
-// segment, and the receipts for PDFs that came after their lines (docs/internals/completeness.md#the-journal-of-a-sink). Its files have the format of a `SegmentSummary`.
+// The journal of a sink (docs/internals/completeness.md#the-journal-of-a-sink). It holds every job that its batch has
+// accepted, the commands that changed jobs before they had a line in a segment, and the receipts for PDFs that came
+// after their lines. Its files have the format of a `SegmentSummary`.
 //
 // Invariant: files are only added. Entries merge with lines like records do, so their order and repetition do not matter.
 

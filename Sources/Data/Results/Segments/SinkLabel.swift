@@ -18,7 +18,7 @@ package struct SinkLabel: Codable, Hashable, Sendable {
     package var language: String?
     /// True once a cluster has taken the sink over with jobs in it.
     package var resumed: Bool?
-    /// Tells the batch's journal from those of removed batches that had this place; nil if there were none.
+    /// Distinguishes the batch's journal from those of removed batches that used this location; nil if there were none.
     package var journal: String?
 
     package init(batch: String, created: Int64, profile: Profile, language: String) {

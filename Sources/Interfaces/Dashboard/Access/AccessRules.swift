@@ -99,7 +99,7 @@ package struct AccessRules: Sendable {
         return isPort ? String(host[..<end]) : ""
     }
 
-    /// "host:7480" of "https://host:7480"; nil for "null" and what else is no place.
+    /// Returns "host:7480" for "https://host:7480", and nil for "null" and anything else that is not a web origin.
     private static func authority(of origin: String) -> String? {
         let origin = origin.lowercased()
         guard let scheme = ["http://", "https://"].first(where: origin.hasPrefix) else { return nil }

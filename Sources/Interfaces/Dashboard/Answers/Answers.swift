@@ -5,7 +5,7 @@ import ClusterModel
 /// Gives what the pages show. Every call may take as long as the cluster needs to answer, and throws `OperationError`.
 package protocol Answers: Sendable {
     func overview() async throws(OperationError) -> Overview
-    /// What this node alone counts, for `/metrics`.
+    /// Returns the values that this node exposes at `/metrics`.
     func metrics() async throws(OperationError) -> NodeMetrics
     func batch(_ name: String) async throws(OperationError) -> BatchAnswer
     func files(_ question: FilesQuestion) async throws(OperationError) -> FilesAnswer

@@ -14,7 +14,7 @@ package enum Change: Hashable, Sendable {
     case retry(job: String)
     /// Recognises one job in another way; the better result stays.
     case redo(job: String, Reading)
-    /// The same of all jobs that were read with less confidence.
+    /// Recognises all jobs that have a page below the given confidence again, in another way. The better result stays.
     /// - Parameter batch: all when nil.
     case redoLowConfidence(batch: String?, below: Float, Reading)
     /// Cancels the unfinished jobs of a batch.

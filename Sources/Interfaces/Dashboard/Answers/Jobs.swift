@@ -1,6 +1,6 @@
-// Batches, their failures and their poor pages.
+// The dashboard's answers about batches, their failures and their low-confidence pages.
 
-/// Why jobs failed. More than `countedLimit` are not looked at: the figures of the groups are then of the first ones.
+/// Why jobs failed. At most `countedLimit` jobs are examined; if there are more, the groups count only the first ones.
 package struct FailureSummary: Encodable, Hashable, Sendable {
     package static let countedLimit = 10_000
     /// Jobs that a group shows.
@@ -61,6 +61,7 @@ package struct JobRow: Encodable, Hashable, Sendable {
     @Known package var detail: String?
     /// Of its worst page, 0...100, where that was asked for.
     @Known package var confidence: Float?
+    /// The numbers of the job's low-confidence pages. The name is serialised as a JSON key, so it must not change.
     package var poorPages: [Int]
     /// Of a job to review: its pages on which much ink gave no words, and the option to try next.
     package var unreadInkPages: [Int] = []

@@ -9,6 +9,7 @@ package struct Overview: Encodable, Hashable, Sendable {
     /// Name of the node that answers.
     package var answeredBy: String
     package var work: WorkRow
+    /// The problems that need an operator's attention. The name is serialised as a JSON key, so it must not change.
     package var troubles: [ProblemRow]
     package var failures: FailureSummary
     /// The first `batchLimit`, those with work left before the others.
@@ -38,7 +39,7 @@ package struct Overview: Encodable, Hashable, Sendable {
     }
 }
 
-/// A second reader.
+/// A fallback engine, as the dashboard shows it.
 package struct ReaderRow: Encodable, Hashable, Sendable {
     package var name: String
     /// Dollars; no part of what the machines cost.
@@ -98,6 +99,7 @@ package struct WorkRow: Encodable, Hashable, Sendable {
     /// Dollars; nil where no machine has a price.
     @Known package var costSoFar: Double?
     @Known package var costToFinish: Double?
+    /// The number of low-confidence pages in all batches. The name is serialised as a JSON key, so it must not change.
     @Known package var poorPages: UInt64?
 
     package init(jobs: JobCounts, isComplete: Bool = true, unknownShards: UInt64 = 0) {
@@ -115,9 +117,10 @@ package struct WorkRow: Encodable, Hashable, Sendable {
     }
 }
 
-/// What a person has to see to, and how.
+/// A problem that needs an operator's attention, with its fix, as the dashboard shows it.
 package struct ProblemRow: Encodable, Hashable, Sendable {
     package var text: String
+    /// The fix for the problem. The name is serialised as a JSON key, so it must not change.
     package var cure: String
     package var nodes: [String]
 
@@ -131,6 +134,7 @@ package struct ProblemRow: Encodable, Hashable, Sendable {
 package struct BatchRow: Encodable, Hashable, Sendable {
     package var name: String
     package var jobs: JobCounts
+    /// The number of low-confidence pages in the batch. The name is serialised as a JSON key, so it must not change.
     @Known package var poorPages: UInt64?
     /// As in `WorkRow`.
     @Known package var files: UInt64?

@@ -21,13 +21,13 @@ package struct PageAnswer: Encodable, Hashable, Sendable {
     /// Pixels of the upright page, to which the boxes of words belong.
     package var width: Int
     package var height: Int
-    /// Degrees by which the image is to be turned clockwise to lie as its text does.
+    /// Degrees by which the image must be rotated clockwise to match the orientation of its text.
     package var rotation: Int
     /// Degrees by which it was straightened on top of that.
     package var skew: Float
     /// As Tesseract read them; nil where the batch asks for neither `words` nor `tsv`.
     @Known package var words: [WordBox]?
-    /// The second reader whose text `text` is; nil where it is Tesseract's.
+    /// The fallback engine that produced `text`; nil if Tesseract did.
     @Known package var reader: String?
     /// Much of the ink on the page gave no words.
     package var hasUnreadInk = false
@@ -94,7 +94,7 @@ package struct TableLines: Encodable, Hashable, Sendable {
     }
 }
 
-/// Where a page is to be had.
+/// Identifies a page of a file by its number and the job that holds it.
 package struct PageLocation: Encodable, Hashable, Sendable {
     /// 32 hexadecimal digits.
     package var job: String

@@ -32,7 +32,7 @@ struct Exposition {
         for value in values { sample(name, [(label, value.name)], Double(value.count)) }
     }
 
-    /// A metric whose labels are the news, not its value, which is 1.
+    /// Adds an info metric: its labels carry the information, and its value is always 1.
     mutating func add(_ name: String, _ help: String, facts: [(String, String)]) {
         head(name, .gauge, help)
         sample(name, facts, 1)

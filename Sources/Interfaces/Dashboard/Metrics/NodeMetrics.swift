@@ -1,6 +1,7 @@
-// What one node counts for `/metrics` (docs/reference/http.md#metrics).
+// The values that a node exposes at `/metrics` (docs/reference/http.md#metrics). `Exposition` renders them for
+// Prometheus.
 
-/// Figures of one node. Nil where it is not known.
+/// The metrics that one node reports, about itself and about its cluster. A value that is not known is nil.
 package struct NodeMetrics: Sendable {
     /// Times in buckets that only grow.
     package struct Histogram: Sendable {

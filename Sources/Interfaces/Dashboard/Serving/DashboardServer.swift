@@ -28,8 +28,8 @@ package struct DashboardSettings: Sendable {
     package var spell: Spelling = { $0 }
     /// Where the curve of the overview is kept for the next start; nil keeps nothing.
     package var curveFile: String?
-    /// Between two looks at the cluster while a page is open.
-    /// What open pages cost grows with the number of looks (docs/guides/dashboard.md#pages).
+    /// The interval between polls of the cluster while the dashboard is open. The load that open dashboards cause grows
+    /// with the number of polls (docs/guides/dashboard.md#pages).
     package var interval = Duration.seconds(4)
 
     package init(host: String, port: Int, rules: AccessRules, certificate: (chain: String, key: String)? = nil) {
@@ -58,7 +58,7 @@ package final class DashboardServer: Sendable {
     /// Connections at once; others wait.
     private static let connectionCount = 256
     private static let idleSeconds: Int64 = 120
-    /// Open pages and downloads have so long to end.
+    /// How long open dashboards and downloads have to end when the server shuts down.
     private static let timeout = Duration.seconds(2)
 
     /// Returns when the port is open.

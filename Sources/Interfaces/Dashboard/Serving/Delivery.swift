@@ -8,10 +8,11 @@ import Synchronization
 /// Sends a file while it is made, and ends with a reader who takes nothing any more: a download that somebody has paused
 /// would keep others from theirs (docs/reference/http.md#routes).
 package struct Delivery: Sendable {
+    /// The default for how long a client may read nothing before its download is ended.
     package static let usualTimeout: Duration = .seconds(300)
 
     let connection: any Channel
-    /// So long a reader may take nothing.
+    /// How long the client may read nothing before the download is ended.
     let timeout: Duration
 
     package init(connection: any Channel, timeout: Duration = usualTimeout) {

@@ -1,4 +1,4 @@
-// One look at the cluster for all pages that are open.
+// Polls the cluster once on behalf of all open dashboards.
 
 import ClusterModel
 import FoundationEssentials
@@ -19,8 +19,9 @@ final class OverviewFeed: Service {
         var followers: [UInt64: AsyncStream<ByteBuffer>.Continuation] = [:]
         var nextFollower: UInt64 = 0
         var history: RateHistory
+        /// When the cluster last answered a poll.
         var polledAt: ContinuousClock.Instant?
-        /// The one that is under way for pages that have come.
+        /// The poll in progress, which concurrent callers of `recent()` share.
         var poll: Task<Result<ByteBuffer, OperationError>, Never>?
         var newest: (document: Document, json: ByteBuffer)?
         var toldAt: ContinuousClock.Instant?
@@ -41,7 +42,7 @@ final class OverviewFeed: Service {
     private let state: Mutex<State>
 
     /// - Parameters:
-    ///   - interval: between two looks while a page is open.
+    ///   - interval: the time between polls while a dashboard is open.
     ///   - file: where the curve is kept; nil keeps nothing.
     ///   - history: what was kept there.
     init(_ answers: any Answers, interval: Duration, file: RateFile? = nil, history: RateHistory = RateHistory()) {
@@ -94,6 +95,7 @@ final class OverviewFeed: Service {
         return try await poll.value.get()
     }
 
+    /// Returns the latest overview if it is less than an interval old, and otherwise polls the cluster.
     private func pollWhenDue() async -> Result<ByteBuffer, OperationError> {
         defer { state.withLock { $0.poll = nil } }
         let now = ContinuousClock.now
@@ -104,7 +106,8 @@ final class OverviewFeed: Service {
         do throws(OperationError) { return .success(try await poll()) } catch { return .failure(error) }
     }
 
-    /// Asks now, tells the followers what is new, and returns it as JSON.
+    /// Polls the cluster now and returns the overview as JSON. Followers get it too if it has changed, or if they have
+    /// had nothing for `signInterval`.
     func poll() async throws(OperationError) -> ByteBuffer {
         let overview = try await answers.overview()
         let now = ContinuousClock.now

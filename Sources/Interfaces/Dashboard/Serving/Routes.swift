@@ -16,7 +16,7 @@ struct Routes: Sendable {
     /// See `DashboardSettings.program`.
     var program = "node"
     var spell: Spelling = { $0 }
-    /// See `Delivery`.
+    /// How long a client may read nothing before its download is ended. See `Delivery`.
     var timeout = Delivery.usualTimeout
     /// The routes for programs.
     var api: [Route] = []

@@ -128,7 +128,7 @@ extension API {
             try call.accept(result.gap)
             return result
         }
-        // Hits are grouped by file, so a longer list has the same hits as a shorter one, but not in the same places.
+        // Hits are grouped by file, so a longer list has the hits of a shorter one, but at other positions.
         let earlier = Set(offset == 0 ? [] : try await best(offset).hits.map { "\($0.job) \($0.page)" })
         let result: SearchResult = try await best(end)
         let items: [JSONValue] = result.hits.filter { !earlier.contains("\($0.job) \($0.page)") }.map { hit in

@@ -12,7 +12,7 @@ import Results
 import Wire
 
 extension API {
-    /// Between two looks at a job in a long poll.
+    /// The range of pauses between two checks of a job during a long poll.
     private static let pollPauses: ClosedRange<Duration> = .milliseconds(25) ... .milliseconds(500)
 
     private func file(of call: Call) async throws -> FileJobs {

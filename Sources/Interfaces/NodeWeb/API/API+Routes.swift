@@ -55,7 +55,7 @@ private enum Parameter {
 extension API {
     private static let documentTypes: [String] = DocumentFormat.allCases.map(\.mediaType)
 
-    /// Each takes a seat while it runs.
+    /// All routes of the API. A request holds a permit while it runs, if its route has a limit.
     var routes: [Route] {
         (recognitionRoutes + batchRoutes + jobRoutes + probeRoutes + commandLineRoutes).map { route in
             var limited: Route = route
@@ -72,6 +72,7 @@ extension API {
         }
     }
 
+    /// Returns the permits that limit concurrent requests to a route; nil if it needs neither a body nor a role.
     private func permits(for route: Route) -> Permits? {
         switch route.body {
         case .none: route.role == nil ? nil : queries

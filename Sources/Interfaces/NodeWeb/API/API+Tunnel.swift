@@ -38,7 +38,7 @@ extension API {
                 "forbidden", "this command cannot use --server", hint: "run it on a node's machine")
         }
         if role == .operating { try call.role.requireOperator() }
-        // The seat of the request ends with its header, and this one with its body.
+        // The request's permit is released with the response header, so the body holds a permit of its own.
         let permit: Permits.Permit = try queries.take()
         let body = ResponseBody { writer in
             defer { withExtendedLifetime(permit) {} }

@@ -66,7 +66,7 @@ extension OperationContext {
 
 /// Copies batches from the nodes to a file.
 private struct BackupRun: Sendable {
-    /// How long a batch may take to become complete by itself, as when a submission is about to end.
+    /// How long a backup waits for a batch to become complete, as when a submission is about to end.
     private static let timeout: Duration = .seconds(15)
     private static let retryInterval: Duration = .milliseconds(500)
 

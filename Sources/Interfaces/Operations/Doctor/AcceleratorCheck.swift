@@ -8,6 +8,7 @@ import SystemSupport
 
 enum AcceleratorCheck {
     private static let name: String = "accelerate"
+    /// How long the check waits for `tesseract` to exit.
     private static let timeout: Duration = .seconds(60)
     private static let outputByteLimit: Int = 16 << 10
     /// The launcher's exit status where there is no `tesseract`.

@@ -268,7 +268,7 @@ enum ClusterChecks {
         return findings
     }
 
-    /// What to do about the most frequent reason. The names of the reasons are those of
+    /// Returns the fix for the most frequent reason why a node drops datagrams. The names of the reasons are those of
     /// docs/operating/troubleshooting.md#dropped-datagrams.
     private static func fix(_ node: Ocr_V1_NodeStatus) -> String {
         let most = node.droppedDatagrams.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key

@@ -39,7 +39,7 @@ package struct Finding: Encodable, Sendable {
     package let check: String
     package let verdict: Verdict
     package let message: String
-    /// What to do; empty where nothing is to be done.
+    /// How to fix what the check found; empty if nothing needs doing. Its JSON key is "cure".
     package let fix: String
 
     private enum CodingKeys: String, CodingKey {
@@ -293,7 +293,7 @@ struct Doctor {
         return [Finding("best models", .ok, "\(names) in \(best)")]
     }
 
-    /// Whether pages can be turned, and languages found out; a failure only where the configuration wants it.
+    /// Checks that pages can be rotated and languages detected. It fails only if the configuration needs that.
     private func orientation(_ configuration: NodeConfiguration, _ languages: InstalledLanguages) -> Finding {
         var wanted = configuration.profile
         // The line model has its own check.

@@ -1,4 +1,4 @@
-// What `node doctor` checks of second readers. Only endpoints that cluster.conf names are asked.
+// The checks of fallback engines in `node doctor`. Only endpoints that cluster.conf names are contacted.
 
 import Readers
 

@@ -1,8 +1,8 @@
 // Between the rows of a batch and their writer: joins sources into documents, and has searchable PDFs put together.
 //
-// Invariant: every row is passed on exactly once, and again as a repeat for each further place that a manifest gives its
-// source. One whose PDF cannot be made is passed on as failed, so that it is counted
-// and listed like any other failure.
+// Invariant: every row is passed on exactly once, and again as a repeat for each further position at which a manifest
+// lists its source. A row whose PDF cannot be made is passed on as failed, so that it is counted and listed like any
+// other failure.
 
 import ClusterModel
 import NodeServices
@@ -24,7 +24,7 @@ final class DocumentStage: @unchecked Sendable {
     private var originals: Originals
     /// The documents whose rows may still come, outermost folder first.
     private var open: [(name: SourceReference, rows: HeldRecords)] = []
-    /// The document of a manifest, and the places of its sources.
+    /// The document that a manifest describes, and the positions of each source in it.
     private var listed: (name: SourceReference, positions: [SourceReference: [Int]])?
     /// Sources of the manifest that had a row in this pass.
     private var joinedCount: Int = 0

@@ -117,7 +117,7 @@ struct SinkResults {
         }
     }
 
-    /// The place of the batch that is meant, and its label.
+    /// Finds the requested batch in a sink, and returns its storage and its label.
     private static func find(_ batch: String?, in root: any SinkStorage) async throws -> (any SinkStorage, SinkLabel) {
         if let batch {
             if let label = try await root.child(batch).label() { return (try root.child(batch), label) }

@@ -11,7 +11,7 @@ struct PlanMeasurement: Hashable, Sendable {
     var failure: Failure?
     /// Whether models were loaded for it: its time says little about later ones.
     var isFirst = false
-    /// What a second reader had of its pages.
+    /// The fallback engine's share of the image's pages.
     var secondReadings = PlanReadings()
     /// Of its worker, for the pages that were recognised.
     var cpuSeconds: Double = 0
@@ -22,7 +22,7 @@ struct PlanMeasurement: Hashable, Sendable {
     var texts: [String] = []
 }
 
-/// Pages that a second reader had: of one image, or of all.
+/// The pages that a fallback engine read, with their time and cost, for one image or for all.
 package struct PlanReadings: Hashable, Sendable {
     package var pages = 0.0
     /// Of them those whose text was kept.
@@ -61,7 +61,7 @@ extension PlanReadings {
     }
 }
 
-/// A figure and the interval in which the true one is with 95 %, as far as a sample can tell.
+/// An estimate from a sample, with its 95% confidence interval.
 package struct PlanEstimate: Hashable, Sendable {
     package var value: Double
     package var low: Double
@@ -90,13 +90,13 @@ package struct PlanForecast: Hashable, Sendable {
     package let confidence: Double?
     package let lowConfidenceShare: Double?
     package let failedShare: Double
-    /// What a second reader would have of all images.
+    /// The forecast of a fallback engine's work on all images.
     package let secondReadings: PlanReadings
     /// Failures of the sample by their names, the most frequent first.
     package let failures: [FailureCount]
     let sampleCount: Int
 
-    /// Pages below it are worth a second look (`node redo --below-confidence 60`).
+    /// Pages below this confidence are worth a second pass (`node redo --below-confidence 60`).
     static let lowConfidence = 60.0
     /// Standard errors on either side of a mean that hold the true one with 95 %.
     private static let quantile = 1.96

@@ -145,7 +145,7 @@ private struct PlanOperation {
             stores: try StoreAccess.stores(settings, environment: context.environment))
         var measured: PlanLevel?
         for var models in sets {
-            // The reader reads the sample once: the pages that are doubtful with the ordinary models.
+            // The fallback engine reads the sample once: the pages that have low confidence with the ordinary models.
             let reader: ReaderDefinition? = report.forecasts.isEmpty ? asked : nil
             let level: PlanLevel? = models.directory.map {
                 trials.level(profile, in: $0, reader: reader, label: models.name)

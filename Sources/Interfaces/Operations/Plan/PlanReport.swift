@@ -20,7 +20,7 @@ package struct PlanReport: Sendable {
     package var slots: Int
     package var machines: Int
     package var costPerHour: Double?
-    /// The second reader that was asked for, and pages that it reads at the same time.
+    /// The requested fallback engine, and the number of pages that it reads concurrently.
     package var reader: (name: String, parallelCount: Int)?
     package var forecasts: [(models: Models, forecast: PlanForecast?)]
     /// Each quality level with the ordinary models; with transcriptions, then each fallback engine.

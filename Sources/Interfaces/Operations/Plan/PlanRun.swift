@@ -51,7 +51,7 @@ final class PlanRun: Sendable {
     /// - Parameters:
     ///   - configuration: of the workers, with the models' directory.
     ///   - prefetchBytes: memory for images on their way.
-    ///   - reader: the second reader that the profile names; it reads the doubtful pages of the sample, at its price.
+    ///   - reader: the profile's fallback engine. It reads the sample's low-confidence pages, at its usual price.
     func run(
         _ configuration: WorkerPoolConfiguration, stores: RemoteStores, prefetchBytes: Int,
         reader: ReaderDefinition? = nil, conditions: EndpointConditions = EndpointConditions()

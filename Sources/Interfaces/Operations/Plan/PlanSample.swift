@@ -7,7 +7,7 @@ import ClusterModel
 struct PlanSample<Element>: Sendable where Element: Sendable {
     /// Of the whole stream.
     private(set) var count = 0
-    /// The sample, each with its place in the stream; in no order.
+    /// The sampled elements, each with its position in the stream, in no particular order.
     private var kept: [(position: Int, element: Element)] = []
     private let limit: Int
     private var generator: SeededGenerator

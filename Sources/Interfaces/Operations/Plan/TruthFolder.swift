@@ -31,7 +31,7 @@ struct TruthFolder {
 
     private let root: String
     private var files: [File] = []
-    /// Places in `files` by the path below the folder, without its ending.
+    /// Indices into `files`, by the path below the folder without its extension.
     private var byPath: [String: Int] = [:]
     /// The same by the last component alone.
     private var byName: [String: [Int]] = [:]

@@ -19,8 +19,9 @@ package struct PrivateNode: Sendable {
     /// Locked until this process ends.
     private let lock: CInt
 
-    /// Time for an orderly end, above `stop_deadline`; and for one in a hurry.
+    /// How long the node has to shut down gracefully. It exceeds `stop_deadline`.
     private static let timeout = Duration.seconds(60)
+    /// How long the node has to shut down when the caller is in a hurry.
     private static let shortTimeout = Duration.seconds(5)
 
     /// Starts a node and waits until it answers.

@@ -1,4 +1,5 @@
-// Where the private node of `node run` keeps its data.
+// Chooses and creates the data directory of the private node that `node run` starts. A rerun finds the same directory,
+// and so does not recognise finished pages again.
 
 import ClusterModel
 import Glibc
@@ -6,8 +7,8 @@ import Results
 import SystemPackage
 import SystemSupport
 
-/// The data directory for one destination: the same command finds the same one again, also after the destination
-/// was moved.
+/// The private node's data directory for one output destination. The same command finds the same directory again, even
+/// after the destination was moved.
 struct RunDirectory {
     private let directory: String
     /// What goes to standard output leaves nothing behind.

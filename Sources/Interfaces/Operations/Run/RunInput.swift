@@ -40,7 +40,7 @@ struct RunInput: Sendable {
         base = Self.common(folders)
     }
 
-    // MARK: Places
+    // MARK: Folders
 
     private static let slash = UInt8(ascii: "/")
 
@@ -82,14 +82,14 @@ struct RunInput: Sendable {
     /// What is named and is not there, in order.
     var missing: [[UInt8]] { named.filter(Self.isMissing) }
 
-    /// Whether a source of this machine is not there. One that may not be looked at is.
+    /// Whether a local source does not exist. One that this user may not access counts as existing.
     static func isMissing(_ source: [UInt8]) -> Bool {
         !SourceFeed.isRemote(source) && FileStatus(source) == nil && [ENOENT, ENOTDIR].contains(errno)
     }
 
     // MARK: Rights
 
-    /// Files of a folder that are looked at: most often all have the same permissions.
+    /// How many files of a folder are checked. Usually all have the same permissions.
     private static let sampleCount = 1_000
 
     /// Whether a process of another user can read what is named: everybody may, up from the root.

@@ -1,5 +1,5 @@
-// Why `node run` gets no further: all that is left comes from stores or web servers that bring nothing, or waits for
-// a missing model, or for a second reader that does not read.
+// Detects why `node run` makes no progress: all remaining jobs wait for object stores or web servers that deliver
+// nothing, for a missing model, or for a fallback engine that is unavailable.
 
 import ClusterModel
 import GRPCCore
@@ -9,13 +9,13 @@ import Wire
 
 /// What the rest of a batch waits for, as a node and the sources of that rest tell it.
 struct RunObstacle {
-    /// What each place said that brings nothing.
+    /// The error of each failing origin.
     private let reasons: [String: String]
     /// Whether some job runs: then others may only wait for their turn.
     private let isBusy: Bool
-    /// The place that is named: the first that is known to fail, else the first.
+    /// The origin to report: the first that is known to fail, or else the first.
     private(set) var origin: String?
-    /// Whether every place fails from which something is to come.
+    /// Whether the origins of all remaining jobs are known to fail.
     private(set) var isCertain = true
 
     init(_ status: Ocr_V1_StatusResponse) {
@@ -24,7 +24,7 @@ struct RunObstacle {
         isBusy = status.work.running > 0
     }
 
-    /// Takes the source of the next job that has not ended. Returns false when that one waits for no place.
+    /// Adds the source of the next unfinished job. Returns false if that job is not waiting for an origin.
     mutating func add(_ source: SourceReference) -> Bool {
         let folder = reasons.keys.filter { source.text.hasPrefix($0 + "/") }.min()
         guard let host = source.host ?? folder else { return false }
@@ -45,18 +45,18 @@ struct RunObstacle {
     }
 }
 
-/// Why a run was given up, with the cause in words.
+/// The reason why `node run` stopped waiting for its batch.
 enum RunAbortReason: Sendable {
-    /// A source or a second reader.
+    /// A source or a fallback engine is unavailable.
     case unavailable(String)
     /// A model that is missing or damaged, workers that cannot start, or an option that no node knows.
     case machine(StatusProblem)
 }
 
-/// Looks at a batch while it is waited for.
+/// Polls a batch while `node run` waits for it, to detect that it cannot finish.
 struct RunObstacles: Sendable {
     let batch: String
-    /// How long nothing may come, of all that is left, before nobody waits any longer.
+    /// How long the batch may be blocked without progress before the run is aborted.
     let timeout: Duration
     let report: @Sendable (OperationEvent) -> Void
 
@@ -124,7 +124,8 @@ struct RunObstacles: Sendable {
         return StatusReport(status).missingModels.first
     }
 
-    /// Why the reader of a second pass does not read, and how many jobs are left to it; nil where none waits for such a one.
+    /// Returns why the fallback engine of a second pass is unavailable, and how many jobs it has left. Returns nil if
+    /// no job waits for an unavailable engine.
     private func readerProblem(
         _ status: Ocr_V1_StatusResponse, _ admin: AdminClient
     ) async throws -> (text: String, left: UInt64)? {

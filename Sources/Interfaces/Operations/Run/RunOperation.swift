@@ -53,7 +53,7 @@ private final class RunOperation: Sendable {
 
     static let stopped = OperationError(
         "the node stopped before everything was finished", hint: "rerun the command to resume", kind: .incomplete)
-    /// A node that does not answer within this time is left alone.
+    /// The timeout of calls that must not hold up the run: pinging a node, and cancelling or removing the batch.
     private static let answerTimeout: Duration = .seconds(5)
 
     func run(_ stream: any ByteOutput) async throws -> RunResult {

@@ -26,7 +26,7 @@ package struct RunRequest: Sendable {
     package var privateDirectory: String?
     /// Worker processes. A number asks for a temporary node; nil gives such a node one per core.
     package var workers: Int?
-    /// How long to wait for unavailable sources and readers.
+    /// How long the run waits for unavailable sources, models and fallback engines before it gives up.
     package var timeout: Duration = .seconds(300)
     /// Whether stale documents are removed from the folder.
     package var prunes: Bool = false

@@ -8,7 +8,7 @@ import Synchronization
 import SystemPackage
 import SystemSupport
 
-/// Standard input, after a look at its first bytes.
+/// Standard input, whose first bytes have already been examined.
 final class StandardInput: Sendable {
     /// How often cancellation is checked while nothing arrives.
     private static let pollMilliseconds: CInt = 200

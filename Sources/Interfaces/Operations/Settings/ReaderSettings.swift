@@ -1,4 +1,4 @@
-// The second readers of this machine: those of cluster.conf, and the one that `node readers install` has made.
+// The fallback engines of this machine: those in cluster.conf, and the one that `node readers install` has set up.
 
 import ClusterConfiguration
 import ClusterModel
@@ -113,7 +113,7 @@ package enum ReaderSettings {
 }
 
 extension ReaderDefinition {
-    /// "program /opt/read", "model qwen at http://127.0.0.1:8000/v1".
+    /// Describes where the fallback engine runs: "program /opt/read", or "model qwen at http://127.0.0.1:8000/v1".
     package var location: String {
         switch access {
         case .command(let command): "program \(command.arguments.first ?? "")"

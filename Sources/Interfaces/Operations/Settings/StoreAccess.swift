@@ -12,12 +12,12 @@ import SystemPackage
 import SystemSupport
 
 package enum StoreAccess {
-    /// Tries of an upload that a person waits for: some minutes in all.
+    /// The number of attempts per request when `retriesLonger` is set. They span several minutes.
     private static let longRetryAttemptCount = 40
 
     /// The stores of a configuration. Opens no connection.
     ///
-    /// - Parameter retriesLonger: for uploads that would begin anew: a store may be away for some minutes.
+    /// - Parameter retriesLonger: whether to retry for several minutes, for uploads that would have to restart.
     package static func stores(
         _ configuration: NodeConfiguration, environment: [String: String],
         retriesLonger: Bool = false

@@ -19,7 +19,7 @@ package struct SubmissionTally: Sendable {
     package var batch = ""
     package var new: UInt64 = 0
     package var known: UInt64 = 0
-    /// Of the known ones, those that the sink of the batch has.
+    /// How many of the known jobs have already been delivered to the batch's sink.
     package var delivered: UInt64 = 0
     /// Of the known ones, those whose jobs keep another language than the submitted one.
     var otherLanguage: UInt64 = 0

@@ -6,8 +6,9 @@ import Submission
 import Wire
 
 extension OperationContext {
-    /// How long the first look is waited for; a large folder takes longer, and goes on without the command.
+    /// How long the command waits for the first scan. The scan of a large folder continues without the command.
     private static let firstScanTimeout = Duration.seconds(10)
+    /// The interval at which the command asks whether the first scan has finished.
     private static let pollInterval = Duration.milliseconds(100)
 
     /// Starts watches and reports them after their first scan. Then submits standard input until its end, if it is a source.
@@ -44,7 +45,7 @@ extension OperationContext {
         }
     }
 
-    /// The watches after the first complete look of each, or when that takes long or fails.
+    /// Returns the watches once each has finished its first scan or failed, or after `firstScanTimeout`.
     private static func firstScan(
         of started: [Ocr_V1_WatchDetail], _ admin: AdminClient
     ) async throws -> [Ocr_V1_WatchDetail] {

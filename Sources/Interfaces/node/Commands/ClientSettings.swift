@@ -66,7 +66,7 @@ extension ClientOptions {
         try await context().withNode(body)
     }
 
-    /// The surroundings of this process, for an operation.
+    /// The context in which this process runs an operation.
     ///
     /// - Parameter report: by default prints events to standard error.
     func context(report: @escaping @Sendable (OperationEvent) -> Void = { Output.show($0) }) -> OperationContext {

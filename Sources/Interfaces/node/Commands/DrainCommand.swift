@@ -86,7 +86,7 @@ package struct DrainCommand: AsyncParsableCommand {
     }
 }
 
-/// Gives an order to one node, several or all, and shows their progress; shared by `drain` and `stop`.
+/// Sends a drain request to one node, several or all, and shows their progress. Shared by `drain` and `stop`.
 struct DrainCall: Sendable {
     let drainRequest: Ocr_V1_DrainRequest
     let nodes: [String]
@@ -184,12 +184,13 @@ struct DrainCall: Sendable {
     }
 }
 
-/// What of a drain's progress is worth a line in a log: another phase, and a sign of life now and then.
+/// Selects the progress reports of a drain that are worth a log line: each new phase, and one per `interval`.
 private struct DrainProgressFilter {
     private static let interval = Duration.seconds(5)
     private var phase = ""
     private var latest = ContinuousClock.now
 
+    /// Returns whether to log a progress report and, if so, records it as the latest.
     mutating func isNew(_ progress: Ocr_V1_DrainProgress) -> Bool {
         guard progress.phase != phase || .now - latest >= Self.interval else { return false }
         phase = progress.phase

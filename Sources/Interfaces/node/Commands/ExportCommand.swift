@@ -191,7 +191,7 @@ package struct ExportCommand: AsyncParsableCommand {
 
     /// What the options ask for. Throws bad usage for what does not go together.
     func plan() throws -> ExportPlan {
-        // `validate` has looked at it.
+        // `validate` has already checked the format.
         guard let format = chosenFormat else { throw OperationError("no format", kind: .badUsage) }
         let arguments = RawArguments.process
         let isRemote = output?.hasPrefix("s3://") ?? false

@@ -1,4 +1,4 @@
-// `node readers`: second readers of this machine (docs/guides/fallback-engines.md). Works without a running node.
+// `node readers`: manages this machine's fallback engines (docs/guides/fallback-engines.md). It needs no running node.
 
 import ArgumentParser
 import ClusterConfiguration

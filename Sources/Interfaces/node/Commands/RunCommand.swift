@@ -162,7 +162,8 @@ package struct RunCommand: AsyncParsableCommand {
         return request
     }
 
-    /// The sources. A "-" behind others is standard output, as `ocrmypdf` and `tesseract` have it.
+    /// The locations of the sources. A "-" after other sources is left out: it means standard output, as it does for
+    /// `ocrmypdf` and `tesseract`.
     private var locations: [String] {
         output.isStream && sources.count > 1 && sources.last == "-" ? sources.dropLast() : sources
     }

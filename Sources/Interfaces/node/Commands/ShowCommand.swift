@@ -206,7 +206,7 @@ package struct ShowCommand: AsyncParsableCommand {
         return parts
     }
 
-    /// "enlarged 2 ×", "read 3 times", "3 lines of dirt left out".
+    /// Describes how a page was enhanced, such as "enlarged 2 ×", "read 3 times" or "3 lines of noise removed".
     private static func enhancement(_ enhancement: PageEnhancement) -> [String] {
         var parts: [String] = []
         if enhancement.scale > 1 { parts.append("enlarged \(Int(enhancement.scale.rounded())) ×") }
@@ -221,7 +221,7 @@ package struct ShowCommand: AsyncParsableCommand {
         return parts
     }
 
-    /// What was done to pages that did not lie as they should or were read with doubt, and their scripts.
+    /// Describes the rotation, skew, script, enhancement and fallback readings of each page that has any.
     private static func findings(_ pages: [PageResult], first: Int) -> [(String, String)] {
         pages.enumerated().compactMap { index, page in
             var parts: [String] = []

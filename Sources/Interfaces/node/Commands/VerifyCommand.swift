@@ -65,7 +65,7 @@ package struct VerifyCommand: AsyncParsableCommand {
     }
 }
 
-/// How much is looked at: "1%", "0.5%", "200".
+/// How many jobs are verified: "1%", "0.5%", "200".
 package enum SampleSize: ExpressibleByArgument, Hashable, Sendable, CustomStringConvertible {
     case count(UInt64)
     /// Above 0 and up to 1.
