@@ -80,7 +80,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
     private var queue: [JobEpoch] = []
     /// Entries that threads fetch or have fetched ahead.
     private var aheadCount = 0
-    private var nextSequence: UInt64 = 0
+    private var lastSequence: UInt64 = 0
     /// Files in memory, those included that slots have taken.
     private var files: [SourceFile: WeakSource] = [:]
     /// Files that are being fetched, and for whom.
@@ -309,8 +309,8 @@ package final class SourcePrefetcher: @unchecked Sendable {
 
     /// Under the lock.
     private func nextTicket() -> FetchTicket {
-        nextSequence += 1
-        return FetchTicket(sequence: nextSequence)
+        lastSequence += 1
+        return FetchTicket(sequence: lastSequence)
     }
 
     // MARK: Fetching

@@ -129,10 +129,10 @@ extension SourceFeed {
         return try RecordReader.read(source, separator: separator, limit: Self.lineByteLimit) {
             (record, number) throws(SubmissionError) in
             guard let record else {
-                let manifestLocation = SourceReference(path: "/dev/stdin line \(number)")
+                let inputLine = SourceReference(path: "/dev/stdin line \(number)")
                 return body(
                     .failed(
-                        source: manifestLocation, Failure(.sourceUnreadable, "longer than \(Self.lineByteLimit) bytes"))
+                        source: inputLine, Failure(.sourceUnreadable, "longer than \(Self.lineByteLimit) bytes"))
                 )
             }
             if record.isEmpty { return true }

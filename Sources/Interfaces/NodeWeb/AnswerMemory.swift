@@ -12,7 +12,7 @@ final class AnswerMemory<Value: Sendable>: Sendable {
     }
 
     /// The maximum age of an answer whose count has changed.
-    private static var timeout: Duration { .seconds(15) }
+    private static var changedAge: Duration { .seconds(15) }
 
     /// Answers at once; with one more all are forgotten.
     private let capacity: Int
@@ -25,7 +25,7 @@ final class AnswerMemory<Value: Sendable>: Sendable {
     /// - Parameter batch: its name, or that of a page; nil: all batches.
     func value(of batch: String?, with count: UInt64, at now: ContinuousClock.Instant) -> Value? {
         entries.withLock { entries in
-            guard let entry = entries[batch], now - entry.at < (entry.count == count ? age : Self.timeout) else {
+            guard let entry = entries[batch], now - entry.at < (entry.count == count ? age : Self.changedAge) else {
                 return nil
             }
             return entry.value

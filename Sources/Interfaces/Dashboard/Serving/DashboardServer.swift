@@ -59,7 +59,7 @@ package final class DashboardServer: Sendable {
     private static let connectionCount = 256
     private static let idleSeconds: Int64 = 120
     /// How long open dashboards and downloads have to end when the server shuts down.
-    private static let timeout = Duration.seconds(2)
+    private static let shutdownTimeout = Duration.seconds(2)
 
     /// Returns when the port is open.
     ///
@@ -121,7 +121,7 @@ package final class DashboardServer: Sendable {
     package func stop() async {
         await closePort()
         let deadline = Task { [serving] in
-            try await Task.sleep(for: Self.timeout)
+            try await Task.sleep(for: Self.shutdownTimeout)
             serving.cancel()
         }
         defer { deadline.cancel() }

@@ -26,9 +26,9 @@ extension OperationContext {
             request.after.firstPage > 0 || !request.after.job.isEmpty
             ? try await admin.firstPart(of: request.after.source, in: request.batch) : nil
         let sinkHeader: Ocr_V1_ExportHeader? = try await admin.export(request) { response in
-            var sieve = StalePageFilter()
+            var staleFilter = StalePageFilter()
             // A stream that resumes within a file does not repeat the part that tells its version.
-            if let first { _ = sieve.pass(first) }
+            if let first { _ = staleFilter.pass(first) }
             var rows: UInt64 = 0
             var (hasBegun, isComplete) = (false, false)
             for try await message in response.messages {
@@ -39,7 +39,7 @@ extension OperationContext {
                     hasBegun = true
                 case .row(let row):
                     guard hasBegun, !isComplete else { throw OperationError("the node's export is out of order") }
-                    try await consumer.take(sieve.pass(try ExportRecord(checking: row)))
+                    try await consumer.take(staleFilter.pass(try ExportRecord(checking: row)))
                     rows += 1
                 case .summary(let summary):
                     guard summary.rows == rows else {
@@ -67,8 +67,8 @@ extension OperationContext {
         let results = try await SinkResults(
             at: sink, batch: batch, context: self, expected: expected, isNatural: isNatural, check: consumer.check)
         try consumer.begin(results)
-        var sieve = StalePageFilter()
-        while let record = try results.merge.next() { try await consumer.take(sieve.pass(record)) }
+        var staleFilter = StalePageFilter()
+        while let record = try results.merge.next() { try await consumer.take(staleFilter.pass(record)) }
     }
 
     /// Passes the current parts of one file to `take`, with their texts wherever those are.

@@ -70,17 +70,17 @@ extension OperationContext {
     package func show(_ target: JobTarget, in batch: String?, withTexts: Bool) async throws -> [ShownFile] {
         try await withNode { admin in
             var files: [ShownFile] = []
-            var sieve = StalePageFilter()
+            var staleFilter = StalePageFilter()
             for detail in try await admin.jobs(of: target, in: batch, withResults: true) {
                 let record = try ExportRecord(checking: Ocr_V1_ExportRow(detail))
                 if files.last?.batch != record.batch || record.page == nil {
                     let named = record.page == nil ? nil : try await admin.batches(.init()).batch(named: record.batch)
                     files.append(
                         ShownFile(isOneJob: record.job == target.id, isSecondPass: named?.hasImproves ?? false))
-                    sieve = StalePageFilter()
+                    staleFilter = StalePageFilter()
                 }
                 files[files.count - 1].jobs.append((detail, record))
-                let current: ExportRecord = record.job == target.id ? record : sieve.pass(record)
+                let current: ExportRecord = record.job == target.id ? record : staleFilter.pass(record)
                 if record.job == target.id || !current.part.isBeyondEnd {
                     files[files.count - 1].records.append(current)
                 }
