@@ -95,7 +95,7 @@ package struct MachineIdentity: Hashable, Sendable {
     }
 }
 
-/// The cloud to listen to, and where.
+/// The cloud that this machine runs in, and the address of that cloud's instance metadata service.
 package struct MetadataEndpoint: Hashable, Sendable {
     package let cloud: Cloud
     /// "http://169.254.169.254": scheme, host and perhaps a port, no path.
@@ -112,7 +112,7 @@ package struct MetadataEndpoint: Hashable, Sendable {
         self.evidence = evidence
     }
 
-    /// What is to be listened to; nil on no cloud: then nothing is ever sent to a metadata address.
+    /// Chooses the metadata service to use. Returns nil outside a cloud, so that nothing is sent to a metadata address.
     ///
     /// - Parameters:
     ///   - named: what the operator says the cloud is; nil recognises it.

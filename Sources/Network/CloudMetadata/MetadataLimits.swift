@@ -4,7 +4,7 @@
 package enum MetadataLimits {
     /// Longest answer; Azure lists the events of up to some hundred machines in one.
     package static let answerByteCount = 256 << 10
-    /// Events that are looked at in one answer of Azure.
+    /// The maximum number of events that are read from one Azure response.
     package static let eventCount = 1_000
     /// Longest text of a service that is shown to people.
     package static let shownCharacterCount = 80

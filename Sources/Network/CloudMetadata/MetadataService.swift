@@ -32,6 +32,7 @@ package struct SessionToken: Sendable {
 
 /// Asks the metadata service of one cloud.
 package final class MetadataService: Sendable {
+    /// The cloud and the address to which this service sends its requests.
     package let metadata: MetadataEndpoint
     private let exchange: SmallExchange
     private let token = Mutex(SessionToken())

@@ -64,7 +64,7 @@ package struct NoticeReader: Sendable {
     private var ownName: String?
     /// When the service last said that nothing is to come: what comes then came later.
     private var quietSince: Instant?
-    /// Time between two looks: a notice without a time is at most so old.
+    /// The time between two polls. A notice without a time is at most this old.
     private let interval: Duration
 
     /// - Parameter interval: time between two rounds while the service answers.
@@ -267,7 +267,7 @@ package struct NoticeReader: Sendable {
         return EndNotice(reason: what + " at \(at.clock)", deadline: deadline)
     }
 
-    /// When a notice that was just seen may have come: since the last look, unless that is long ago.
+    /// When a notice that was just seen may have come: since the last poll, unless that is long ago.
     private func appearance(_ lead: Int64, _ now: ReadingTime) -> Instant {
         guard let quietSince else { return now.instant }
         return max(quietSince, now.instant - min(interval, .seconds(lead) / 2))

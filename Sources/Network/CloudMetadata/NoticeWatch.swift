@@ -3,7 +3,8 @@
 internal import ClusterModel
 import FoundationEssentials
 
-/// When to look next: at intervals, further apart while the service does not answer, never all machines at once.
+/// Decides when to poll the metadata service next: at a fixed interval, and with exponential backoff after failures.
+/// Jitter keeps machines from retrying at the same moment.
 package struct PollSchedule: Sendable {
     /// No further apart than this: a notice may give 30 s.
     private static let longest = Duration.seconds(30)
@@ -27,14 +28,14 @@ package struct PollSchedule: Sendable {
     }
 }
 
-/// Looks at one metadata service until it is cancelled.
+/// Polls one metadata service for interruption notices until its task is cancelled.
 package struct NoticeWatch: Sendable {
     private let service: MetadataService
     private let interval: Duration
     private let seed: UInt64
 
     /// - Parameters:
-    ///   - interval: time between two looks.
+    ///   - interval: time between two polls.
     ///   - timeout: longest time for one request.
     ///   - seed: spreads the retries of machines that start together.
     package init(_ metadata: MetadataEndpoint, interval: Duration, timeout: Duration = .seconds(2), seed: UInt64) {

@@ -1,9 +1,10 @@
-// The folders, buckets and hosts that API callers may name (docs/guides/api.md#what-callers-may-name).
+// The allowlist of folders, buckets and hosts that API callers may name (docs/guides/api.md#what-callers-may-name).
 
 package import ClusterModel
 internal import Glibc
 
-/// A list from the configuration. An empty one allows nothing.
+/// The folders, bucket prefixes and web origins that the configuration lets API callers name. An empty list allows
+/// nothing.
 package struct LocationAllowlist: Sendable {
     private var folders: [[UInt8]] = []
     /// Keys are empty or end with a slash.

@@ -1,4 +1,4 @@
-// All places that every node reads by itself, behind one call.
+// One interface to all remote locations that every node can read by itself.
 
 package import ClusterModel
 

@@ -19,7 +19,7 @@ package struct DatagramStatistics: Hashable, Sendable {
     package var sentByteCount = 0
     package var receivedCount = 0
     package var receivedByteCount = 0
-    /// Datagrams that did not fit the place that they were received into.
+    /// The number of datagrams that were larger than the receive buffer.
     package var truncatedCount = 0
     /// Datagrams that the kernel did not take, by reason in words ("Network is unreachable").
     package var refusedCounts: [String: Int] = [:]
@@ -37,9 +37,10 @@ package final class DatagramSocket: Sendable {
 
     private struct State {
         var descriptor: CInt
-        /// A socket pair: `bell` is readable after something was written to `wakeDescriptor`. Neither blocks; a full one
-        /// rings as well as another byte.
+        /// The read end of a socket pair, which becomes readable after a write to `wakeDescriptor`. Neither end blocks:
+        /// if the buffer is full, a wake-up is pending already.
         var bell: CInt
+        /// The write end of the socket pair. Writing a byte wakes a thread that waits for a datagram.
         var wakeDescriptor: CInt
         var userCount = 0
         var isClosing = false

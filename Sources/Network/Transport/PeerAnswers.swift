@@ -46,8 +46,8 @@ package struct PeerAnswers: Sendable {
 
     /// A call that is answered with a stream.
     ///
-    /// - Parameter window: messages that may be written before the connection has looked at them; more than one where they
-    ///   are small.
+    /// - Parameter window: messages that may be written before the connection has processed them; more than one where
+    ///   they are small.
     package mutating func stream<Call: PeerCall>(
         _ call: Call.Type, window: @escaping @Sendable (Call.Input) -> Int = { _ in 1 },
         _ handler: @escaping @Sendable (Call.Input, NodeID, @escaping Send<Call.Output>) async throws -> Void

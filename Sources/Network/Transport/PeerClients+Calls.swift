@@ -103,8 +103,8 @@ extension PeerClients {
     /// A call that sends a stream and gets one answer.
     ///
     /// - Parameter produce: sends the messages, chunks of at most `TransportLimits.chunkByteCount`. It is called a second
-    ///   time, to begin anew, when the connection broke. `send` throws when the other side wants no more, and `produce` has
-    ///   to end then.
+    ///   time, to restart, when the connection broke. `send` throws when the other side wants no more, and `produce`
+    ///   has to end then.
     package func send<Call: PeerCall>(
         _ call: Call.Type, to endpoint: Endpoint, member: NodeID?, silence: Duration,
         produce:

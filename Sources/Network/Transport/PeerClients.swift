@@ -85,7 +85,7 @@ package final class PeerClients: Sendable {
 
     // MARK: Attempts
 
-    /// What bounds a call in time.
+    /// The timeout of a call to a peer: either for the whole call, or for each period of silence.
     enum CallTimeout {
         /// Everything, connecting included.
         case total(Duration)
@@ -219,7 +219,7 @@ package final class PeerClients: Sendable {
         }
     }
 
-    /// Takes another keyring. Running calls finish on their connections, later ones connect anew.
+    /// Takes another keyring. Running calls finish on their connections, later ones reconnect.
     package func replace(keyring: Keyring) throws(TransportFailure) {
         let identity = try TLSIdentity(node: node, keyring: keyring)
         let outdated = state.withLock { state in

@@ -5,7 +5,7 @@
 // A connection is made once and never again: who wants another makes another. So a call hears at once, and in the
 // words of the system or of TLS, why there is none; gRPC's own channel would wait, try again, and say "unavailable".
 //
-// Under TLS 1.3 a client has finished its handshake before the server has looked at the client's certificate. Only the
+// Under TLS 1.3 a client has finished its handshake before the server has checked the client's certificate. Only the
 // server's first bytes (its HTTP/2 settings) show that it was accepted; "established" means those.
 //
 // Invariants

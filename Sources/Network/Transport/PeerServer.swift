@@ -3,7 +3,7 @@
 // gRPC's own TCP listener takes its TLS settings once. This one makes its own listener (a `ListenerFactory`) and asks
 // for the TLS context with every connection, so that a changed keyring counts from the next connection on without
 // closing the port. Connections under a key that was removed are asked to end: their running calls finish, and the
-// client connects anew.
+// client reconnects.
 
 package import struct ClusterModel.Endpoint
 package import struct ClusterModel.NodeID
@@ -110,7 +110,7 @@ package final class PeerServer: Sendable {
         timeout.cancel()
     }
 
-    /// What handlers get to end after their calls were cancelled.
+    /// How long `stop` waits for handlers to return after their calls were cancelled.
     private static let cancellationTimeout = Duration.milliseconds(500)
 }
 

@@ -69,7 +69,7 @@ extension Endpoint {
         }
     }
 
-    /// The address that a call of the system writes: `body` is given the place and its length.
+    /// Reads the address that a system call writes. `body` receives the buffer and a pointer to its length.
     /// - Returns: nil when `body` returns a negative value or the family is unknown.
     static func read(_ body: (UnsafeMutablePointer<sockaddr>, UnsafeMutablePointer<socklen_t>) -> Int) -> (
         result: Int, endpoint: Endpoint

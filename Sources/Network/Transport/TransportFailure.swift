@@ -24,7 +24,7 @@ package enum TransportLimits {
     package static let streamSilence = Duration.seconds(60)
     /// HTTP/2 window on both sides: larger ones collapse under TLS, the server's default of 64 KiB is slow.
     package static let windowByteCount = 1 << 20
-    /// Rows of an export that are in one message between nodes, or written before their connection has looked at them.
+    /// Rows of an export that are in one message between nodes, or written before their connection has processed them.
     package static let writeAheadByteCount = 1 << 16
     /// Connections that a server holds at a time; the next one is closed when it arrives.
     package static let serverConnectionCount = 2_048

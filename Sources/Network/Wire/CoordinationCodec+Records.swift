@@ -125,7 +125,7 @@ extension CoordinationCodec {
             byteCount: message.byteCount, modifiedNanoseconds: message.modifiedNanoseconds, tag: Array(message.tag))
     }
 
-    /// A specification under the key that follows from it: nobody can put a job in another one's place.
+    /// A specification under the key that follows from it: nobody can store a job under another job's key.
     static func job(
         _ bytes: Data, _ message: Ocr_V1_SpecificationMessage
     ) throws(PacketError) -> (key: JobKey, specification: JobSpecification) {

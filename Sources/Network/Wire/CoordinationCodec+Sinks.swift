@@ -1,4 +1,5 @@
-// One record with the remainder of its result, as the summary of a segment stores it (docs/reference/formats.md#sink-layout).
+// One record with the stub of its result, as the summary of a segment stores it
+// (docs/reference/formats.md#sink-layout).
 
 import ClusterModel
 internal import FoundationEssentials
@@ -20,7 +21,8 @@ extension CoordinationCodec {
         return try decode(message)
     }
 
-    /// The record that comes with the submission of a job.
+    /// Decodes the already delivered record that accompanies a submitted job. Throws if it is pending or has another
+    /// key.
     static func sinkEntry(_ message: Ocr_V1_CopyMessage, of key: JobKey) throws(PacketError) -> RecordCopy {
         let copy = try decode(message)
         guard copy.record.key == key, copy.record.outcome != .pending else { throw .malformed("record of a sink") }

@@ -1,10 +1,11 @@
 // Messages of the coordination cores as protobuf (Protos/coordination.proto), in Peer.Deliver.
 //
 // Invariants:
-// - What `encode` writes, `decode` reads back as the same value. The exceptions are values that no core means: figures
+// - What `encode` writes, `decode` reads back as the same value. The exceptions are values that no core means: numbers
 //   beyond the limits below are cut to them.
 // - What `decode` accepts is within `Limits` and consistent, and its records stand under the keys that follow from what
-//   they say: the cores need not look again. One malformed part makes the whole message malformed; nothing is half used.
+//   they say: the cores need not check again. One malformed part makes the whole message malformed; nothing is half
+//   used.
 // - No bytes can trap, and nothing is allocated by a count before the count was compared with its limit.
 
 import ClusterModel
@@ -153,6 +154,7 @@ package enum CoordinationCodec {
         return value
     }
 
+    /// Returns `value`, or throws `malformed` with the name `part` if it exceeds `limit`.
     static func boundedNumber(_ value: UInt64, _ limit: UInt64, _ part: String) throws(PacketError) -> UInt64 {
         guard value <= limit else { throw .malformed(part) }
         return value

@@ -32,7 +32,7 @@ struct EnvelopeHeader: Hashable, Sendable {
         self.counter = counter
     }
 
-    /// Reads the fields of a datagram that has at least `byteCount` bytes; its version is not looked at.
+    /// Reads the fields of a datagram that has at least `byteCount` bytes; its version is not checked.
     init(reading bytes: UnsafeRawBufferPointer) {
         precondition(bytes.count >= Self.byteCount, "the caller has checked the length")
         let word = { (offset: Int) in

@@ -79,7 +79,7 @@ extension GossipCodec {
     /// An address at which a node can be reached: not "every interface", with a port.
     package static func decode(_ message: Ocr_V1_EndpointMessage) throws(PacketError) -> Endpoint {
         guard let port = UInt16(exactly: message.port), port > 0 else { throw .malformed("port") }
-        // Looked at before it is copied.
+        // Checked before it is copied.
         guard message.address.count == 4 || message.address.count == 16,
             let endpoint = Endpoint(bytes: Array(message.address), port: port), !endpoint.isUnspecified
         else { throw .malformed("address") }
@@ -106,7 +106,8 @@ extension GossipCodec {
         return health
     }
 
-    /// A standing of a later version is not serving: such a member is not given data to hold.
+    /// Decodes a member's service state. An unknown state, from a later version, counts as draining, so that the member
+    /// is given no data to hold.
     private static func serviceState(_ number: UInt32) -> ServiceState {
         UInt8(exactly: number).flatMap { ServiceState(rawValue: $0) } ?? .draining
     }

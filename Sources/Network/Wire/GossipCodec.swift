@@ -2,7 +2,7 @@
 //
 // Invariants:
 // - What `encode` writes, `decode` reads back as the same value.
-// - What `decode` accepts is within `Limits` and consistent: the cores need not look again. One malformed update or
+// - What `decode` accepts is within `Limits` and consistent: the cores need not check again. One malformed update or
 //   load makes the whole packet malformed; nothing is half used.
 // - No bytes can trap.
 

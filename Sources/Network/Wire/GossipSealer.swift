@@ -19,7 +19,7 @@ package struct GossipSealer: Sendable, ~Copyable {
     /// The same of the other keys that were used.
     private var otherKeys: [ClusterKey: SymmetricKey] = [:]
 
-    /// - Parameter identity: the node itself. Its session must be drawn anew at every start of the process.
+    /// - Parameter identity: the node itself. Its session must be chosen afresh at every start of the process.
     package init(keyring: Keyring, cluster: ClusterIdentity, identity: MemberIdentity) {
         self.keyring = keyring
         self.cluster = cluster

@@ -33,8 +33,8 @@ package enum WatchKeys {
 
 /// Makes the name by which a submission that names no batch finds its earlier one.
 package enum SubmissionKeys {
-    /// 10 hexadecimal digits of SHA-256 over what was submitted, in any order, each with the place where it is: the same path
-    /// may be another folder on another machine.
+    /// Returns 10 hexadecimal digits of SHA-256 over the submitted sources, regardless of their order. Each source
+    /// comes with bytes that identify its location, because the same path may be a different folder on another machine.
     package static func text(of sources: [(source: SourceReference, position: [UInt8])]) -> String {
         var digest = CanonicalDigest(domain: "submission/1")
         for (source, position) in sources.sorted(by: { $0.source < $1.source }) {

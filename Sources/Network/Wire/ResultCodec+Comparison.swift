@@ -7,7 +7,7 @@ extension ResultCodec {
     /// (`JobResult.isBetter`); nil where it is not. What cannot be read is not better.
     package static func quality(of second: StoredResult, betterThan first: StoredResult) -> Int? {
         guard let second = try? decode(second.body, withOutputs: false),
-            // A second reader may tell none.
+            // A fallback engine may report no confidence.
             let confidence = second.confidence ?? (second.fallbackPageCount > 0 ? 0 : nil)
         else { return nil }
         // A damaged one is no loss.

@@ -1,11 +1,11 @@
-// What second readers made of a job's pages, and what they were paid for it, goes from result to result: the one that is kept
-// tells of all passes, whoever's text it has.
+// Carries the fallback engines' readings of a job's pages, and their cost, from one result to another. The result that
+// is kept thus reports all passes, whichever text it has.
 
 import ClusterModel
 internal import SwiftProtobuf
 
 extension ResultCodec {
-    /// A result that also tells of the second readings which another result of the same job has.
+    /// Adds to `result` the fallback readings of `other`, which is another result of the same job.
     ///
     /// - Returns: nil where that adds nothing, where the two are not of the same pages, and for what is no result. The digest stays:
     ///   notes are no part of it.
@@ -21,7 +21,7 @@ extension ResultCodec {
             guard !changes.isEmpty else { continue }
             isChanged = true
             var others = Array((changes + message.pages[index].notes.otherReadings).prefix(Limits.pageReadingCount))
-            // Two texts of a page are enough; of a remainder all are in the sink.
+            // Two texts of a page are enough; those of a stub are all in the sink.
             let hasText = !message.hasWholeDigest && !message.pages[index].notes.hasSecondReading
             for older in others.indices.dropFirst(hasText ? 1 : 0) { others[older].otherText = "" }
             message.pages[index].notes.otherReadings = others

@@ -20,7 +20,7 @@ package enum ResultCodec {
     /// Most pages in one result; far above the cap of a recogniser, it bounds what hostile bytes can make us allocate.
     package static let pageCountLimit = 1 << 16
 
-    /// The stored form of a result. Throws when it has no page, more than `pageCountLimit`, a figure out of range,
+    /// The stored form of a result. Throws when it has no page, more than `pageCountLimit`, a number out of range,
     /// outputs out of order or of more than `Limits.outputByteCount`, or would be larger than `Limits.resultByteCount`;
     /// names the output that is largest then.
     package static func encode(_ result: JobResult) throws(ResultCodecError) -> StoredResult {
@@ -132,7 +132,7 @@ package enum ResultCodec {
             candidates: message.candidates.isEmpty ? nil : message.candidates)
     }
 
-    /// The node that recognised a stored body, without a look at its texts; nil for bytes that name none.
+    /// The node that recognised a stored body, without decoding its texts; nil for bytes that name none.
     package static func node(of body: [UInt8]) -> NodeID? { origin(of: body)?.node }
 
     /// The same, with the name that a backup has recorded for the node.
@@ -146,8 +146,8 @@ package enum ResultCodec {
         return (NodeID(bits), isNamed ? message.nodeName : nil)
     }
 
-    /// What stays of a result whose texts and outputs are in a sink: the figures, under the digest of the whole. Nil for
-    /// bytes that are no result. The remainder of a remainder is itself.
+    /// Makes the stub that a ledger keeps of a result after delivery to a sink: the metadata without texts and outputs,
+    /// under the digest of the whole result. The stub of a stub is itself. Returns nil if the bytes are not a result.
     package static func stub(of stored: StoredResult) -> StoredResult? {
         guard var result = try? decode(stored.body, withOutputs: false) else { return nil }
         guard result.isWhole else { return stored }
@@ -163,7 +163,7 @@ package enum ResultCodec {
     }
 
     /// The digest that `encode` gives: equal for equal recognitions, whichever node made them; that of the whole for a
-    /// remainder.
+    /// stub.
     package static func digest(of result: JobResult) -> Bits128 {
         if let whole = result.wholeDigest { return whole }
         var digest = CanonicalDigest(domain: "result/1")
@@ -297,7 +297,7 @@ package enum ResultCodec {
     /// No page is enlarged more than that.
     private static let greatestScale: Float = 64
 
-    /// Figures that cannot be are left out: nothing depends on them.
+    /// Decodes how a page was enhanced. Implausible values are dropped, because nothing depends on them.
     private static func decode(_ message: Ocr_V1_CareMessage) -> PageEnhancement {
         PageEnhancement(
             scale: message.scale > 0 && message.scale <= greatestScale ? message.scale : 1,

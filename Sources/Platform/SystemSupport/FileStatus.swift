@@ -11,9 +11,9 @@ package struct FileStatus {
     package let owner: UInt32
     package let group: UInt32
 
-    /// Nil, with errno set, where it cannot be looked at.
+    /// Reads the status of a path. Returns nil, with errno set, if that fails.
     ///
-    /// - Parameter followsLinks: false looks at a symbolic link itself.
+    /// - Parameter followsLinks: false describes a symbolic link itself.
     package init?(_ path: [UInt8], followsLinks: Bool = true) {
         var (mode, owner, group): (UInt32, UInt32, UInt32) = (0, 0, 0)
         guard CPath.with(path, { file_status($0, followsLinks ? 1 : 0, &mode, &owner, &group) }) == 0 else {

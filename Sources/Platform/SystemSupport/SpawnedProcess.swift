@@ -12,7 +12,7 @@ package final class SpawnedProcess: Sendable {
     private let status: Mutex<Int32?> = Mutex(nil)
 
     private static let pollInterval: Duration = .milliseconds(20)
-    /// For a process that was asked to end a second time, or was killed.
+    /// How long `end(within:)` waits for the process to exit after the second SIGTERM, and again after SIGKILL.
     package static let endTimeout: Duration = .seconds(5)
 
     /// Starts a program. The caller closes the descriptors.
@@ -93,7 +93,7 @@ package final class SpawnedProcess: Sendable {
 
     /// Asks the program twice to end, and then kills it.
     ///
-    /// - Parameter timeout: after the first time.
+    /// - Parameter timeout: how long to wait after the first SIGTERM.
     package func end(within timeout: Duration) async {
         for (signal, timeout) in [(SIGTERM, timeout), (SIGTERM, Self.endTimeout), (SIGKILL, Self.endTimeout)] {
             status.withLock { if $0 == nil { kill(id, signal) } }

@@ -15,7 +15,8 @@ enum ALTOCorrections {
         /// Whether a table's cell begins here. No word continues in it.
         var opensCell: Bool { !isWord && self["ID"].contains("_column_") }
 
-        /// Where the first attribute of this name has its value. In content a quotation mark is an entity.
+        /// The byte range of the value of the first attribute with this name. In content, a quotation mark is an
+        /// entity.
         func range(of name: String) -> Range<Int>? {
             guard let mark = bytes.firstRange(of: Array(" \(name)=\"".utf8)),
                 let end = bytes[mark.upperBound...].firstIndex(of: UInt8(ascii: "\""))

@@ -6,7 +6,7 @@
 import ClusterModel
 
 struct ArchiveIndex {
-    /// Where a member is in the archive around it.
+    /// The location of a member within the archive that directly contains it.
     struct Location: Equatable {
         let kind: ArchiveReader.Kind
         let index: Int
@@ -16,7 +16,7 @@ struct ArchiveIndex {
 
     /// A member that has pages.
     struct Entry {
-        /// Its place in the archive, and before that those of the inner archives that hold it.
+        /// The locations of the inner archives that contain the member, outermost first, followed by its own.
         let path: [Location]
         let name: String
         var pageCount: Int = 1

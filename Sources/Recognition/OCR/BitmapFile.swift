@@ -1,5 +1,5 @@
 // BMPs that leptonica does not take: packed with run lengths, with bit fields, with old headers, cut off, or with bytes behind
-// the pixels. They are written anew in the one way that it reads.
+// the pixels. They are rewritten in the one form that it reads.
 
 import ClusterModel
 
@@ -106,7 +106,7 @@ struct BitmapFile {
         return file
     }
 
-    /// Where the next stored row stands in the plain file, whose lowest row is the first.
+    /// The byte offset of a stored row in the pixels of the plain file, whose first row is the bottom one.
     private func offset(_ row: Int, _ rowSize: Int) -> Int { (isTopFirst ? height - 1 - row : row) * rowSize }
 
     /// Gives the number of rows that are there.

@@ -65,9 +65,10 @@ struct DecodedPage: ~Copyable {
             image, isCredible ? Int32(across.rounded()) : 0, isCredible ? Int32(down.rounded()) : 0)
     }
 
-    /// Turns an image as the page shows it that it is on: that is no turn of the page.
+    /// Records where this image lies on the page that contains it, and rotates it as that page shows it. This does not
+    /// count as a rotation of the page.
     ///
-    /// - Parameter area: where it is on that page, in shares of the page's sides.
+    /// - Parameter area: the image's box on that page, as fractions of the page's sides.
     /// - Throws: `outOfMemory`.
     mutating func crop(in area: PageBox, quarterTurns: Int = 0) throws(Failure) {
         if quarterTurns % 4 != 0 { try replace { ocr_image_turned($0, Int32(quarterTurns % 4), false) } }

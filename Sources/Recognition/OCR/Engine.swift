@@ -83,7 +83,7 @@ final class Engine {
         return parts.joined(separator: ",")
     }
 
-    /// Reads `image`, which is consumed: a page, or with a `pass` perhaps a copy of it.
+    /// Recognises `image` and takes ownership of it. It is the page itself or, with a `pass`, possibly a copy.
     ///
     /// - Parameters:
     ///   - number: of the page in its file, from 1.
@@ -143,7 +143,7 @@ final class Engine {
         try Self.check(status, page, message: "Tesseract gave up on a line of a column")
     }
 
-    /// Adds to a reading what it has missed, and rereads its doubtful words.
+    /// Adds to a reading what it has missed, and rereads its low-confidence words.
     ///
     /// - Throws: as `read`. After `timeout` the reading has the steps that were finished.
     func complete(

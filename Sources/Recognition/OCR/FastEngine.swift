@@ -14,7 +14,7 @@ package enum FastEngine {
     package static func prepare() -> String? { reason { ocr_fast_engine_prepare($0, $1) } }
 
     /// Uses the fast functions, or Tesseract's own, from the next page on. Only after `Recogniser.startFastEngine` has found them
-    /// in order.
+    /// correct.
     package static func use(_ isFast: Bool) { ocr_fast_engine_use(isFast) }
 
     /// "AVX2"; nil where networks stay with Tesseract, because of the processor or of the models seen so far.

@@ -1,4 +1,5 @@
-// Images that leptonica refuses or complains about: what is there of them is read, and what is not is measured.
+// Decodes images, including those that Leptonica rejects or warns about: the intact part is recovered, and the loss is
+// measured.
 
 import CTesseract
 import ClusterModel
@@ -115,7 +116,7 @@ extension ImageDecoder {
                     ocr_image_free(repaired)
                     throw error
                 }
-                // White has another place in the pixels of these.
+                // These formats do not decode lost rows as white.
                 if format == .jpeg || format == .webp { damage.examine { ocr_image_whiten(repaired, $0) } }
                 attempt.image = repaired
             }
@@ -126,7 +127,8 @@ extension ImageDecoder {
         return try page(attempt, orientation: header.orientation, damage: remark)
     }
 
-    /// What there is of an image that leptonica gave up; nil where that is nothing.
+    /// Recovers the readable part of an image that Leptonica rejected, and records the loss in `damage`. Returns nil if
+    /// nothing can be recovered.
     private func repair(
         _ source: UnsafeRawBufferPointer, _ header: ImageHeader, _ damage: inout PageDamage
     ) -> OpaquePointer? {

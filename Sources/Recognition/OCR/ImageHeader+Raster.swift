@@ -12,7 +12,7 @@ extension ImageHeader {
         var orientation = Orientation.upright
         var frameCount = 1
         var position = 8
-        // A file has a handful of chunks, or one for every 8 KiB of pixels; more are not looked through.
+        // A file has a handful of chunks, or one for every 8 KiB of pixels; more are not scanned.
         for _ in 0..<100_000 {
             guard let length = view.uint32(position, bigEndian: true), view.byte(position + 4) != nil else { break }
             if view.starts(with: "eXIf", at: position + 4) {

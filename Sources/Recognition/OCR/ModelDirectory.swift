@@ -26,12 +26,13 @@ package enum ModelDirectory {
 
     /// The most that is read of the settings inside a model.
     private static let settingsByteLimit: Int64 = 64 << 10
-    /// Where the packages of Debian and Ubuntu put models.
+    /// The directory under which Debian and Ubuntu packages install Tesseract's models.
     private static let debianDirectory: String = "/usr/share/tesseract-ocr/"
 
     /// Levels of folders in which models are looked for.
     private static let folderDepth: Int = 3
 
+    /// The directories in which distributions install Tesseract's models, in search order.
     private static let standardDirectories = [
         "/usr/share/tesseract-ocr/5/tessdata", "/usr/share/tesseract-ocr/4.00/tessdata", "/usr/share/tessdata",
         "/usr/share/tesseract/tessdata", "/usr/local/share/tessdata",

@@ -1,4 +1,4 @@
-// Where the models are that `node models install` adds. Every question looks at the disk again, so that a running node
+// Where the models are that `node models install` adds. Every query checks the disk again, so that a running node
 // finds what was installed after its start.
 
 import SystemSupport

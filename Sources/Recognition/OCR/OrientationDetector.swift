@@ -5,7 +5,7 @@ import ClusterModel
 
 /// A loaded model `osd`. What it says of a page does not depend on the pages before.
 final class OrientationDetector {
-    /// How a page looks to the detector.
+    /// The orientation and script that the detector found for a page, each with its confidence.
     struct Detection: Hashable {
         /// Clockwise, 0...3, until the page is upright.
         var quarterTurns: Int
@@ -35,7 +35,8 @@ final class OrientationDetector {
 
     deinit { ocr_detector_free(handle) }
 
-    /// Nil where the page has too little text to tell. The detector is not to be used again after a failure.
+    /// Detects the orientation and script of an image. Returns nil if it has too little text to tell. The detector must
+    /// not be used again after a failure.
     ///
     /// - Parameter letterLimit: how many letters it classifies at most, each in four rotations.
     /// - Throws: `engineError`.
@@ -53,7 +54,7 @@ final class OrientationDetector {
             script: script, scriptConfidence: Self.rounded(orientation.script_confidence))
     }
 
-    /// In hundredths: more says nothing.
+    /// Rounds a confidence to hundredths, because further digits mean nothing. Negative and non-finite values become 0.
     static func rounded(_ value: Float) -> Float {
         value.isFinite && value > 0 ? (value * 100).rounded() / 100 : 0
     }

@@ -23,7 +23,7 @@ final class OriginalPage {
 
     deinit { ocr_image_free(image) }
 
-    /// Whether a second reader may be given a page that was read so.
+    /// Whether a page with this result may be sent to a fallback engine.
     static func isWanted(_ result: PageResult) -> Bool {
         result.confidence.map { $0 < certainConfidence } ?? result.notes.hasUnreadInk
     }

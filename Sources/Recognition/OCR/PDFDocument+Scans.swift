@@ -1,4 +1,5 @@
-// The images inside a PDF: taken in place of a page that is nothing else, and looked at where poppler complains.
+// The images inside a PDF. An image is decoded directly if it is the whole page, and checked for damage if poppler
+// reports an error.
 
 import CPoppler
 import CTesseract
@@ -8,7 +9,7 @@ import PageLayout
 extension PDFDocument {
     /// Longer sheets are rather scans whose resolution nobody wrote down: 72 dpi is what programs put there.
     private static let longestSheetInches = 25.0
-    /// Most images of a page that are looked at for damage.
+    /// The maximum number of images on a page that are checked for damage.
     private static let examinedImageCount = 40
 
     /// Gives a frame of microfilm the resolution of a sheet. At its own, Tesseract would take the letters for noise.

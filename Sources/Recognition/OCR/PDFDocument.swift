@@ -88,7 +88,7 @@ final class PDFDocument {
         strayEntries.contains(number) ? -1 : Int32(number - 1 - strayEntries.count { $0 < number })
     }
 
-    /// What is on a page, counted from 1.
+    /// Summarises the images and kinds of text on a page, counted from 1.
     func pageInfo(atPage number: Int) -> pdf_look {
         var pageInfo = pdf_look()
         pageInfo.user_unit = 1

@@ -1,8 +1,9 @@
-// What a page's options and language mean for the ways in which it is read.
+// The options, language and deadline that all recognition passes over one page share, and the choices that follow from
+// them.
 
 import ClusterModel
 
-/// One page, and how it is to be looked at.
+/// The settings for recognising one page: its number, language, model directory, profile, limits and deadline.
 struct PageContext {
     /// In its file, from 1.
     let number: Int

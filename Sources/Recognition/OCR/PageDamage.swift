@@ -11,6 +11,7 @@ struct PageDamage {
 
     private(set) var lostRows: [UInt8]
     var words = ""
+    /// Damage that the decoder reported but could not attribute to particular rows.
     private var suspicion = OCR_DOUBT_NONE
 
     /// - Parameter height: rows of the page as it is stored; checked against the limits.
@@ -18,7 +19,7 @@ struct PageDamage {
 
     var lostCount: Int { lostRows.count { $0 != 0 } }
 
-    /// Whether nothing is lost or in doubt.
+    /// Whether no rows are lost and no other damage is suspected.
     var isEmpty: Bool { lostCount == 0 && suspicion == OCR_DOUBT_NONE }
 
     /// Lets a decoder note what it cannot read, or whiten it.

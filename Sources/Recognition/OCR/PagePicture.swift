@@ -33,7 +33,7 @@ package enum PagePicture {
         return Array(UnsafeBufferPointer(start: bytes, count: byteCount))
     }
 
-    /// The first of `pages` as a job with the standard options sends it to a second reader.
+    /// The first of `pages` as a job with the standard options sends it to a fallback engine.
     ///
     /// - Parameter sidePixels: see `OriginalPage.encoded`.
     package static func bytesForReader(

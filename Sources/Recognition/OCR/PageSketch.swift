@@ -1,4 +1,4 @@
-// A small copy of a page in black and white: quick to tell from it how far the page is askew.
+// A small bitonal copy of a page, from which its skew can be measured quickly.
 
 import CLayout
 import ClusterModel
@@ -35,7 +35,7 @@ final class PageSketch {
         return column > 0 ? column : nil
     }
 
-    /// Tesseract reads lines that are less askew as well as level ones, and turning blurs.
+    /// Tesseract reads lines with less skew than this as well as level ones, and rotation blurs.
     private static let leastSkewDegrees: Float = 0.5
     /// Below that, leptonica's authors do not trust the angle either.
     private static let certainSkew: Float = 3

@@ -11,7 +11,7 @@ final class PageSurvey {
     let handle: OpaquePointer
     /// Nil for a page that is not set in columns, or where they are not sought.
     private(set) var regions: PageRegions?
-    /// Whether a page that lies sideways was seen to be set in columns.
+    /// Whether the page lies sideways and shows columns once it is rotated.
     var hasColumnsWhenRotated: Bool = false
     private let seeksColumns: Bool
 

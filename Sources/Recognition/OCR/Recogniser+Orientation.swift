@@ -1,7 +1,7 @@
 // Which way up a page is, and its script.
 //
 // The body decides: most letters give the axis, and a few lines from all over the page are read along it. Tesseract's detector
-// costs several times as much, and sees the whole page only where those lines leave a doubt.
+// costs several times as much, and sees the whole page only where those lines are inconclusive.
 
 import ClusterModel
 
@@ -18,7 +18,7 @@ extension Recogniser {
     private enum OrientationBounds {
         /// From this confidence on, the detector held no page of the corpus wrongly.
         static let certainDetection: Float = 8
-        /// Lines that are read each way: the few, and all if those leave a doubt.
+        /// Lines that are read each way: the few, and all if those are inconclusive.
         static let lineCounts = [3, 6]
         /// Fewer lines are enough if this share of their characters counts as `LineReading.letters`.
         static let clearLineCount = 2
@@ -124,7 +124,7 @@ extension Recogniser {
         return sum
     }
 
-    /// Nil where the sample lines leave a doubt.
+    /// The rotation in which the sample lines are legible, or nil if they are inconclusive.
     private func legibleRotation(of page: borrowing DecodedPage, _ sample: PageSample) throws(Failure) -> Legible? {
         guard Self.scripts(of: sample.reader).isDisjoint(with: Self.columnScripts) else { return nil }
         if let clear = try clearRotation(of: page, sample) { return clear }
@@ -162,7 +162,8 @@ extension Recogniser {
         return Legible(quarterTurns: turns, reading: reading, lead: lead)
     }
 
-    /// The detector's answer if it is certain and agrees with the body's axis; else the rotation that reads best, if any does.
+    /// Chooses the clockwise quarter turns when the sample lines are inconclusive: the detector's answer if it is
+    /// confident and agrees with the body's axis, otherwise the rotation that reads clearly best, or 0.
     private func fallbackRotation(
         of page: borrowing DecodedPage, _ sample: PageSample, _ detection: OrientationDetector.Detection?
     ) throws(Failure) -> Int {
@@ -184,7 +185,8 @@ extension Recogniser {
         return letters[best] >= max(OrientationBounds.turningLetters, 2 * letters[0]) ? best : 0
     }
 
-    /// Lines that a Latin model reads well are Latin; of other lines the detector tells the script.
+    /// Builds the detection for a page whose sample lines are legible. Lines that a Latin model reads well are Latin;
+    /// for other lines, the detector finds the script.
     private func detection(of legible: Legible, on page: borrowing DecodedPage, _ sample: PageSample, isDecisive: Bool)
         throws(Failure) -> OrientationDetector.Detection
     {

@@ -174,7 +174,7 @@ extension Recogniser {
         return ReadText(reading: reading, result: result)
     }
 
-    /// The place of a page that cannot be read, so that those behind it keep their numbers: an empty sheet of A4.
+    /// The placeholder for a page that cannot be read, so that later pages keep their numbers: an empty A4 sheet.
     static func unread(_ failure: Failure, _ job: PageJob) -> ReadPage {
         var outputs = PageOutputs(emptyPage: job.number, width: 827, height: 1_169, resolution: 100)
         outputs.layer.isArchival = job.profile.isArchival

@@ -1,18 +1,19 @@
-// Pages that are read with care: large letters at a smaller size, tables row by row, and a doubtful page again in other ways.
-// The best reading is kept and completed (docs/guides/accuracy.md).
+// Recognises a page in one or more passes. Large letters are scaled down, tables are read row by row, and a
+// low-confidence page is read again in other ways. The best reading is kept and completed (docs/guides/accuracy.md).
 //
 // Invariants:
 // - What is kept depends on the page, the options and the models only, unless the page's time runs out.
-// - A look that fails costs the page nothing: the best reading before it stays, with a remark.
+// - A failed extra pass loses nothing: the best reading before it stays, with a remark.
 
 import CTesseract
 import ClusterModel
 import PageLayout
 
-/// The reading of a page that counts, what was done for it, and the survey of the page as it lies now.
+/// The outcome of all passes over a page: the chosen reading, the enhancements applied, a remark about skipped steps,
+/// and the survey of the page in its final orientation.
 typealias RecognisedPage = (reading: PageReading, enhancement: PageEnhancement, remark: String?, survey: PageSurvey?)
 
-/// One way to look at a page.
+/// The parameters of one recognition pass over a page: which image is read, at what scale and with which thresholds.
 private struct RecognitionPass {
     /// The survey whose flattened page is read; nil: the page as it was scanned.
     var survey: PageSurvey?
@@ -50,7 +51,7 @@ extension Recogniser {
     private enum Rules {
         /// From this mean confidence of its characters on a page is read with certainty.
         static let certain = 85.0
-        /// Pages that are turned have less, upright ones more.
+        /// Rotated pages have a lower mean confidence than this, and upright ones a higher one.
         static let turned = 50.0
         /// Tables that are read with less confidence must stand up to an ordinary reading.
         static let certainTables: Double = 70
@@ -154,7 +155,8 @@ extension Recogniser {
         }
     }
 
-    /// Looks at a doubtful page in other ways: as it was scanned, upright, enlarged, and with local thresholds.
+    /// Runs the extra passes that a page needs, mainly if its confidence is low: without tables, as scanned, upright,
+    /// enlarged, and with local thresholds. Keeps the best reading in `best`.
     private func runFurtherPasses(_ page: inout DecodedPage, _ context: PageContext, best: inout BestReading)
         throws(Failure)
     {
@@ -216,7 +218,7 @@ extension Recogniser {
         try page.turn(quarterTurns: 4 - turns)
     }
 
-    /// Reads a page in another way, and keeps that where it is better. Returns whether it was kept.
+    /// Runs one more recognition pass, and stores its reading in `best` if it is better. Returns whether it was.
     @discardableResult
     private func tryPass(
         _ page: borrowing DecodedPage, _ pass: RecognitionPass, _ context: PageContext, margin: Double = 1,
@@ -253,7 +255,7 @@ extension Recogniser {
         }
     }
 
-    /// Adds the lines that the best reading has missed, and at `best` rereads its doubtful words.
+    /// Adds the lines that the best reading has missed, and at `best` rereads its low-confidence words.
     private func complete(_ best: BestReading, _ page: borrowing DecodedPage, _ context: PageContext) throws(Failure) {
         let model: OpaquePointer? =
             context.profile.quality == .best && context.suitsLineModel ? try lineModel().handle : nil
@@ -279,7 +281,7 @@ extension Recogniser {
         }
     }
 
-    /// A look at a smaller size, where the job allows it and the letters are large.
+    /// Returns `pass` with a reduced scale if the job allows that and the letters are large, and otherwise unchanged.
     private func shrunk(_ pass: RecognitionPass, _ page: borrowing DecodedPage, _ context: PageContext)
         -> RecognitionPass
     {

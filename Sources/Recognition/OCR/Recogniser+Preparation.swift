@@ -3,7 +3,7 @@
 //
 // Invariants:
 // - What is found depends on the page, the options and the models only, never on pages before.
-// - Each step looks at a bounded part of the page: at most 250 letters, a small copy, a few lines.
+// - Each step examines a bounded part of the page: at most 250 letters, a small copy, a few lines.
 
 import CTesseract
 import ClusterModel
@@ -17,9 +17,10 @@ extension Recogniser {
     }
 
     private enum Bounds {
-        /// From this confidence on, a script other than Latin is not doubted.
+        /// From this confidence on, a script other than Latin is trusted.
         static let certainScript: Float = 10
-        /// Lines that are read to choose between scripts, and between languages: the few, and all if those leave a doubt.
+        /// Lines that are read to choose between scripts, and between languages: the few, and all if those are
+        /// inconclusive.
         static let scriptLineCount = 4
         static let languageLineCounts = [6, 14]
         /// Function words of the first few lines that say this much, and twice as much as for any other language, suffice.

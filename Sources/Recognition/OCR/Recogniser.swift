@@ -152,7 +152,7 @@ package final class Recogniser {
                     picture?(number, bytes)
                 }
             } catch {
-                // A handle that was interrupted is not trusted again; loading another costs less than a doubt.
+                // A handle that was interrupted is not trusted again; loading another costs less than a wrong result.
                 if let engine { forget(engine) }
                 let own = Failure(error.code, (member.map { "\($0): " } ?? "") + error.detail)
                 let source: (ImageDecoder, Int)? = try? decoder.source(ofPage: number)
@@ -208,7 +208,7 @@ package final class Recogniser {
         }
     }
 
-    /// What can be refused before the image is looked at.
+    /// What can be refused before the image is examined.
     private func check(_ profile: Profile, language: String, in directory: String) throws(Failure) {
         let mode = profile.pageSegmentationMode
         guard (0...13).contains(mode), mode != 0, mode != 2 else {

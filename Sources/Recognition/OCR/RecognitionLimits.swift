@@ -13,8 +13,9 @@ package struct RecognitionLimits: Hashable, Sendable {
 
     /// Longest side of a page in pixels; values above `engineSidePixels` count as that.
     package var maximumSidePixels: Int
-    /// Soft limit on the processor time of decoding and recognising one page. Tesseract looks at it between words only: layout analysis may
-    /// overrun it, so that the process needs a harder limit outside. The default leaves 10 s of the worker's 180 s.
+    /// Soft limit on the processor time for decoding and recognising one page. Tesseract checks it only between words,
+    /// so layout analysis may overrun it, and the process needs a hard limit outside. The default leaves 10 s of the
+    /// worker's 180 s.
     package var pageDeadline: Duration
 
     package init(

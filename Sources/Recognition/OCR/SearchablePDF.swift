@@ -87,7 +87,7 @@ package final class SearchablePDF {
             }
             document.straightens = true
             do throws(Failure) {
-                // Anew each time: layers change a PDF's objects.
+                // A new decoder each time, because layers change a PDF's objects.
                 let decoder = try ImageDecoder(original, pages: .all, limits: limits, index: index)
                 if way == .update {
                     guard let whole = decoder.document, pages.count == decoder.pageCount else { continue }

@@ -12,7 +12,7 @@ import NIOHTTP1
 package import ObjectStorage
 internal import SystemSupport
 
-/// What an endpoint is reached with; tests put their own time in its place.
+/// What an endpoint is reached with; tests substitute their own clock.
 package struct EndpointConditions: Sendable {
     package var proxies = ProxySettings()
     /// Waits between two requests for one page; a longer one that the server asks for is kept.

@@ -1,8 +1,9 @@
-// One reader of this node: asks its program or server, keeps what was paid for, and leaves it alone while it cannot read.
+// One fallback OCR engine ("reader") of this node. Sends pages to the engine's program or endpoint, caches the
+// responses, tracks their cost, and backs off while the engine cannot read any page.
 //
-//     working ──cannot read any page──▶ resting ──its time is over──▶ working
+//     working ──cannot read any page──▶ resting ──backoff ends──▶ working
 //
-// Whoever has pages waits while it rests: they are given to other nodes, or stay pending.
+// While the engine rests, jobs that need it go to other nodes or stay pending.
 
 internal import ClusterModel
 import FoundationEssentials
@@ -10,7 +11,7 @@ import Glibc
 internal import ObjectStorage
 import Synchronization
 
-/// What a reader has done since the node started.
+/// The page counts, total cost and current problem of one fallback engine. Pages are counted from the node's start.
 package struct ReaderMetrics: Hashable, Sendable {
     /// Pages that it has read, and those of which it found no text.
     package var pageCount = 0
@@ -19,12 +20,14 @@ package struct ReaderMetrics: Hashable, Sendable {
     package var runningCount = 0
     /// What it has cost on this machine since it was first used, in millionths of a dollar.
     package var spentMicros = 0
-    /// Why no page is given to it now; nil while it works.
+    /// Why the engine is unavailable, or its last failure if it has read no page since. Nil while it works.
     package var problem: String?
 }
 
+/// A fallback OCR engine, which rereads low-confidence pages through a local program or an HTTP endpoint.
 package final class FallbackEngine: Sendable {
     private enum Source: Sendable {
+        /// The engine is a local program, which runs in a pool of processes.
         case readerPool(ReaderPool)
         case endpoint(EndpointReader)
         /// Its description cannot be used.
@@ -34,7 +37,7 @@ package final class FallbackEngine: Sendable {
     private struct State {
         var metrics = ReaderMetrics()
         var restsUntil: ContinuousClock.Instant?
-        /// Why it rests, or did last; nil since it has read a page.
+        /// The failure that caused the current or last backoff. Nil once the engine has read a page again.
         var problem: ReaderFailure?
         /// Failures of the reader, not of a page, in a row.
         var failures = 0
@@ -53,7 +56,7 @@ package final class FallbackEngine: Sendable {
     private static let longestRest = Duration.seconds(300)
     /// A page at which it fails so often while it works is given up.
     private static let blamingFailures = 3
-    /// Answers between two looks for old ones.
+    /// The number of pages read between two sweeps of the response cache.
     private static let tidyInterval = 1_000
 
     package let definition: ReaderDefinition
@@ -114,6 +117,7 @@ package final class FallbackEngine: Sendable {
             start, limit: definition.parallelCount, pageTimeout: definition.pageTimeout, emptyPage: emptyPage)
     }
 
+    /// A snapshot of the engine's page counts, cost and current problem.
     package var metrics: ReaderMetrics {
         var metrics = state.withLock { $0.metrics }
         metrics.spentMicros = spending.micros

@@ -51,7 +51,7 @@ package struct PaddleInstallation: Sendable {
         return URL(filePath: home).deletingLastPathComponent().path
     }
 
-    /// Makes the environment anew. Blocks for minutes: about 100 MB are fetched from PyPI.
+    /// Creates the environment from scratch. Blocks for minutes: about 100 MB are fetched from PyPI.
     ///
     /// - Parameter report: told what is being done.
     package func install(report: (String) -> Void) throws(InstallationError) {

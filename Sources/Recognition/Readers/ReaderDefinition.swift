@@ -1,5 +1,5 @@
-// What a second reader is: who reads pages again that Tesseract doubts, and under which conditions
-// (docs/guides/fallback-engines.md).
+// The definition of a fallback engine: what rereads the pages on which Tesseract has low confidence, and under which
+// conditions (docs/guides/fallback-engines.md).
 
 internal import ClusterModel
 

@@ -1,13 +1,13 @@
-// The processes of a reader that is a program: started when there are pages, ended when there are none.
+// The process pool of a fallback engine that is a local program. Processes start on demand and exit when idle.
 //
-// Each process has a thread of its own, which starts it, asks it and ends it. Pages wait in one line for all of them.
+// Each process has its own thread, which starts it, sends it pages and stops it. All threads share one queue of pages.
 //
 //     (none) ──page──▶ starts ──▶ reads ──▶ idle ──page──▶ reads
 //                        ▲          │         └──nothing for `idleTime`──▶ (none)
 //                        └── died ──┘
 //
-// One that died is followed by one that gets an empty page first. If that dies as well, the reader reads nothing, and pages wait;
-// otherwise the page gets its second chance.
+// A process that dies is replaced, and the new one gets an empty page first. If it dies too, the engine is unusable and
+// pages wait. Otherwise the original page is tried a second time.
 //
 // Invariant: every page is answered exactly once.
 
@@ -17,17 +17,19 @@ import Glibc
 internal import SystemSupport
 import WorkerPool
 
-/// `@unchecked Sendable`: everything mutable is touched only between `lock` and `unlock` of `condition`.
+/// Runs the processes of one fallback engine and distributes pages among them.
+///
+/// `@unchecked Sendable`: all mutable state is accessed only between `lock` and `unlock` of `condition`.
 final class ReaderPool: @unchecked Sendable {
     typealias Outcome = Result<PageReading, ReaderFailure>
 
-    /// A page that somebody waits for.
+    /// A queued or running request to read one page, with the continuation that waits for its outcome.
     private final class ReadRequest: @unchecked Sendable {
         let page: ReaderPage
         let answer: CheckedContinuation<Outcome, Never>
         /// Readable when it is cancelled.
         let wake: CInt
-        /// Guarded by the crew's lock.
+        /// Guarded by the pool's lock.
         var isCancelled = false
 
         init(_ page: ReaderPage, _ answer: CheckedContinuation<Outcome, Never>) {
@@ -93,6 +95,8 @@ final class ReaderPool: @unchecked Sendable {
 
     private static let givenUp = ReaderFailure(.cancelled, "given up")
 
+    /// Queues a request, and wakes or starts a thread for it. Fails it at once if it was cancelled or the pool has
+    /// stopped.
     private func enqueue(_ readRequest: ReadRequest, as id: UInt64) {
         let isRefused = locked {
             if isStopped || cancelled.remove(id) != nil { return true }

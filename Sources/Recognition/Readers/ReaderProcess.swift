@@ -65,7 +65,7 @@ final class ReaderProcess {
         case cancelled
     }
 
-    /// How often its memory is looked at.
+    /// How often the memory use of the process is checked while it reads a page.
     private static let pollInterval = Duration.milliseconds(500)
 
     private let pid: pid_t

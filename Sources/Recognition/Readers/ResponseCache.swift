@@ -1,15 +1,16 @@
-// Answers of readers on disk, until nobody can need them any more.
+// An on-disk cache of the responses of a fallback engine, so that no page is read and paid for twice.
 //
-// A node that dies after a reader has answered and before the result is stored runs the job again. So does one that cannot
-// reach the job's first result, or whose reader rests at a later page. The page is not read, and paid for, a second time then.
+// A job runs again if its node dies after the engine has responded but before the result is stored, if the node cannot
+// reach the job's first result, or if the engine becomes unavailable at a later page.
 //
-// That a page was refused, or its answer cut, is remembered for the same job only: somebody may have changed the server since.
+// A refusal or a truncated response is cached for the same job only, because the server may have been changed since.
 
 internal import ClusterModel
 import Crypto
 import FoundationEssentials
 internal import SystemSupport
 
+/// Stores a fallback engine's responses as files, named by a digest of the page image and the request settings.
 struct ResponseCache: Sendable {
     /// After that time the job has ended, or its page is read once more.
     private static let lifetime = 7 * 86_400.0

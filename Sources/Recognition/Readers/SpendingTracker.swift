@@ -1,4 +1,4 @@
-// What a reader has cost on this machine, across restarts, and when it is enough.
+// Tracks what a fallback engine has cost on this machine, across restarts, and whether its spending limit is reached.
 
 internal import ClusterModel
 import Dispatch
@@ -6,6 +6,7 @@ import FoundationEssentials
 import Synchronization
 internal import SystemSupport
 
+/// The total cost of one fallback engine on this machine, which is saved to a file in the background.
 final class SpendingTracker: Sendable {
     private struct State {
         var micros: Int

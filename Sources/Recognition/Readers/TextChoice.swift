@@ -16,7 +16,8 @@ package struct FirstWord: Hashable, Sendable {
 }
 
 package enum TextChoice {
-    /// Mean confidence of a page's characters below which a second reading pays. Chosen on 106 public pages.
+    /// The mean character confidence below which a page is worth sending to a fallback engine. Chosen on 106 public
+    /// pages.
     package static let lowConfidenceThreshold: Float = 88
     /// Below this a first text may have nothing in common with the right one: handwriting, a turned page.
     package static let legibleConfidence: Float = 50
@@ -29,7 +30,8 @@ package enum TextChoice {
     private static let tripleShare = 0.25
     private static let leastTripleCount = 12
 
-    /// Whether a page is to be read again. One on which no word was found is, too.
+    /// Whether the mean character confidence of a page's words is below `lowConfidenceThreshold`, so that a fallback
+    /// engine should reread it. Also true for a page without words.
     package static func isLowConfidence(_ words: [FirstWord]) -> Bool {
         var (sum, count) = (0.0, 0)
         for word in words {

@@ -1,10 +1,12 @@
-// In a worker: which pages of a job are to be read again, and what of Tesseract's reading a second text has to agree with.
+// Runs in a worker, and selects the pages of a job that a fallback engine should reread. For each it records
+// Tesseract's high-confidence words, with which the fallback text has to agree.
 
 import ClusterModel
 import FoundationEssentials
 import OCR
 import Readers
 
+/// Marks the pages of a recognition that have low confidence or unread ink with a `FallbackRequest`.
 struct FallbackPageSelector {
     /// As the output `words` has it.
     private struct Word: Decodable {
@@ -44,8 +46,8 @@ struct FallbackPageSelector {
 }
 
 extension JobResult {
-    /// Whether a first reading has pages that a second reader should see. What the worker tells is the mean of words, not of
-    /// letters: whoever reads the page again looks more closely.
+    /// Whether this result has pages that a fallback engine should reread. This is an estimate: a result has the mean
+    /// confidence of words, whereas the worker that rereads a page decides by that of characters.
     package var needsFallback: Bool {
         pages.contains { page in
             page.reviewConfidence.map { $0 < TextChoice.lowConfidenceThreshold } ?? false

@@ -6,7 +6,7 @@ import Glibc
 
 /// Watches one page on one worker.
 struct PageClock {
-    /// When to look again, in monotonic nanoseconds: nothing can have run out before.
+    /// When to call `verdict(on:)` next, in monotonic nanoseconds. No limit can be exceeded before then.
     private(set) var nextCheck: Int64 = 0
 
     private let pid: pid_t

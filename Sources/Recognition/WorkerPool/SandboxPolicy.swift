@@ -64,7 +64,7 @@ package struct SandboxReport: Hashable, Sendable {
         return parts.joined(separator: ", ")
     }
 
-    /// What helps where something is missing; empty where nothing is.
+    /// Advice for the operator on how to enable the missing parts of the sandbox. Empty if it is complete.
     package var fix: String {
         if isComplete { return "" }
         if policy == .off { return "remove sandbox = \"off\" from the configuration" }

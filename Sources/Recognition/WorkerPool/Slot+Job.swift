@@ -5,7 +5,7 @@ import Glibc
 import Synchronization
 
 extension Slot {
-    /// What became of the worker.
+    /// Whether a worker process survived a job and, if not, whether it had started the job.
     enum WorkerOutcome {
         case survived
         /// Buried; its job is answered.

@@ -216,7 +216,7 @@ extension Slot {
     }
 
     private func recycle(_ worker: WorkerChild) -> Bool {
-        // Reading /proc costs as much as an instant job: every worker's memory is looked at, but not after every job.
+        // Reading /proc costs as much as an instant job: every worker's memory is checked, but not after every job.
         let isDue = worker.isStandIn || worker.jobs >= configuration.recycleAfterJobs
         let rss = isDue || worker.jobs % 8 == 0 ? ProcessMetrics.rssBytes(of: worker.pid) : 0
         guard isDue || rss > configuration.recycleRSSBytes else { return false }

@@ -210,7 +210,7 @@ final class WorkerChild {
     }
 }
 
-/// What /proc says of a living process.
+/// Reads the memory and CPU use of a running process from /proc.
 package enum ProcessMetrics {
     package static func rssBytes(of pid: pid_t) -> Int {
         let fields = fields(of: "/proc/\(pid)/statm")

@@ -168,7 +168,7 @@ package enum Frame: Hashable, Sendable {
     case engineDiffers(String)
     case result(StoredResult)
     case failure(Failure)
-    /// A page of the file, counted from 1, as PNG: a second reader is to have it. Only where the profile names one.
+    /// A page of the file, counted from 1, as PNG for a fallback engine. Sent only if the profile names one.
     case picture(UInt32, [UInt8])
     /// The next bytes of the PDF that is put together.
     case document([UInt8])

@@ -32,10 +32,11 @@ package final class WorkerPool: Sendable {
     ///   - onEvent: on the slot's thread.
     ///   - onDifference: the fast functions read a job differently from the library's own, whose result counts; with the descriptor
     ///     of the image, open during the call, and what differs. On the slot's thread, before the job's outcome.
-    ///   - onPicture: a page of the job's file, as PNG or JPEG, for a second reader; on the slot's thread, before `complete`.
-    ///   - complete: what is still to be done for the end of a worker's job that has a second reader; on the slot's thread, which
-    ///     it may keep as long as it needs: no deadline runs. Its answer is the job's outcome. After `interrupt` and `stop`
-    ///     it has to end soon.
+    ///   - onPicture: a page of the job's file, as PNG or JPEG, for a fallback engine; on the slot's thread, before
+    ///     `complete`.
+    ///   - complete: what is still to be done for the end of a worker's job that has a fallback engine; on the slot's
+    ///     thread, which it may keep as long as it needs: no deadline runs. Its answer is the job's outcome. After
+    ///     `interrupt` and `stop` it has to end soon.
     package init(
         _ configuration: WorkerPoolConfiguration,
         openSource: @escaping @Sendable (Assignment) -> Result<OpenedSource, Failure>,

@@ -26,7 +26,7 @@ extension WorkerRecogniser {
     package var passedSelfTest: String? { nil }
 }
 
-/// Tells the node that a page begins: its deadline and processor time start anew.
+/// Tells the node that a page begins: its deadline and processor time restart.
 package struct PageProgress: Hashable, Sendable {
     private let socket: CInt
     private let cpuLimitSeconds: UInt32
@@ -46,7 +46,7 @@ package struct PageProgress: Hashable, Sendable {
         _ = Descriptor.writeAll(Frame.pageCount(UInt32(clamping: pageCount)).encoded, to: socket)
     }
 
-    /// Gives the node a page as PNG or JPEG, for a second reader.
+    /// Gives the node a page as PNG or JPEG, for a fallback engine.
     package func picture(of page: Int, _ bytes: [UInt8]) {
         guard socket >= 0, page > 0, bytes.count <= Limits.pagePictureByteCount else { return }
         _ = Descriptor.writeAll(Frame.picture(UInt32(clamping: page), bytes).encoded, to: socket)

@@ -65,7 +65,7 @@ struct BodyFiles {
 
     /// Writes a body and its bytes to disk; the name is durable after `synchronise`. Returns its name.
     ///
-    /// A file that is there already is written anew: it may be damaged, and only its checksum in a row would tell.
+    /// A file that is there already is rewritten: it may be damaged, and only its checksum in a row would tell.
     mutating func store(_ body: UnsafeRawBufferPointer) throws(LedgerError) -> [UInt8] {
         let name = Array(SHA256.hash(data: body))
         let folder = folder(of: name)

@@ -1,9 +1,10 @@
 // How well the pages of each result were read, in a file of its own that can be deleted at any time.
 //
-// The ledger keeps results as bytes. This index has a row for each result, so that nobody has to read them all to say how
-// many pages there are, how many are poor, and which. It follows the ledger by the numbers of the results, in bounded steps. A record has one row: a
-// newer result takes the place of the older. Rows whose result has gone without a newer one (the job is to be done again, its
-// shard went to another node) are found by going round, which is done only when results have gone.
+// The ledger keeps results as bytes. This index has a row for each result, so that counting pages and finding the
+// low-confidence ones does not require reading every result. It follows the ledger by result number, in bounded steps.
+// A record has one row, and a newer result replaces the older. A result can also disappear without a newer one, when
+// its job is to be redone or its shard moves to another node. Such rows are found by a sweep over the index, which runs
+// only after results have disappeared.
 
 import ClusterModel
 import CSQLite
@@ -15,7 +16,7 @@ import Synchronization
 package struct PageRating: Hashable, Sendable {
     /// Pages that were read, blank ones included.
     package let pageCount: Int
-    /// Pages whose confidence is below `Limits.lowConfidenceThreshold`.
+    /// The number of pages whose confidence is below `Limits.lowConfidenceThreshold`.
     package let lowConfidenceCount: Int
     /// The confidence of the worst page, 0...100; nil where no page has words.
     package let lowest: Float?
@@ -31,6 +32,7 @@ package struct PageRating: Hashable, Sendable {
 package struct PageTally: Hashable, Sendable {
     package var resultCount = 0
     package var pageCount = 0
+    /// The number of pages whose confidence is below `Limits.lowConfidenceThreshold`.
     package var lowConfidenceCount = 0
 
     package init() {}
@@ -73,22 +75,22 @@ package final class ConfidenceIndex: Sendable {
     private struct State {
         let connection: SQLConnection
         var counts = Tallies()
-        /// The last record that was looked at on the way round; nil between two rounds.
+        /// The sequence number of the last record that the current sweep has checked, or nil between sweeps.
         var position: Int64?
-        /// Results that had gone when the present round began, and when the last complete one did.
+        /// How many results had been deleted when the current sweep began, and when the last complete one did.
         var goneAtStart: Int64 = 0
         var goneBefore: Int64 = -1
     }
 
-    /// Shape and meaning of the tables: `PRAGMA user_version`. Another one is made anew.
+    /// Shape and meaning of the tables: `PRAGMA user_version`. An index of another version is rebuilt.
     private static let version = 3
     /// Bodies that one step has in memory.
     private static let stepByteCount = 8 << 20
     private static let stepCount = 200
-    /// Rows that are looked at in one step of a round.
+    /// The number of rows that one step of a sweep checks.
     private static let roundCount = 1_000
 
-    /// Opens the index of the reader's directory; a missing, foreign or damaged one is made anew, empty.
+    /// Opens the index of the reader's directory; a missing, foreign or damaged one is replaced by an empty one.
     ///
     /// - Parameters:
     ///   - node: the ledger's identity; an index of another ledger is dropped.
@@ -226,7 +228,8 @@ package final class ConfidenceIndex: Sendable {
         Int((min(max(confidence, 0), 100) * 1_000).rounded())
     }
 
-    /// Looks at the next rows of a round, where results have gone since the last one.
+    /// Runs one step of the sweep that removes the rows of deleted results. A sweep starts only if results were deleted
+    /// since the last one.
     private func goRound(_ state: inout State) throws(LedgerError) {
         let metrics = try reader.resultCounters()
         if state.position == nil {
@@ -298,8 +301,8 @@ package final class ConfidenceIndex: Sendable {
         return try outcome.get()
     }
 
-    /// Places of records with a page below a confidence, in order of arrival, behind the given one. One of them may have another
-    /// result since, or none, or no page that is quite below.
+    /// The sequence numbers, after `position` and ascending, of records with a page below a confidence. A record may
+    /// have another result by now, or none, or no page that is strictly below.
     ///
     /// - Parameter batch: nil: of all but second passes.
     package func records(
@@ -325,7 +328,7 @@ package final class ConfidenceIndex: Sendable {
 }
 
 extension LedgerReader {
-    /// The number that the next result gets, and how many results there were that are not there any more.
+    /// The ID that the next result will get, and the number of results that have been deleted or superseded.
     fileprivate func resultCounters() throws(LedgerError) -> (next: Int64, gone: Int64) {
         try read { snapshot, names in
             let query = try snapshot.prepare("SELECT value FROM meta WHERE name = 'next_result'")

@@ -1,6 +1,6 @@
 // All jobs of a batch in the order of their sources, with memory that does not depend on their number.
 //
-// The places of the jobs are copied to a file of its own in short read transactions and sorted there by SQLite's
+// The sort keys of the jobs are copied to a file of its own in short read transactions and sorted there by SQLite's
 // external sort; the file has no name any more once it is open, so nothing is left of it when the process dies.
 
 import ClusterModel
@@ -12,8 +12,8 @@ extension LedgerReader {
     ///
     /// - Parameters:
     ///   - shards: only jobs of these; nil for all that are here.
-    ///   - after: only jobs behind this place, which need not be that of a job; nil for all. The others are neither sorted
-    ///     nor read.
+    ///   - after: only jobs after this position, which need not be that of a job; nil for all. The others are neither
+    ///     sorted nor read.
     ///   - order: of the sources.
     ///
     /// Throws `invalid` for an unknown batch, `diskFull`, `ioError`.
@@ -23,7 +23,8 @@ extension LedgerReader {
         try ExportOrder(self, batch, shards, after, order)
     }
 
-    /// The places among the next `limit` records in order of arrival; nil when there are no more.
+    /// The sort keys of those of the batch's next `limit` records that are in `shards` and sort after `after`. Returns
+    /// nil when there are no more records.
     fileprivate func sortKeys(
         _ batch: BatchID, _ shards: ShardSet?, _ after: ExportPosition?, _ order: SourceOrder, afterSequence: Int64,
         limit: Int
@@ -58,6 +59,7 @@ extension LedgerReader {
     }
 }
 
+/// The fields by which an export sorts a job, and the sequence number of its record.
 private struct ExportSortKey: Sendable {
     /// As it is sorted.
     let source: [UInt8]
@@ -72,8 +74,8 @@ private struct ExportSortKey: Sendable {
     }
 }
 
-/// The jobs (behind a place) that a batch had when the order was made, each exactly once; as they are when they are read.
-/// For one thread at a time.
+/// The jobs (after a position) that a batch had when the order was made, each exactly once; as they are when they are
+/// read. For one thread at a time.
 package final class ExportOrder {
     /// Jobs in the order; those of a batch removed meanwhile are not delivered.
     package let count: Int

@@ -7,7 +7,7 @@
 import ClusterModel
 import SQLite
 
-/// Reads and writes the inventory tables. Batches are named by their index in the books.
+/// Reads and writes the inventory tables. Batches are named by their index in `LedgerCache.batches`.
 enum InventoryRows {
     /// The `cell` of the row that holds a batch's submissions.
     static let submissionsCell: Int = -1

@@ -1,10 +1,11 @@
-// The ledger of a copied data directory goes to a node of its own: what only it has is not lost, and what others have too they
-// tell it (docs/operating/backup.md#copied-moved-and-restored-disks).
+// Gives the ledger of a copied data directory a new node identity. Records that only this copy has are kept, and the
+// other nodes bring the rest up to date (docs/operating/backup.md#copied-moved-and-restored-disks).
 
 import ClusterModel
 import Glibc
 import SQLite
 
+/// Lets a new node adopt the ledger of a copied data directory.
 package enum LedgerAdoption {
     /// Puts a new, random node id into the ledger of a data directory. Records, debts and bodies stay as they are.
     ///

@@ -1,10 +1,10 @@
-// What the writer keeps in memory: batches with their counters, names behind numbers, the next free numbers.
-// A value, so that `begin` keeps a copy and `rollback` puts it back.
+// The ledger writer's in-memory state: batches with their counters, the names behind row numbers, and the next free
+// numbers. It is a value, so that `begin` can save a copy and `rollback` can restore it.
 
 import ClusterModel
 import SQLite
 
-/// A batch and what is known of its records.
+/// A row of the table `batches` in memory: the batch, its counters and the range of its records' sequence numbers.
 struct CachedBatch {
     var batch: Batch
     var counts = OutcomeCounts()
@@ -26,6 +26,7 @@ struct ShardCell: Hashable {
     let shard: Int
 }
 
+/// The ledger writer's in-memory copy of the small tables and counters, with the changes that `commit` has to write.
 struct LedgerCache: RowNames {
     /// Row `index + 1` of `batches`, in order of arrival.
     var batches: [CachedBatch] = []
@@ -42,7 +43,7 @@ struct LedgerCache: RowNames {
     var nextResult: Int64 = 1
     var nextOwed: Int64 = 1
     var divergentCount: Int64 = 0
-    /// Rows of `unsunk`.
+    /// The number of records that their sinks do not have yet, which are the rows of the table `unsunk`.
     var undeliveredCount = 0
     /// Changes of `counts` that `commit` writes.
     var shardChanges: [ShardCell: OutcomeCounts] = [:]
@@ -168,7 +169,7 @@ extension CachedBatch {
         }
     }
 
-    /// From a statement that selects the options and `firstColumns`; without a look at the checksum.
+    /// From a statement that selects the options and `firstColumns`; does not verify the checksum.
     init(firstColumnsOf row: SQLStatement) throws(LedgerError) {
         let pairs: [OptionPair] = row.withBytes(0) { bytes in
             bytes.split(separator: UInt8(ascii: "\n")).map { line in

@@ -1,11 +1,11 @@
-// What is read of a ledger when it is opened: the books as the last stop left them, or, where that cannot be trusted,
-// counted from the records.
+// Loads the counters and digests of a ledger when it is opened: as the last shutdown left them or, if those cannot be
+// trusted, by recounting the records.
 
 import ClusterModel
 import SQLite
 
 enum LedgerIntegrity {
-    /// Checks what `options` ask for, loads the books, and counts again what may be wrong. Throws `corrupt`.
+    /// Checks what `options` ask for, loads the cache, and counts again what may be wrong. Throws `corrupt`.
     static func load(
         _ connection: SQLConnection, _ layout: ShardLayout, _ options: LedgerOptions, _ opening: inout LedgerOpening
     ) throws(LedgerError) -> (LedgerCache, ShardCounters) {
@@ -46,8 +46,8 @@ enum LedgerIntegrity {
     }
 }
 
-/// Every counter and digest, from one pass over the records, which looks at their checksums too. Counters are derived,
-/// so nothing is lost when they are written anew.
+/// Every counter and digest, from one pass over the records, which verifies their checksums too. Counters are derived,
+/// so nothing is lost when they are rewritten.
 private struct LedgerCount {
     var cache: LedgerCache
     var shards: ShardCounters

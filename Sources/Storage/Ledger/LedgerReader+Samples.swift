@@ -6,8 +6,8 @@ import SQLite
 extension LedgerReader {
     private static let pageCount = 4_000
 
-    /// Keys of the first done jobs of some batches behind a place, in the order of samples. Fewer than `limit`: there are no
-    /// more.
+    /// The keys of the first done jobs of some batches that rank after `after`, in sample order. Fewer than `limit`
+    /// keys mean that there are no more.
     ///
     /// Reads every record of the batches, in short read transactions.
     ///
@@ -54,7 +54,7 @@ extension LedgerReader {
     }
 }
 
-/// The first places of a stream that is in no order.
+/// Keeps the lowest `limit` sample ranks of an unordered stream, in bounded memory.
 private struct LowestRanks {
     private let limit: Int
     private let after: SampleRank?

@@ -35,7 +35,7 @@ extension LedgerReader {
             divergentCount: all.divergentCount)
     }
 
-    /// The places of a batch's jobs that `damaged` counts, in order of arrival. Takes time and memory with their number.
+    /// The sequence numbers of a batch's jobs that `damaged` counts, ascending. Time and memory grow with their number.
     package func damagedPositions(batch: BatchID, shards: ShardSet) throws(LedgerError) -> [Int64] {
         try read { snapshot, names in
             guard let index = names.index[batch] else { return [] }

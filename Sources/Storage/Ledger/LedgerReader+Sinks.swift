@@ -29,8 +29,8 @@ extension LedgerReader {
         }
     }
 
-    /// Batches of which records in some shards are unsunk, by id; none of removed ones. Takes time with the number of
-    /// unsunk records: a few ms for 100,000.
+    /// The batches with undelivered records in the given shards, sorted by ID and without removed batches. The time
+    /// grows with the number of undelivered records: a few ms for 100,000.
     package func undelivered(shards: ShardSet) throws(LedgerError) -> [UndeliveredBatch] {
         try read { snapshot, names in
             let query = try snapshot.prepare(
@@ -59,8 +59,8 @@ extension LedgerReader {
         }
     }
 
-    /// The next unsunk records of a batch in some shards, at most `limit`, in order of arrival and strictly after the given
-    /// sequence number. `records(at:)` reads their results.
+    /// The next undelivered records of a batch in the given shards: at most `limit`, in order of arrival and strictly
+    /// after the given sequence number. `records(at:)` reads their results.
     package func undelivered(_ batch: BatchID, shards: ShardSet, afterSequence: Int64, limit: Int) throws(LedgerError)
         -> [(sequence: Int64, record: Record)]
     {

@@ -4,10 +4,10 @@ import ClusterModel
 import SQLite
 
 extension LedgerReader {
-    /// Records that one read transaction looks at: some 10 ms.
+    /// Records that one read transaction scans: some 10 ms.
     package static let sourceScanCount: Int64 = 20_000
 
-    /// Looks at the next `sourceScanCount` places in order of arrival, and returns the jobs there that `isWanted` accepts.
+    /// Scans the next `sourceScanCount` sequence numbers, and returns the jobs among them that `isWanted` accepts.
     ///
     /// - Parameters:
     ///   - batch: nil for all batches but second passes.

@@ -30,7 +30,9 @@ extension SubmissionRecord {
     /// The `command` of a record that holds a webhook (docs/internals/completeness.md#webhooks).
     package static let webhookCommand: String = "webhook"
 
-    /// Whether it holds a webhook that has yet to be delivered.
+    /// Whether this record holds a webhook that has yet to be delivered.
+    ///
+    /// A webhook is stored as a repair that is never open, so that verdicts, sinks and nodes of version 0.1 ignore it.
     package var isDueWebhook: Bool { kind == .repair && state == .finished && command == Self.webhookCommand }
 }
 

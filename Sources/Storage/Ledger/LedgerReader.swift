@@ -22,7 +22,7 @@ package struct LedgerTotals: Hashable, Sendable {
     package let divergentCount: Int
 }
 
-/// A record with its place and, where asked for and done, its result.
+/// A record with its sequence number and, where asked for and done, its result.
 package struct ReadRecord: Hashable, Sendable {
     package let sequence: Int64
     package let record: Record
@@ -237,7 +237,7 @@ package final class LedgerReader: Sendable {
         }
     }
 
-    /// Jobs by their places, in the given order; those that are gone are left out.
+    /// Jobs by their sequence numbers, in the given order; those that are gone are left out.
     package func records(at sequences: [Int64]) throws(LedgerError) -> [ReadRecord] {
         try read { snapshot, names in
             let query = try snapshot.prepare(Self.selection + " WHERE r.sequence = ?")
@@ -297,6 +297,7 @@ struct ReadSnapshot {
 
 /// The small tables as one read transaction sees them.
 struct ReadNames: RowNames, Sendable {
+    /// All batches, including removed ones. Element `i` is row `i + 1` of the table `batches`.
     let cachedBatches: [CachedBatch]
     let index: [BatchID: Int]
     private let languages: [String]

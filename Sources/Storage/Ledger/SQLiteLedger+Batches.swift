@@ -1,4 +1,4 @@
-// Batches, the outbox, settings, and what `commit` writes of the books.
+// Batches, the outbox, settings, and what `commit` writes from the cache.
 
 import ClusterModel
 import SQLite
@@ -55,7 +55,7 @@ extension SQLiteLedger {
             if let handled = try dropInBulk(limit: limit) { return handled }
             var dropped = 0
             for index in cache.batches.indices where cache.batches[index].batch.isRemoved {
-                // The counters say when to stop looking: a look in vain would read the whole table.
+                // The counters say when to stop, because a query that finds nothing would read the whole table.
                 while dropped < limit, cache.batches[index].counts.total > 0 {
                     dropped += try dropRecords(of: index, limit: limit - dropped)
                 }
@@ -114,7 +114,7 @@ extension SQLiteLedger {
             statements.deleteOrigin.bind(1, key)
             try statements.deleteOrigin.run()
         }
-        // No key of a removed batch is noted any more: what was looked at need not be looked at again.
+        // No key of a removed batch is noted any more: what was scanned need not be scanned again.
         cache.batches[index].droppedOrigins = JobKey(last)
         cache.noteOrigins(batch: index, by: -doomed.count)
         return doomed.count
@@ -193,6 +193,7 @@ extension SQLiteLedger {
         }
     }
 
+    /// The nodes to which the outbox still has to send a job's record, sorted.
     package func pendingRecipients(of key: JobKey) throws(LedgerError) -> [NodeID] {
         try reading { () throws(LedgerError) in
             guard let location = try location(of: key) else { return [] }
@@ -217,6 +218,7 @@ extension SQLiteLedger {
         return entries
     }
 
+    /// Finds the row and batch of a job's record, from `locations` if possible. Returns nil if there is no record.
     private func location(of key: JobKey) throws(LedgerError) -> RecordLocation? {
         if let location = locations[key] { return location }
         statements.locate.bind(1, key.bits)
@@ -281,7 +283,7 @@ extension SQLiteLedger {
 
     // MARK: Commit
 
-    /// Writes the counters and numbers that the transaction changed.
+    /// Writes the counters and next free numbers that the current transaction changed in `cache` to the database.
     func flushCache() throws(LedgerError) {
         for index in cache.batches.indices where cache.batches[index].isChanged {
             cache.batches[index].bindAll(to: statements.insertBatch, row: index + 1)

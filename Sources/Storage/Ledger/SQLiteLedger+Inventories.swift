@@ -36,8 +36,8 @@ struct InventoryStatements {
     }
 }
 
-/// The inventories and holdings of recently used batches, and the changes that `commit` has to write. Keys are the
-/// batches' indexes in the books.
+/// The inventories and holdings of recently used batches, and the changes that `commit` has to write. The keys are
+/// indices into `LedgerCache.batches`.
 struct InventoryCache {
     /// Batches that are kept in memory from one transaction to the next.
     static let cachedCount: Int = 16

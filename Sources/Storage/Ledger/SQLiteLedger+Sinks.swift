@@ -1,9 +1,11 @@
-// Which records the sinks of their batches do not have yet, and what stays of the results that they have.
+// Tracks which records have not been delivered to their batch's sink (the table `unsunk`), and replaces delivered
+// results with stubs.
 
 import ClusterModel
 import SQLite
 
 extension SQLiteLedger {
+    /// Up to `limit` records that their sinks do not have yet, in order of arrival and strictly after `afterSequence`.
     package func undelivered(afterSequence: Int64, limit: Int) throws(LedgerError) -> [(sequence: Int64, key: JobKey)] {
         try reading { () throws(LedgerError) in
             guard limit > 0, cache.undeliveredCount > 0 else { return [] }
@@ -20,10 +22,12 @@ extension SQLiteLedger {
         }
     }
 
+    /// The number of records that their sinks do not have yet.
     package func undeliveredCount() throws(LedgerError) -> Int {
         try reading { () throws(LedgerError) in cache.undeliveredCount }
     }
 
+    /// Whether a job's record is waiting for delivery to its batch's sink.
     package func isUndelivered(_ key: JobKey) throws(LedgerError) -> Bool {
         try reading { () throws(LedgerError) in
             guard cache.undeliveredCount > 0, let row = try row(key) else { return false }
@@ -37,6 +41,8 @@ extension SQLiteLedger {
         return try statements.isUndelivered.step()
     }
 
+    /// Records that the sink has a job's record, and replaces its result with `stub` unless that is nil. Returns
+    /// whether the record was undelivered.
     @discardableResult
     package func markDelivered(_ key: JobKey, stub: StoredResult?) throws(LedgerError) -> Bool {
         try writing { () throws(LedgerError) in
@@ -50,7 +56,7 @@ extension SQLiteLedger {
         }
     }
 
-    /// Puts another body in place of that of a row of `results`. It is small: it goes into the row.
+    /// Replaces the body of a row of `results` with a stub, which is small enough to be stored in the row.
     private func replace(_ id: Int64, of sequence: Int64, by stub: StoredResult) throws(LedgerError) {
         try doomFile(ofResult: id)
         let statement = statements.replaceResult
@@ -73,6 +79,7 @@ extension SQLiteLedger {
         try setUndelivered(row, batch: batch, isUndelivered)
     }
 
+    /// Adds a record to the table `unsunk` or removes it, and updates the cached count.
     func setUndelivered(_ row: RecordRow, batch: Int, _ isUndelivered: Bool) throws(LedgerError) {
         guard isUndelivered else {
             guard cache.undeliveredCount > 0 else { return }
@@ -88,8 +95,8 @@ extension SQLiteLedger {
         cache.undeliveredCount += connection.changeCount
     }
 
-    /// The batch has another sink than before, which has nothing of it. Only where two nodes made it at the same moment:
-    /// there are few records yet.
+    /// Marks all ended records of a batch as undelivered after its sink has changed, or none if it has no sink now.
+    /// This happens only if two nodes created the batch at the same moment, so there are few records yet.
     func resetUndelivered(batch: Int) throws(LedgerError) {
         statements.deleteUndeliveredOfBatch.bind(1, batch + 1)
         try statements.deleteUndeliveredOfBatch.run()

@@ -66,7 +66,7 @@ package struct LedgerOpening: Hashable, Sendable {
     }
 }
 
-/// Where a record lies: its row, and its batch's index in the books.
+/// Where a record is stored: its row in `records`, and the index of its batch in `LedgerCache.batches`.
 struct RecordLocation {
     let sequence: Int64
     let batch: Int
@@ -95,7 +95,7 @@ package final class SQLiteLedger: Ledger {
     var bodies: BodyFiles
     private let walPages: UnsafeMutablePointer<Int32>
 
-    /// What is kept in memory besides the page cache; `saved` is its state at `begin`.
+    /// The writer's in-memory copy of the small tables and counters. `saved` is its state at `begin`.
     var cache: LedgerCache
     var saved: LedgerCache?
     /// Counters and digests of the shards; they undo by themselves what a transaction did to them.
@@ -103,13 +103,14 @@ package final class SQLiteLedger: Ledger {
     var inventories = InventoryCache()
     /// The error that made the open transaction useless.
     var failure: LedgerError?
-    /// Where the records lie that were touched or queued lately. A job is looked up again when it is claimed, finished
-    /// and owed; without this each time costs a page of the key index, which is too large for the cache.
+    /// The locations of recently used or queued records. A job is looked up again when it is claimed, finished and
+    /// added to the outbox. Without this, each lookup would read a page of the key index, which is too large for
+    /// SQLite's cache.
     var locations: [JobKey: RecordLocation] = [:]
     /// Jobs that were looked for lately and are not there.
     var absentKeys: Set<JobKey> = []
     /// The batch that was made last, since this ledger was opened, with the keys of its records. While a new batch is filled,
-    /// nearly every job is new: without this each costs a look at a page of the key index.
+    /// nearly every job is new: without this each costs a read of a page of the key index.
     var youngest: (batch: Int, keys: KeyFilter)?
     private var nextCheckpointPages: Int32
     private var isClosed = false
@@ -288,6 +289,7 @@ package final class SQLiteLedger: Ledger {
         locations[key] = location
     }
 
+    /// The maximum number of entries in `locations`, and in `absentKeys`. Each is emptied when it is full.
     static let cachedLocationCount = 16_384
 
     /// Runs a call inside the open transaction; after an error of the disk nothing works until `rollback`.

@@ -82,13 +82,13 @@ package struct Schema: Sendable {
         CREATE TABLE unsunk(record INTEGER PRIMARY KEY, batch INTEGER NOT NULL, shard INTEGER NOT NULL) STRICT;
         """
 
-    /// What is done for the text of doubtful pages. As with version 5, older rows keep their checksums.
+    /// What is done for the text of low-confidence pages. As with version 5, older rows keep their checksums.
     private static let version7 = """
         ALTER TABLE batches ADD COLUMN quality TEXT NOT NULL DEFAULT 'plain';
         ALTER TABLE batches ADD COLUMN shrinks INTEGER NOT NULL DEFAULT 0;
         """
 
-    /// The second reader of a batch.
+    /// The fallback engine of a batch.
     private static let version8 = "ALTER TABLE batches ADD COLUMN reader TEXT;"
 
     /// What each batch must contain and what is here of it (SQLiteLedger+Inventories); the creations of a batch.

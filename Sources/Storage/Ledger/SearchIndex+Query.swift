@@ -1,7 +1,7 @@
 // Searches in the full-text index: candidates from the index, hits from the ledger.
 //
 // A word that is in half of all texts has more matches than can be ranked while somebody waits. So the newest
-// `candidateCount` matches (of the wanted batch and shards) are ranked, and no more are looked at.
+// `candidateCount` matches (of the wanted batch and shards) are ranked, and no more are examined.
 //
 // A query with `~` is run once for each distance, exact matches first, until there are enough hits. So no number of near
 // matches can displace an exact one.
@@ -174,7 +174,7 @@ extension SearchIndex {
             let shift = SearchFile.rangeBitCount - shards.layout.exponent
             isWantedShard = "AND (d.range >> \(shift)) IN temp.wanted_shards"
         }
-        // Matches of other batches that are newer or older are not even looked at: in a large index they are most.
+        // Matches of other batches that are newer or older are not even read: in a large index they are most.
         var ends: [Int64] = []
         for direction in ["ASC", "DESC"] {
             let end = try connection.integer(

@@ -2,7 +2,7 @@
 //
 // The index keeps words and where they stand, not the text: that lies in the ledger, and is read again for the few hits
 // that are shown. Results that were superseded, or whose shard went to another node, stay in the index as words; a hit
-// counts only while the ledger has its result. When most of the index is such words, it is made anew at the next start.
+// counts only while the ledger has its result. When most of the index is such words, it is rebuilt at the next start.
 //
 // One connection writes, another reads: a search waits for no step of `update` but those that it asks for itself.
 //
@@ -49,7 +49,7 @@ package final class SearchIndex: Sendable {
     /// Bodies that one step has in memory; those with outputs have megabytes.
     private static let stepByteCount = 8 << 20
 
-    /// Opens the index of the reader's directory; a missing, foreign or damaged one is made anew, empty.
+    /// Opens the index of the reader's directory; a missing, foreign or damaged one is replaced by an empty one.
     ///
     /// - Parameters:
     ///   - node: the ledger's identity; an index of another ledger is dropped.
@@ -90,7 +90,7 @@ package final class SearchIndex: Sendable {
     package var isBeingRenewed: Bool { writing.withLock { $0.next != nil } }
 
     /// Takes up to `limit` results that are new since the last call into the index; where there are none, results of
-    /// before into the one that is made anew. Returns how many; 0 when everything is up to date.
+    /// before into the one that is being rebuilt. Returns how many; 0 when everything is up to date.
     package func update(limit: Int) throws(LedgerError) -> Int {
         let outcome = writing.withLock { files in
             Result { () throws(LedgerError) in

@@ -1,18 +1,21 @@
-// Counters of the shards and digests of their buckets, which the writer keeps in memory. They are large and change a
-// little in each transaction, so they are no part of the copy that `begin` makes: a journal undoes what was changed.
+// The record counts of each shard and the digests of its buckets, which the ledger's writer keeps in memory. They are
+// large and change little in each transaction, so `begin` does not copy them. An undo journal serves `rollback`
+// instead.
 //
-// On disk they are only after a clean stop (the one row of `digests`); after any other they are counted again.
+// The digests are on disk only after a clean shutdown, as the single row of `digests`. Otherwise they are recomputed
+// from the records at startup.
 
 import ClusterModel
 import SQLite
 
+/// The number of records by outcome in each shard, and the digest of each bucket, with support for rollback.
 struct ShardCounters {
     let layout: ShardLayout
     private var counts: [OutcomeCounts]
     /// Those of a shard lie together, in order of its buckets.
     private var digests: [RecordDigest]
     private var journal: [Step] = []
-    /// The books at the start of a transaction that has cleared them.
+    /// The counts and digests at the start of a transaction that has cleared them.
     private var beforeClearing: (counts: [OutcomeCounts], digests: [RecordDigest])?
 
     /// What a record adds to its bucket and its shard.
@@ -31,7 +34,7 @@ struct ShardCounters {
         let new: Share?
     }
 
-    /// Books of a ledger without records.
+    /// Creates the counters of a ledger without records.
     init(layout: ShardLayout) {
         self.layout = layout
         counts = Array(repeating: OutcomeCounts(), count: layout.count)

@@ -113,7 +113,8 @@ extension SQLConnection {
         return try body()
     }
 
-    /// Of SQLite's virtual machine; a page of the full-text index takes a few.
+    /// The number of SQLite virtual machine instructions between two checks of the deadline. Reading a page of the
+    /// full-text index takes a few.
     private static let operationsBetweenChecks: Int32 = 100
 
     /// Writes the number of pages in the write-ahead log to an address after every commit; nil ends that.

@@ -11,6 +11,7 @@ package final class SQLReadPool: Sendable {
 
     private let path: String
     private let idle: Mutex<[Idle]> = Mutex([])
+    /// Limits the number of connections that are in use at the same time.
     private let permits: DispatchSemaphore
 
     /// Throws when the file is not a database. Further connections, up to `limit`, are opened on demand.

@@ -20,7 +20,7 @@ struct CharacterTable: Sendable {
         case unspaced
     }
 
-    /// Kind, and the place of the folded form in `pool`: its bytes are UTF-8.
+    /// Kind, and the position of the folded form in `pool`: its bytes are UTF-8.
     struct Entry {
         private let bits: UInt32
 

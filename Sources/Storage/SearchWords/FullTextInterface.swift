@@ -18,7 +18,7 @@ package enum FullTextInterface {
     }
 }
 
-/// FTS5's function that takes a token: its flags, bytes, and place in the text.
+/// FTS5's function that takes a token: its flags, bytes, and byte range in the text.
 typealias TokenTaker =
     @convention(c) (
         UnsafeMutableRawPointer?, Int32, UnsafePointer<CChar>?, Int32, Int32, Int32
@@ -35,7 +35,7 @@ struct TokenOutput {
         self.taker = taker
     }
 
-    /// - Parameter isColocated: whether it stands at the place of the last one, as another word for it.
+    /// - Parameter isColocated: whether it stands at the position of the last one, as another word for it.
     mutating func send(_ token: ArraySlice<UInt8>, _ range: Range<Int>, isColocated: Bool = false) {
         token.withUnsafeBytes { send($0, range, isColocated: isColocated) }
     }

@@ -2,7 +2,7 @@
 //
 // Such a reader asks for "灯塔" or "strasse" as one word, where the text has a sentence without spaces, or "Straße". So the
 // database is written by a tokenizer of the same name: each word of the original stands where it stood, and beside it, at
-// the same place, what else people may ask for. A text without any of that gets the same index as ever.
+// the same position, what else people may ask for. A text without any of that gets the same index as ever.
 
 import CSQLite
 

@@ -3,7 +3,7 @@
 import CSQLite
 import SystemSupport
 
-/// Sends the words of the original tokenizer with additions, in the order of their places.
+/// Sends the words of the original tokenizer with additions, in the order of their positions.
 struct ReadableTokens: WordTaker {
     /// A character of a script without spaces.
     private struct Letter {
@@ -21,7 +21,7 @@ struct ReadableTokens: WordTaker {
     private static let longestWord = 4
     /// Of scripts that write sounds.
     private static let longestPhoneticWord = 12
-    /// Letters that are looked at together: words do not go beyond that.
+    /// Letters that are examined together: words do not go beyond that.
     private static let rowLimit = 4_096
 
     private let text: UnsafeBufferPointer<UInt8>

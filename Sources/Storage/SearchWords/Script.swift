@@ -1,6 +1,6 @@
 /// How a text is written.
 package enum Script {
-    /// Characters that are looked at.
+    /// The maximum number of characters that are examined.
     private static let sampleCount = 400
 
     /// Whether most letters at the beginning of the first page that has any are of scripts without spaces between words.

@@ -1,4 +1,4 @@
-// The places in AWS's order; the first that has credentials is kept, and asked again before they expire.
+// The AWS credential provider chain. The first source that has credentials is kept, and asked again before they expire.
 //
 //     none ──load──▶ held ──5 min before expiry──▶ refreshing ──▶ held
 //                     ▲                              │ failed: the held ones as long as they are valid
@@ -16,7 +16,7 @@ package struct CredentialCache: Sendable {
         case load
     }
 
-    /// Loaded anew so long before their end.
+    /// How many seconds before their expiry credentials are reloaded.
     package static let ahead: Int64 = 300
     /// After a failed refresh the held ones are used so long before the next try.
     package static let retryAfter: Int64 = 15
@@ -55,8 +55,8 @@ package struct CredentialCache: Sendable {
         return held
     }
 
-    /// A service did not accept these. They are loaded anew before the next request, unless that has just been done and the same
-    /// ones came.
+    /// Records that a service rejected these credentials. They are reloaded before the next request, unless a recent
+    /// reload returned the same ones.
     package mutating func refuse(_ credentials: Credentials, at now: Int64) {
         guard credentials == held else { return }
         if let refused, refused.credentials == credentials, now < refused.at + Self.retryAfter { return }
@@ -69,7 +69,7 @@ package struct CredentialCache: Sendable {
     }
 }
 
-/// The standard places, each asked as AWS's own programs do.
+/// Tries the standard sources of credentials in the same order as AWS's own tools.
 package final class CredentialChain: CredentialProvider {
     private struct State {
         var cache = CredentialCache()
@@ -99,7 +99,8 @@ package final class CredentialChain: CredentialProvider {
     /// Where the credentials came from: "profile default"; nil before the first came.
     package var sourceName: String? { state.withLock { $0.source }.map { sources[$0].name } }
 
-    /// Never nil: without credentials it throws, and says where it looked. Those who ask at the same time share one load.
+    /// Never nil: without credentials it throws, and says which sources it tried. Those who ask at the same time share
+    /// one load.
     package func credentials() async throws(CredentialError) -> Credentials? {
         let (held, flight) = state.withLock {
             state -> (Credentials?, Task<Result<Credentials, CredentialError>, Never>?) in

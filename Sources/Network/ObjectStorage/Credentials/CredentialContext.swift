@@ -1,5 +1,5 @@
-// What the sources of credentials look at: the environment, files, the machine's cloud, the clock. Injected, so that a
-// test decides it all and nothing is asked that it did not name.
+// The inputs of the credential sources: the environment, files, the machine's cloud and the clock. They are injected,
+// so that a test controls all of them and nothing is contacted that it did not name.
 
 package import CloudMetadata
 import FoundationEssentials
@@ -7,7 +7,7 @@ internal import Glibc
 import SystemPackage
 import SystemSupport
 
-/// Where to look.
+/// The environment, files, metadata service and clock that credential sources use.
 package struct CredentialContext: Sendable {
     package var environment: [String: String]
     /// EC2's metadata service; nil where there is none: then it is never asked.
@@ -54,12 +54,12 @@ package struct CredentialContext: Sendable {
     }
 }
 
-/// One place where credentials may come from.
+/// One source of credentials in the provider chain.
 package protocol CredentialSource: Sendable {
     /// For people: "environment (AWS_ACCESS_KEY_ID)".
     var name: String { get }
 
-    /// Credentials; nil when nothing here says that there should be some: then the next place is looked at.
+    /// Loads the credentials. Returns nil if this source is not configured, and the chain then tries the next one.
     ///
     /// Throws when they should be here and are not.
     func load() async throws(CredentialError) -> Credentials?

@@ -6,6 +6,7 @@ import SystemPackage
 import SystemSupport
 
 enum CredentialProcess {
+    /// How long a `credential_process` command may take to print its credentials.
     static let timeout = Duration.seconds(60)
 
     /// Runs the command by the shell, as AWS's own programs do, and reads what it prints. What it complains of is not

@@ -21,7 +21,7 @@ package struct Credentials: Hashable, Sendable, CustomStringConvertible, CustomR
     package var customMirror: Mirror { Mirror(self, children: []) }
 }
 
-/// Why there are no credentials: where was looked, what was found there, what to do.
+/// Explains why there are no credentials: which sources were tried, what they returned, and what to do.
 package struct CredentialError: Error, Hashable, Sendable, CustomStringConvertible {
     package let text: String
 

@@ -51,7 +51,7 @@ package struct ContainerCredentials: CredentialSource {
         return try CredentialDocument.credentials(answer.body, from: "container")
     }
 
-    /// Read anew each time: the file is replaced before its token ends.
+    /// Reads the authorization token. Its file is read every time, because it is replaced before the token expires.
     private func authorization() throws(CredentialError) -> String? {
         let token: String
         if let path = context.variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE") {
@@ -95,7 +95,7 @@ package struct InstanceCredentials: CredentialSource {
 
     private static let path = "/latest/meta-data/iam/security-credentials/"
 
-    /// Without a place (`CredentialContext.instance`) nothing is ever asked.
+    /// Without a metadata endpoint (`CredentialContext.instance`), this source sends no requests.
     package init(_ context: CredentialContext) { service = context.instance.map { MetadataService($0) } }
 
     package let name = "EC2 instance role"

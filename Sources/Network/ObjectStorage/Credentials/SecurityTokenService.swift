@@ -8,6 +8,7 @@ struct SecurityTokenService: Sendable {
     private let context: CredentialContext
     private let endpoint: String
 
+    /// The time limit for one request to STS.
     private static let timeout = Duration.seconds(10)
     private static let tokenByteCount = 20_000
 

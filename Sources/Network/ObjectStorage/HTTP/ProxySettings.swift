@@ -94,7 +94,7 @@ package struct ProxySettings: Hashable, Sendable {
     /// The proxy for https; there is one client for all that goes through it.
     var tunnel: Server? { servers[.https] }
 
-    /// The proxy by which a place is asked; nil for none.
+    /// The proxy to use for a URL, or nil for a direct connection.
     package func server(for url: StoreURL) -> Server? {
         guard let server = servers[url.scheme], !url.isLoopback else { return nil }
         return exceptions.contains { Self.covers($0, url) } ? nil : server

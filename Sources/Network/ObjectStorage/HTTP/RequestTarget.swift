@@ -1,8 +1,8 @@
 // The request line as it was prepared, byte for byte.
 //
 // AsyncHTTPClient makes it of a parsed URL, and Foundation has no path for one with escapes that are not UTF-8 ("%FC" of
-// Latin-1, which is as good as any by RFC 3986): "/" would be asked for. So the client is given the place alone, and the
-// target travels in a header that leaves the request before it is sent.
+// Latin-1, which is as good as any by RFC 3986): "/" would be asked for. So the client is given the origin alone, and
+// the target travels in a header that leaves the request before it is sent.
 
 import AsyncHTTPClient
 internal import NIOCore

@@ -15,7 +15,8 @@ package struct RetryPolicy: Sendable {
     package var sleep: @Sendable (Duration) async throws -> Void
     package var now: @Sendable () -> ContinuousClock.Instant = { .now }
 
-    /// A web server that wants to be left alone for longer is given up for now: nobody waits for it.
+    /// The longest pause that a request waits out when a server asks for one. If the server asks for more, the request
+    /// fails as unavailable.
     package static let pauseTimeout = Duration.seconds(120)
 
     package init(
@@ -110,7 +111,7 @@ package final class EndpointGates: Sendable {
         var waiterCount: UInt64 = 0
     }
 
-    /// Endpoints that are remembered; beyond, budgets begin anew.
+    /// The maximum number of endpoints that are remembered. Beyond it, the budgets are reset.
     private static let endpointCount = 1_024
 
     private let state = Mutex(State())

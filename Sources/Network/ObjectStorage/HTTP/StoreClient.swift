@@ -282,7 +282,7 @@ package final class StoreClient: Sendable {
     }
 }
 
-/// A body that ended before its announced end.
+/// The error for a response body that ended before its announced length.
 struct TruncatedBody: Error {
     let received: Int64
     let said: Int64
@@ -390,6 +390,7 @@ struct RetryRun: Sendable {
         }
     }
 
+    /// Whether a server's pause ends later than the last one that this request has waited out.
     func isNew(pauseEnd end: ContinuousClock.Instant) -> Bool { pauseEnd.map { $0 < end } ?? true }
 
     /// Waits until a server wants to be asked again, or throws when that is too far off.

@@ -2,7 +2,7 @@
 
 internal import ClusterModel
 
-/// A URL of a file: the place of its server, and what stands after it in the request line.
+/// The URL of a file: the origin of its server, and the target for the request line.
 struct WebURL: Hashable, Sendable {
     let base: StoreURL
     /// Path and query, encoded; begins with "/".

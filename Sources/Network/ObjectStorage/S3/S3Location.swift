@@ -71,7 +71,7 @@ package struct S3Addressing: Hashable, Sendable {
         self.isRequesterPays = isRequesterPays
     }
 
-    /// Host and encoded path of a bucket (and key), in a region.
+    /// The base URL and the encoded path for a request to a bucket or object in a region.
     func address(_ location: S3Location, region: String) -> (base: StoreURL, path: String) {
         let amazon = "s3.\(region).\(AmazonRegion.domain(of: region))"
         var base = endpoint ?? StoreURL(scheme: .https, host: amazon, port: nil, path: "")

@@ -27,7 +27,9 @@ enum BidiOrder {
         } ?? candidates[0]
     }
 
-    /// Some PDFs give a mirrored bracket the character of its shape, and others the one that was typed. Its place tells.
+    /// Returns a word with opening brackets before its letters and digits, and closing brackets after them. Some PDFs
+    /// give a mirrored bracket the character of its shape and others the one that was typed, so only its position is
+    /// reliable.
     static func withBracketsRepaired(_ word: [Unicode.Scalar]) -> [Unicode.Scalar] {
         guard let first = word.firstIndex(where: \.isAlphanumeric), let last = word.lastIndex(where: \.isAlphanumeric)
         else { return word }

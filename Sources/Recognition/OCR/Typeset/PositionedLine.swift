@@ -1,9 +1,9 @@
-// The words of a line on a page, and their reading order.
+// Words and lines with their positions on a page, and the conversion of a line from visual order to reading order.
 
 import PageLayout
 import SystemSupport
 
-/// A word of a page, with its box in the pixels of the page as it was read.
+/// A recognised or typeset word, with its box in the pixels of the page as it was recognised.
 struct PositionedWord {
     /// In reading order. That of a typeset word is in the order of its glyphs until `WordOverlay` has placed it.
     var text: String
@@ -16,6 +16,7 @@ struct PositionedWord {
     var isTypeset: Bool = false
 }
 
+/// A line of text on a page: its words, box, rotation and baseline.
 struct PositionedLine {
     var words: [PositionedWord]
     var box: PageBox

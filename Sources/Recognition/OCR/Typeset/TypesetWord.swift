@@ -46,7 +46,7 @@ struct TypesetWord {
     private(set) var isVertical: Bool = false
     /// Equal for words that follow each other closely on a line.
     private(set) var phrase: Int = 0
-    /// It shares its place with another word, so that their ink cannot be told apart.
+    /// It overlaps another word, so that their ink cannot be told apart.
     private(set) var isOverlapped: Bool = false
     /// It was put together from the single letters of a spaced-out line, which may also be meant as such.
     private(set) var isSpacedOut: Bool = false

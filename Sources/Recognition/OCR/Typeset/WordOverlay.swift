@@ -21,12 +21,13 @@ struct WordOverlay {
         fileprivate var counts: Bool { trust != .refuted && trust != .hidden }
     }
 
-    /// Of a word that is flawed or unconfirmed: low enough for a page of such words to be reviewed.
+    /// The confidence given to a flawed or unconfirmed word. It is low enough for a page of such words to be reviewed.
     static let suspectWordConfidence: Float = 50
 
     /// Shares of a word's height, unless they say otherwise.
     private enum Rules {
-        /// Of the smaller box, for two words to be in one place; and of a word's own box, for it to be covered mostly, and wholly.
+        /// Of the smaller box, for two words to coincide; and of a word's own box, for it to be covered mostly, and
+        /// wholly.
         static let sharedArea: Double = 0.35
         static let coveredArea: Double = 0.5
         static let wholeArea: Double = 0.8
@@ -103,7 +104,8 @@ struct WordOverlay {
         for index in contained { words[index].trust = .hidden }
     }
 
-    /// A doubted word is sound if the page's reading has it too, and refuted if that has something else with confidence.
+    /// Checks suspect typeset words against the recognised text. A word is sound if recognition found it too, and
+    /// refuted if recognition confidently found something else.
     private mutating func verifySuspectWords(_ readings: [(read: PositionedWord, matches: [Int])]) {
         var leads: [Int: Float] = [:]
         for (read, matches) in readings {
@@ -172,6 +174,7 @@ struct WordOverlay {
         }
     }
 
+    /// Adds each typeset word to the recognised line that it lies on, and makes new lines of the remaining words.
     private mutating func assignToLines() {
         // A stamp over a scan's words is no part of their line.
         let recognised: [PageBox] = words.contains(where: \.isErased) ? lines.flatMap(\.words).map(\.box) : []
