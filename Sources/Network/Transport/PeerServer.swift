@@ -97,7 +97,7 @@ package final class PeerServer: Sendable {
         let eventLoop = bound.futureResult.eventLoop
         let ended = eventLoop.makePromise(of: Void.self)
         let registry = registry
-        let timeout = eventLoop.scheduleTask(in: TimeAmount(grace)) {
+        let timer = eventLoop.scheduleTask(in: TimeAmount(grace)) {
             task.cancel()
             registry.closeAll()
             eventLoop.scheduleTask(in: TimeAmount(Self.cancellationTimeout)) { ended.succeed(()) }
@@ -107,7 +107,7 @@ package final class PeerServer: Sendable {
             ended.succeed(())
         }
         try? await ended.futureResult.get()
-        timeout.cancel()
+        timer.cancel()
     }
 
     /// How long `stop` waits for handlers to return after their calls were cancelled.

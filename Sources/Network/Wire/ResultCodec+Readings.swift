@@ -17,10 +17,10 @@ extension ResultCodec {
         var isChanged = false
         for (index, page) in other.pages.enumerated() {
             let known = readings(of: message.pages[index])
-            let changes = readings(of: page).filter { new in !known.contains { isSame($0, new) } }
-            guard !changes.isEmpty else { continue }
+            let added = readings(of: page).filter { new in !known.contains { isSame($0, new) } }
+            guard !added.isEmpty else { continue }
             isChanged = true
-            var others = Array((changes + message.pages[index].notes.otherReadings).prefix(Limits.pageReadingCount))
+            var others = Array((added + message.pages[index].notes.otherReadings).prefix(Limits.pageReadingCount))
             // Two texts of a page are enough; those of a stub are all in the sink.
             let hasText = !message.hasWholeDigest && !message.pages[index].notes.hasSecondReading
             for older in others.indices.dropFirst(hasText ? 1 : 0) { others[older].otherText = "" }

@@ -104,9 +104,9 @@ package struct PaddleInstallation: Sendable {
 
     /// The first Python of PATH that is new enough.
     private static func findPython() throws(InstallationError) -> String {
-        let locations = (ProcessInfo.processInfo.environment["PATH"] ?? "/usr/bin").split(separator: ":")
+        let directories = (ProcessInfo.processInfo.environment["PATH"] ?? "/usr/bin").split(separator: ":")
         let names = ["python3", "python3.13", "python3.12", "python3.11"]
-        for path in names.flatMap({ name in locations.map { "\($0)/\(name)" } }) where access(path, X_OK) == 0 {
+        for path in names.flatMap({ name in directories.map { "\($0)/\(name)" } }) where access(path, X_OK) == 0 {
             let question = "import sys; sys.exit(sys.version_info < \(pythonVersion))"
             if (try? run([path, "-c", question], otherwise: "")) != nil { return path }
         }

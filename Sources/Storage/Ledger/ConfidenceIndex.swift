@@ -231,11 +231,11 @@ package final class ConfidenceIndex: Sendable {
     /// Runs one step of the sweep that removes the rows of deleted results. A sweep starts only if results were deleted
     /// since the last one.
     private func goRound(_ state: inout State) throws(LedgerError) {
-        let metrics = try reader.resultCounters()
+        let counters = try reader.resultCounters()
         if state.position == nil {
-            guard metrics.gone != state.goneBefore else { return }
+            guard counters.gone != state.goneBefore else { return }
             state.position = 0
-            state.goneAtStart = metrics.gone
+            state.goneAtStart = counters.gone
         }
         let connection = state.connection
         let query = try connection.prepare("SELECT record, result FROM rated WHERE record > ? ORDER BY record LIMIT ?")

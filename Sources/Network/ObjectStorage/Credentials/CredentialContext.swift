@@ -86,20 +86,20 @@ struct CredentialDocument: Decodable {
     }
 
     /// Throws an error that says what is missing, and repeats nothing of the document.
-    static func credentials(_ bytes: [UInt8], from location: String) throws(CredentialError) -> Credentials {
+    static func credentials(_ bytes: [UInt8], from source: String) throws(CredentialError) -> Credentials {
         guard bytes.count <= CredentialContext.byteCount,
             let document = try? JSONDecoder().decode(Self.self, from: Data(bytes))
-        else { throw CredentialError("\(location): the answer is not the JSON that was expected") }
+        else { throw CredentialError("\(source): the answer is not the JSON that was expected") }
         if let code = document.code, code != "Success" {
-            throw CredentialError("\(location): the answer's code is \(MetadataLimits.shown(code))")
+            throw CredentialError("\(source): the answer's code is \(MetadataLimits.shown(code))")
         }
         guard let id = document.accessKeyID, let secret = document.secretAccessKey, !id.isEmpty, !secret.isEmpty else {
-            throw CredentialError("\(location): the answer has no AccessKeyId or no SecretAccessKey")
+            throw CredentialError("\(source): the answer has no AccessKeyId or no SecretAccessKey")
         }
         var expiry: Int64?
         if let text = document.expiration {
             guard let time = WallTime(text) else {
-                throw CredentialError("\(location): Expiration \"\(MetadataLimits.shown(text))\" is not a time")
+                throw CredentialError("\(source): Expiration \"\(MetadataLimits.shown(text))\" is not a time")
             }
             expiry = time.seconds
         }

@@ -14,25 +14,25 @@ enum CredentialProcess {
     static func run(
         _ command: String, _ context: CredentialContext, profile: String, timeout: Duration = timeout
     ) async throws(CredentialError) -> Credentials {
-        let location = "credential_process of profile \(profile)"
+        let source = "credential_process of profile \(profile)"
         let environment = context.environment
-        let bytes = try await output(of: command, environment, location, timeout)
-        let credentials = try CredentialDocument.credentials(bytes, from: location)
+        let bytes = try await output(of: command, environment, source, timeout)
+        let credentials = try CredentialDocument.credentials(bytes, from: source)
         if (try? JSONDecoder().decode(CredentialDocument.self, from: Data(bytes)))?.version != 1 {
-            throw CredentialError("\(location): the answer lacks \"Version\": 1")
+            throw CredentialError("\(source): the answer lacks \"Version\": 1")
         }
         return credentials
     }
 
     private static func output(
-        of command: String, _ environment: [String: String], _ location: String, _ timeout: Duration
+        of command: String, _ environment: [String: String], _ source: String, _ timeout: Duration
     ) async throws(CredentialError) -> [UInt8] {
         let (process, output): (SpawnedProcess, FileDescriptor)
         do throws(Errno) {
             (process, output) = try SpawnedProcess.piping(
                 "/bin/sh", arguments: ["sh", "-c", command], environment: environment)
         } catch {
-            throw CredentialError("\(location) cannot be started: \(error.reason)")
+            throw CredentialError("\(source) cannot be started: \(error.reason)")
         }
         defer { output.release() }
         let queue = BlockingQueue("credential-process")
@@ -41,11 +41,11 @@ enum CredentialProcess {
         guard let bytes, let status = try? await process.exitStatus(within: .seconds(2)) else {
             process.killAll()
             _ = await queue.run { process.wait() }
-            if case .failure(let error) = read { throw CredentialError("\(location) \(error.text)") }
-            throw CredentialError("\(location) closed its output but did not exit")
+            if case .failure(let error) = read { throw CredentialError("\(source) \(error.text)") }
+            throw CredentialError("\(source) closed its output but did not exit")
         }
         guard status == 0 else {
-            throw CredentialError("\(location) failed (exit \(status)): run it manually to see why")
+            throw CredentialError("\(source) failed (exit \(status)): run it manually to see why")
         }
         return bytes
     }

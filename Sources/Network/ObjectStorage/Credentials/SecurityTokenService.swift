@@ -24,14 +24,14 @@ struct SecurityTokenService: Sendable {
 
     /// Reads the token's file, which is replaced from time to time, and asks for credentials.
     func assume(
-        _ role: String, session: String?, tokenFile: String, from location: String
+        _ role: String, session: String?, tokenFile: String, from source: String
     ) async throws(CredentialError) -> Credentials {
         guard let text = try CredentialContext.text(ofFile: tokenFile) else {
-            throw CredentialError("\(location): the token file \(tokenFile) does not exist")
+            throw CredentialError("\(source): the token file \(tokenFile) does not exist")
         }
         let token = text.trimmed
         guard (1...Self.tokenByteCount).contains(token.utf8.count) else {
-            throw CredentialError("\(location): the token file \(tokenFile) holds no token")
+            throw CredentialError("\(source): the token file \(tokenFile) holds no token")
         }
         let form = [
             ("Action", "AssumeRoleWithWebIdentity"), ("Version", "2011-06-15"), ("RoleArn", role),
@@ -48,19 +48,19 @@ struct SecurityTokenService: Sendable {
                     method: "POST", endpoint + "/",
                     headers: [("Content-Type", "application/x-www-form-urlencoded")], body: Array(body.utf8)))
         } catch {
-            throw CredentialError("\(location): \(error.text)")
+            throw CredentialError("\(source): \(error.text)")
         }
         let xml = String(decoding: answer.body, as: UTF8.self)
         guard answer.status == 200 else {
             let code = Self.element("Code", of: xml).map { " (\(MetadataLimits.shown($0)))" } ?? ""
             throw CredentialError(
-                "\(location): \(endpoint) answered \(answer.status)\(code) for \(MetadataLimits.shown(role)): "
+                "\(source): \(endpoint) answered \(answer.status)\(code) for \(MetadataLimits.shown(role)): "
                     + "check the role's trust policy and the token")
         }
         guard let id = Self.element("AccessKeyId", of: xml), let secret = Self.element("SecretAccessKey", of: xml),
             let sessionToken = Self.element("SessionToken", of: xml),
             let expiry = Self.element("Expiration", of: xml).flatMap(WallTime.init)
-        else { throw CredentialError("\(location): \(endpoint) returned no credentials") }
+        else { throw CredentialError("\(source): \(endpoint) returned no credentials") }
         return Credentials(
             accessKeyID: id, secretAccessKey: secret, sessionToken: sessionToken, expirySeconds: expiry.seconds)
     }

@@ -185,18 +185,18 @@ struct WordOverlay {
                         $0.intersection(word.box).area >= Rules.sharedArea * min($0.area, word.box.area)
                     }
             }.map(\.phrase))
-        var positions: [Int?] = words.map {
+        var lineIndices: [Int?] = words.map {
             stamps.contains($0.phrase) ? nil : line(of: $0, reach: Rules.reach * $0.box.height)
         }
         for (index, neighbour) in Array(zip(words.indices.dropFirst(), words.indices))
             + zip(words.indices, words.indices.dropFirst()).reversed()
-        where positions[index] == nil && words[index].phrase == words[neighbour].phrase {
-            positions[index] = positions[neighbour]
+        where lineIndices[index] == nil && words[index].phrase == words[neighbour].phrase {
+            lineIndices[index] = lineIndices[neighbour]
         }
         var phrases: [[Int]] = []
-        for (index, position) in positions.enumerated() {
-            if let position {
-                add(index, to: position)
+        for (index, lineIndex) in lineIndices.enumerated() {
+            if let lineIndex {
+                add(index, to: lineIndex)
             } else if let last = phrases.last?.last, words[last].phrase == words[index].phrase {
                 phrases[phrases.count - 1].append(index)
             } else {
