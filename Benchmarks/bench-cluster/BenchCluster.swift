@@ -1,5 +1,5 @@
 // Whole nodes with an instant worker: ledger on disk, gossip, calls between nodes and admin service as in `node`, without
-// recognition. `Benchmarks/cluster_jobs.py` starts the processes, kills some, and prints the figures.
+// recognition. `Benchmarks/cluster_jobs.py` starts the processes, kills some, and prints the statistics.
 
 import ArgumentParser
 

@@ -16,11 +16,12 @@ struct WorkCommand: AsyncParsableCommand {
     @Option(help: "Jobs.") var jobs = 10_000
     @Flag(help: "Only submit, to a cluster that works; waits for nothing.") var submitOnly = false
 
+    /// The measurements of one benchmark run, which are printed as JSON.
     struct Statistics: Encodable {
         var jobs: Int
         var copies: UInt32
         var submitSeconds: Double
-        /// From the order to resume until the answering node knows that nothing is left to do; and until `wait` ends.
+        /// From the resume request until the answering node knows that nothing is left to do; and until `wait` ends.
         var doneSeconds: Double?
         var durableSeconds: Double?
     }

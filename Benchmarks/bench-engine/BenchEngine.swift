@@ -27,6 +27,7 @@ struct InstantExecutor: JobExecutor {
     func interrupt(_ slot: SlotIndex) {}
 }
 
+/// The measurements of one benchmark run, which are printed as JSON.
 struct Statistics: Encodable {
     var jobsPerSecond: Double
     var submitPerSecond: Double

@@ -3,7 +3,7 @@
 // Invariants:
 // - Every change goes through a `set`, which notes its inverse: a transaction costs what it changes and not what is
 //   stored, and so does its rollback.
-// - Counters, digests and sorted lists are kept up by `insert` alone, which `set` and `rollback` share: they follow from
+// - Counters, digests and sorted lists are kept up by `apply` alone, which `set` and `rollback` share: they follow from
 //   the entries, debts and origins that are there.
 
 import ClusterModel
@@ -15,15 +15,16 @@ package final class InMemoryLedger: Ledger {
     package let node: NodeID?
 
     private var entries: [JobKey: Entry] = [:]
-    /// In order of arrival.
+    /// The batches, in order of arrival.
     private var batchEntries: [BatchEntry] = []
     private var batchEntryIndex: [BatchID: Int] = [:]
-    /// By shard; nil where no record has been yet.
+    /// The state of each shard, by shard index; nil for a shard that has never held a record.
     private var shardEntries: [ShardEntry?]
     private var queue = SortedList<QueuedKey>()
     private var debts: [JobKey: [Debt]] = [:]
     private var outboxes: [NodeID: SortedList<OwedKey>] = [:]
     private var origins: [JobKey: BatchEntry] = [:]
+    /// The records that their batch's sink has not received yet, in order of arrival.
     private var undelivered = SortedList<Arrival>()
     private var settings: [String: String] = [:]
     private var tally = Tally()
@@ -59,15 +60,15 @@ package final class InMemoryLedger: Ledger {
             return copy.batchEntries[index]
         }
         for (key, entry) in entries {
-            copy.insert(
+            copy.apply(
                 key,
                 Entry(
                     sequence: entry.sequence, record: entry.record, result: entry.result,
                     isDivergent: entry.isDivergent, isUndelivered: entry.isUndelivered,
                     batchEntry: batchEntry(entry.batchEntry)))
         }
-        for (key, list) in debts { for debt in list { copy.insert(key, debt.target, debt.sequence) } }
-        for (key, original) in origins { copy.insert(key, originOf: batchEntry(original), isNoted: true) }
+        for (key, list) in debts { for debt in list { copy.apply(key, debt.target, debt.sequence) } }
+        for (key, original) in origins { copy.apply(key, originOf: batchEntry(original), isNoted: true) }
         return copy
     }
 
@@ -89,8 +90,8 @@ package final class InMemoryLedger: Ledger {
         guard let saved else { return }
         for inverse in journal.reversed() {
             switch inverse {
-            case .entry(let key, let old): insert(key, old)
-            case .debt(let key, let target, let old): insert(key, target, old)
+            case .entry(let key, let old): apply(key, old)
+            case .debt(let key, let target, let old): apply(key, target, old)
             case .batch(let batchEntry, let old):
                 if let old {
                     batchEntry.batch = old
@@ -98,7 +99,7 @@ package final class InMemoryLedger: Ledger {
                     batchEntryIndex[batchEntry.batch.id] = nil
                     batchEntries.removeLast()
                 }
-            case .origin(let key, let batchEntry, let wasNoted): insert(key, originOf: batchEntry, isNoted: wasNoted)
+            case .origin(let key, let batchEntry, let wasNoted): apply(key, originOf: batchEntry, isNoted: wasNoted)
             case .setting(let name, let old): settings[name] = old
             case .inventory(let batchEntry, let old): batchEntry.inventory = old
             }
@@ -116,10 +117,11 @@ package final class InMemoryLedger: Ledger {
 
     private func set(_ key: JobKey, _ new: Entry?) {
         journal.append(.entry(key, entries[key]))
-        insert(key, new)
+        apply(key, new)
     }
 
-    private func insert(_ key: JobKey, _ new: Entry?) {
+    /// Stores or removes the entry of `key` and updates all derived state, without writing to the undo journal.
+    private func apply(_ key: JobKey, _ new: Entry?) {
         let old = entries[key]
         let shardEntry = shardEntry(of: key)
         let bucket = layout.bucket(of: key)
@@ -165,14 +167,14 @@ package final class InMemoryLedger: Ledger {
 
     private func set(_ key: JobKey, _ target: NodeID, _ new: Int64?) {
         journal.append(.debt(key, target, debt(of: key, to: target)))
-        insert(key, target, new)
+        apply(key, target, new)
     }
 
     private func debt(of key: JobKey, to target: NodeID) -> Int64? {
         debts[key]?.first { $0.target == target }?.sequence
     }
 
-    private func insert(_ key: JobKey, _ target: NodeID, _ new: Int64?) {
+    private func apply(_ key: JobKey, _ target: NodeID, _ new: Int64?) {
         var rest = debts[key] ?? []
         let owed = entries[key]?.batchEntry
         if let index = rest.firstIndex(where: { $0.target == target }) {
@@ -193,10 +195,10 @@ package final class InMemoryLedger: Ledger {
         let wasNoted = origins[key] != nil
         guard wasNoted != isNoted else { return }
         journal.append(.origin(key, batchEntry, wasNoted: wasNoted))
-        insert(key, originOf: batchEntry, isNoted: isNoted)
+        apply(key, originOf: batchEntry, isNoted: isNoted)
     }
 
-    private func insert(_ key: JobKey, originOf batchEntry: BatchEntry, isNoted: Bool) {
+    private func apply(_ key: JobKey, originOf batchEntry: BatchEntry, isNoted: Bool) {
         if isNoted { batchEntry.origins.insert(key) } else { batchEntry.origins.remove(key) }
         origins[key] = isNoted ? batchEntry : nil
     }
@@ -510,14 +512,14 @@ private final class Entry {
         stamp = record.stamp
     }
 
-    /// - Parameter stub: takes the place of the result.
+    /// A copy of this entry with the given delivery state. If `stub` is given, it replaces the result.
     func with(isUndelivered: Bool, stub: StoredResult? = nil) -> Entry {
         Entry(
             sequence: sequence, record: record, result: stub ?? result, isDivergent: isDivergent,
             isUndelivered: isUndelivered, batchEntry: batchEntry)
     }
 
-    /// The place in the queue, nil unless pending.
+    /// The job's position in the queue, nil unless pending.
     var queued: QueuedKey? {
         guard record.outcome == .pending else { return nil }
         return QueuedKey(
@@ -525,7 +527,7 @@ private final class Entry {
     }
 }
 
-/// A batch and what follows from its records.
+/// A batch, with the counters and indexes that are derived from its records.
 private final class BatchEntry {
     var batch: Batch
     var counts = OutcomeCounts()
@@ -538,7 +540,7 @@ private final class BatchEntry {
     init(_ batch: Batch) { self.batch = batch }
 }
 
-/// What follows from the records of a shard.
+/// The counters, digests and sorted keys that are derived from the records of one shard.
 private final class ShardEntry {
     static let emptyDigests = Array(repeating: RecordDigest(), count: ShardLayout.bucketCount)
 

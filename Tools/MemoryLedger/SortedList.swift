@@ -62,7 +62,7 @@ struct SortedList<Element: Comparable> {
     /// All elements.
     var elements: Suffix { Suffix(chunks: chunks, chunk: 0, offset: 0) }
 
-    /// Where the first element lies that satisfies the condition; the chunk count as `chunk` if none does.
+    /// The position of the first element that satisfies `isBeyond`. If none does, `chunk` is the number of chunks.
     private func position(of isBeyond: (Element) -> Bool) -> (chunk: Int, offset: Int) {
         let chunk = Self.firstIndex(chunks.count) { index in chunks[index].last.map(isBeyond) ?? true }
         guard chunk < chunks.count else { return (chunk, 0) }

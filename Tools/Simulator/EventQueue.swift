@@ -61,7 +61,7 @@ struct EventQueue<Event> {
         heap[position] = key
     }
 
-    /// Puts `key` in the place of the first and lets it sink.
+    /// Replaces the root of the heap with `key`, and sifts it down.
     private mutating func siftDown(_ key: Key) {
         var position = 0
         while true {

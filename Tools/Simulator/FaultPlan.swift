@@ -152,7 +152,7 @@ package struct FaultPlan: Sendable {
             "\(world.now.nanoseconds / 1_000_000) ms: \(fault), \(node.name), \(other.name), \(duration.inSeconds.text(1)) s"
     }
 
-    /// One of those that do not run starts again, unless its place is taken by a clone.
+    /// Restarts one of the stopped nodes, unless a clone has replaced it.
     private func start(_ world: World) -> String {
         let stopped = world.nodes.filter { node in
             !node.isRunning && !world.nodes.contains { $0.isRunning && $0.id == node.id }

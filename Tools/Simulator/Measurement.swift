@@ -1,4 +1,4 @@
-// The measurements of the membership core: each makes its worlds from a seed and gives figures. The targets are those of
+// The measurements of the membership core: each makes its worlds from a seed and gives statistics. The targets are those of
 // docs/internals/membership.md.
 
 package import ClusterModel
@@ -172,7 +172,7 @@ package struct Measurement: Sendable {
         return (Double(sent) * scale, Double(received) * scale)
     }
 
-    /// How old the figures are that a few nodes have of all others.
+    /// The age of the load metrics that a few nodes hold about all the others.
     private func sampleLoadAges(_ world: World, into ages: inout Distribution) {
         let running = world.running
         for _ in 0..<min(3, running.count) {

@@ -4,7 +4,7 @@ internal import ClusterModel
 
 /// How every path treats what is sent over it. Cuts of single paths are the world's (`World+Faults.swift`).
 package struct NetworkModel: Hashable, Sendable {
-    /// Share of the packets that are lost, each for itself: datagrams for good, segments of TCP until they are sent
+    /// Share of the packets that are lost, each for itself: datagrams permanently, segments of TCP until they are sent
     /// again.
     package var loss = 0.0
     /// Share of the datagrams that arrive twice.

@@ -15,7 +15,7 @@ package final class SafetyChecker {
     package private(set) var violations: [String] = []
     package private(set) var verdictCount = 0
 
-    /// A whole view is looked at once in so many steps.
+    /// The number of steps between two checks of a node's whole membership view.
     private let interval: Int
     private var steps = 0
     /// Ranks that each life of each node has shown: [node][member].

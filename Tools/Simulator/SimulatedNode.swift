@@ -44,6 +44,7 @@ package final class SimulatedNode {
     var timerAt: Instant?
     /// This node's calls over TCP that have no answer yet.
     var calls: [StreamID: Int] = [:]
+    /// The load that the node last reported to its membership core.
     var metrics = LoadMetrics()
 
     /// Its clock: offset and drift against the world's.

@@ -1,4 +1,4 @@
-// What measurements give: distributions, and rows of a table with targets.
+// How the simulator reports measurements: distributions with quantiles, and tables that compare values with targets.
 
 /// Values of one kind, of which quantiles are taken.
 package struct Distribution: Sendable {
@@ -36,11 +36,11 @@ package struct Distribution: Sendable {
     package var maximum: Double? { values.max() }
 }
 
-/// One line of a table of figures.
+/// One row of a results table: what was measured, its value and an optional target.
 package struct Statistic: Sendable {
     package let what: String
     package let value: String
-    /// What it should be, and whether it is; nil for figures that are only told.
+    /// The target for the value, and whether it is met; nil for a value that is only reported.
     package let target: (text: String, isMet: Bool)?
 
     package init(_ what: String, _ value: String, target: (text: String, isMet: Bool)? = nil) {

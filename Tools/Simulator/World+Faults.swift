@@ -163,7 +163,7 @@ extension World {
         node.endpoint = Self.endpoint(node.index, subnet: subnet)
     }
 
-    /// All paths work again.
+    /// Heals all network partitions and blocked paths.
     package func restorePaths() { cuts = Partitions() }
 
     // MARK: What is true of the world
@@ -178,7 +178,7 @@ extension World {
             && running.allSatisfy { node in Self.serviceStates(node) == Self.serviceStates(first) }
     }
 
-    /// Of all that the node remembers, the dead included: by id.
+    /// The service states of all members that `node` knows, including dead ones, in order of their IDs.
     private static func serviceStates(_ node: SimulatedNode) -> [ServiceState] {
         node.core.members.map(\.facts.serviceState)
     }

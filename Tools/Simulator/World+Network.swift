@@ -3,7 +3,7 @@
 internal import ClusterModel
 internal import Membership
 
-/// Paths that are cut. What is not named works.
+/// The network partitions and blocked paths of a simulated world. Every path that is not listed works.
 struct Partitions {
     /// Nodes of different groups do not reach each other; nil when all are in one.
     var groups: [Int]?

@@ -50,7 +50,7 @@ package final class World {
     package internal(set) var stalls: StallModel?
     /// Mean time between two changes of a node's own load; nil when they never change.
     package var loadChangeMean: Duration? = .seconds(5)
-    /// What a node says of its load when it starts.
+    /// The load that each node reports when it starts.
     package var initialLoad = LoadMetrics(workers: 8, busy: 8, backlog: 1_000, secondsToDrain: 600)
     /// Failure domains over which the nodes are spread; 0 for none.
     package var zoneCount = 3
@@ -127,7 +127,7 @@ package final class World {
         now = max(now, end)
     }
 
-    /// Runs until a condition holds, which is looked at once in each `interval`. Returns the time that it took, or nil
+    /// Runs until a condition holds, which is checked once in each `interval`. Returns the time that it took, or nil
     /// when it did not come to hold within `bound`.
     package func run(
         within bound: Duration, every interval: Duration = .milliseconds(100), until condition: (World) -> Bool

@@ -1,5 +1,5 @@
 // `simulate scale`: what a large cluster makes of its slots. docs/internals/simulation.md#large-clusters explains the
-// figures.
+// metrics.
 
 import ArgumentParser
 internal import ClusterModel
@@ -77,7 +77,8 @@ struct ScaleCommand: ParsableCommand {
         if isMissed { throw ExitCode(1) }
     }
 
-    /// Runs the cluster with its sick machines and without them. Returns whether the targets are met.
+    /// Runs the cluster with and without its degraded machines, and returns whether the targets are met. Degraded nodes
+    /// delay a run by a fixed time of about 15 s, so compare runs of at least 400 s.
     private func compareWithDegraded() throws -> Bool {
         let (healthy, _) = try measure(.even(nodes: nodes - sickNodes, slots: slots, jobs: jobs, seed: seed))
         let (degraded, _) = try measure(.degraded(nodes: nodes, slots: slots, jobs: jobs, count: sickNodes, seed: seed))

@@ -1,4 +1,5 @@
-// `simulate`: figures of the membership core from worlds with virtual time. docs/internals/membership.md explains them.
+// `simulate`: measures the membership core in worlds with virtual time. docs/internals/membership.md explains the
+// results.
 
 import ArgumentParser
 internal import ClusterModel

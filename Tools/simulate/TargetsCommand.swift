@@ -1,6 +1,6 @@
 // `simulate targets`: every target of docs/internals/membership.md, measured and called met or missed. `simulate
 // trade-offs`: the
-// figures that pull against each other, from which the defaults were chosen.
+// metrics that trade off against each other, from which the defaults were chosen.
 
 import ArgumentParser
 internal import Simulator

@@ -5,7 +5,7 @@ internal import Coordination
 internal import NodeCore
 
 extension ClusterWorld {
-    /// Why the cluster is not at rest yet; nil when it is.
+    /// The reason why the cluster is not quiescent yet; nil when it is.
     func reasonNotQuiescent() -> String? {
         if client.openCount > 0 { return "\(client.openCount) submissions are not confirmed" }
         let running = running
@@ -165,7 +165,7 @@ extension ClusterWorld {
         }
     }
 
-    /// A job that has not begun anew has the best result of all its passes. Simulated results are the better the greater
+    /// A job that has not restarted has the best result of all its passes. Simulated results are the better the greater
     /// they are.
     private func checkSecondPasses(of job: SimulatedJob, _ record: Record) {
         guard !NextEpoch.hasRestarted(record.epoch), !job.isFirstMissing,

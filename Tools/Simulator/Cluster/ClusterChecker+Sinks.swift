@@ -4,7 +4,7 @@ internal import ClusterModel
 internal import Coordination
 
 extension ClusterWorld {
-    /// What lost its text in a step is in the sink, with its PDF.
+    /// Checks that the sink has the text and PDF of each record whose text `node` dropped in this step.
     func checkDelivered(_ records: [Record], by node: ClusterNode) {
         for record in records {
             if !store.written.contains(SinkLine(record)) {
@@ -23,7 +23,7 @@ extension ClusterWorld {
         }
     }
 
-    /// Whose records are not in the sink, or not known to be there; nil when all are.
+    /// Describes the first node that still has undelivered records; nil if no running node has any.
     func undelivered() -> String? {
         guard settings.writesToSinks else { return nil }
         for node in running {

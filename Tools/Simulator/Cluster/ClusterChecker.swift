@@ -23,7 +23,7 @@ package struct ClusterViolation: Hashable, Sendable {
         case wait
         /// A node waits for a member whose time is over.
         case absence
-        /// A node serves and fails in turns.
+        /// A node with a full disk flaps between the service states serving and failing.
         case serviceState
         /// A text was dropped that the sink does not have, or something is missing there in the end.
         case sink
@@ -33,9 +33,9 @@ package struct ClusterViolation: Hashable, Sendable {
         case merge
         /// When two clusters merged, the pause of one changed or held up the other.
         case pause
-        /// Work did not finish while a node was sick.
+        /// Work did not finish while a node was degraded.
         case progress
-        /// A sick node stayed primary for too long.
+        /// A degraded node stayed primary for too long.
         case detection
         /// A healthy node was passed over.
         case eviction
@@ -247,7 +247,7 @@ extension ClusterWorld {
     func promise(_ key: JobKey, copies: Int, by node: ClusterNode) {
         guard let job = jobs[key], !job.mayBeGone else { return }
         let held = disks.count { record(key, on: $0) != nil }
-        // What had ended before was not copied anew: whoever ended it may owe its copies yet.
+        // What had ended before was not copied again: whoever ended it may owe its copies yet.
         let hasEnded = disks.contains { record(key, on: $0).map { $0.outcome != .pending } ?? false }
         let gone = nodes.count(where: \.isGone)
         if held + lossCount + gone < copies && !hasEnded || held == 0 {
@@ -304,7 +304,7 @@ extension ClusterWorld {
         }
     }
 
-    /// Whether every record is on as many disks as it can be, and every batch on all; then promises start anew with that.
+    /// Whether every record is on as many disks as it can be, and every batch on all; then promises restart from that.
     func isReplicated() -> Bool {
         let serving = nodes.filter { !$0.isGone && $0.drain != .leave }
         let wanted = min(settings.replicas, serving.count)

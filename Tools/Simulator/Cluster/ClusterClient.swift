@@ -10,6 +10,7 @@ final class SubmissionTask {
     let language: String
     /// Another number is another content of the same files.
     let version: Int64
+    /// How each job behaves when it runs, in the order of `numbers`.
     let behaviours: [Behaviour]
     let durations: [Duration]
     /// The batch of which these are recognised again, as far as they are done.
@@ -52,7 +53,7 @@ struct ClusterClient {
 
     var pending: [RequestID: Pending] = [:]
     var nextRequest: UInt64 = 1
-    /// The node through which all submissions go; nil for any that is not sick.
+    /// The node through which all submissions go; nil for any that is not degraded.
     var gateway: ClusterNode?
     var tasks: [SubmissionTask] = []
     /// Batches whose jobs somebody has asked to be cancelled: those too that are submitted at the same time.
@@ -69,6 +70,7 @@ struct ClusterClient {
 }
 
 extension ClusterWorld {
+    /// How long a client waits for the reply to a request.
     private static let timeout = Duration.seconds(25)
 
     // MARK: Submitting
@@ -82,7 +84,7 @@ extension ClusterWorld {
     private func goOn(with task: SubmissionTask) {
         guard !task.isDone else { return }
         if let first = task.improves, client.removals.contains(first) {
-            // Nobody orders a second pass of what he has removed.
+            // A client does not request a second pass of a batch that it has removed.
             task.isDone = true
             return
         }
@@ -99,7 +101,8 @@ extension ClusterWorld {
         for (position, number) in task.numbers.enumerated() {
             let key = JobRegistry.key(batch.id, number)
             let first = batch.improves.map { JobRegistry.key($0, number) }
-            // Only who has a result has a poor one; the node that is asked finds those of the nodes that it can ask.
+            // Only a finished job can have a low-confidence result, and the node finds only those of nodes that it can
+            // reach.
             if let first, task.improves != nil,
                 !open.contains(where: { isInReach($0, of: node) && record(first, on: $0)?.outcome == .done })
             {
@@ -134,7 +137,8 @@ extension ClusterWorld {
         other === node || node.core?.placement.alive.contains(other.id) == true && isOpen(node, other)
     }
 
-    /// After some time the jobs that are done by then are recognised again, in the same language, in another one, or in both.
+    /// After a random delay, requests second passes of the batch's finished jobs: in the same language, in another one,
+    /// in both or in neither.
     private func requestSecondPasses(_ task: SubmissionTask, of batch: Batch) {
         for language in [task.language, "frk"] where chance.happens(0.7) {
             after(chance.uniform(.seconds(1), .seconds(20))) { world in

@@ -35,7 +35,7 @@ package final class ClusterNode {
     var isViewStale = false
     /// It is part of the cluster, or has looked for it in vain for a while: from then on the core is told of members.
     var isJoined = false
-    /// What the core was told of the members.
+    /// Tracks what the coordination core has been told about the members.
     var memberChanges = MemberChangeTracker()
     /// The next step crashes before its commit.
     var crashesBeforeCommit = false
@@ -43,14 +43,14 @@ package final class ClusterNode {
     var crashesAfterEffects: Int?
     /// How it is going; nil while it stays.
     var drain: DrainDirective.Mode?
-    /// Its place is taken for good: drained, or its disk destroyed.
+    /// Whether the node has left permanently: it was drained, or its disk was destroyed.
     var isGone = false {
         didSet { if isGone, goneSince == nil { goneSince = world?.now } }
     }
     weak var world: World?
     /// The ledger has failed: the process waits for space.
     var hasFailed = false
-    /// It has a `Degradation`, and clients avoid it.
+    /// Whether the node is affected by a `Degradation`. Clients avoid such a node.
     var isDegraded: Bool = false
     /// Its workers fail every job.
     var isBroken: Bool = false
@@ -121,7 +121,7 @@ package final class ClusterNode {
     /// Whether clients can talk to it.
     var isOpen: Bool { isRunning && core != nil && isJoined }
 
-    /// What it announces while its ledger can be written.
+    /// The service state that the node announces while its ledger is writable.
     var serviceState: ServiceState { drain == .leave ? .draining : health.verdict.isPassedOver ? .failing : .serving }
 
     /// The process has ended.

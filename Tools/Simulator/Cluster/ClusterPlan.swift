@@ -14,18 +14,18 @@ package struct ClusterPlan: Sendable {
     package var startsWatches = false
     /// Results leave the cluster for a sink. Not by default, for the same reason.
     package var writesToSinks = false
-    /// Clients order second passes too: neither by default.
+    /// Whether clients also request second passes. Off by default, for the same reason.
     package var requestsSecondPasses = false
     /// See `ClusterSettings.excusesMoves`.
     package var excusesMoves = true
-    /// Whether people and machines do what they are not asked to (`Fault.operatorErrors`), with files on web servers. Not by default,
-    /// for the same reason.
+    /// Whether the run also injects `Fault.operatorErrors`, and has files on web servers. Off by default, because it
+    /// would change the run of every seed.
     package var hasOperatorErrors = false
     /// Whether the cluster is watched, when all is at rest, until everybody who is gone must have been replaced.
     package var outlastsAbsences = false
     /// The fleet grows and shrinks tenfold and loses any number of disks, and every answer is checked (FleetDriver).
     package var isFleet = false
-    /// Whether sicknesses come and go among the other faults of `kinds`, instead of one being alone.
+    /// Whether degradations start and end among the other faults of `kinds`, instead of being a run's only fault.
     private var hasPassingDegradation: Bool = false
     /// Phase two is over by then.
     package var healingBound = Duration.seconds(400)
@@ -53,10 +53,12 @@ package struct ClusterPlan: Sendable {
         case stalledDisk, changedAddress, brokenMachine, failingMachine, overload, merge
         case storeDown, refusedNode, refusedPDFs, lostSegment, lostOriginal
 
+        /// Faults that come from misconfiguration or unusual operation, such as a cloned disk or a missing language.
         package static let operatorErrors: [Fault] = [
             .copiedDisk, .tightDisk, .silentHost, .farHost, .lackedLanguage, .proof,
         ]
-        /// A run has only one of these, and no other fault (SicknessDriver, MergeDriver).
+        /// Partial failures, and the merge of two clusters. Unless every mode is enabled, a run has only one of these
+        /// and no other fault (`DegradationDriver`, `MergeDriver`).
         package static let degradations: [Fault] = [
             .tcpDown, .udpDown, .largeMessages, .oneWayCut, .pairCut, .badLinks, .stalledDisk, .changedAddress,
             .brokenMachine, .failingMachine, .overload, .merge,
@@ -71,7 +73,7 @@ package struct ClusterPlan: Sendable {
         package var faults: [String] = []
         /// From healing until the cluster is at rest.
         package var secondsToRest: Double?
-        /// From the start of a sickness until every healthy node passed the sick one over.
+        /// The time from the start of a degradation until every healthy node passed over the degraded one.
         package var secondsToPassOver: Double?
         package var hash: UInt64 = 0
         package var stepCount = 0
@@ -139,7 +141,8 @@ package struct ClusterPlan: Sendable {
         return outcome
     }
 
-    /// The kinds take turns, so that a seed gives the same run when its kind is named alone.
+    /// Chooses the run's only fault; nil if this is not such a run. The kinds rotate with the seed, so that a seed
+    /// gives the same run when its kind is named alone.
     private func drawDegradation() -> Fault? {
         guard !hasPassingDegradation, let named = kinds?.filter(Fault.degradations.contains), !named.isEmpty else {
             return nil

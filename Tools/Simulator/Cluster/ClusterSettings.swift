@@ -31,9 +31,9 @@ package struct ClusterSettings: Sendable {
     package var startsWatches = false
     /// Results leave the cluster for a sink.
     package var writesToSinks = false
-    /// Their PDFs too.
+    /// Whether the sinks also receive PDFs.
     package var deliversPDFs: Bool = false
-    /// Clients order second passes too.
+    /// Whether clients also request second passes.
     package var requestsSecondPasses = false
     /// What runs when a node comes or goes may be run again. Whole nodes hardly ever do, so that a world without other
     /// faults can do without the excuse.
@@ -42,7 +42,7 @@ package struct ClusterSettings: Sendable {
     package var isFleet = false
     /// Messages travel in calls, which may hang (ClusterWorld+Deliveries), instead of one by one.
     package var deliversInCalls: Bool = false
-    /// Sicknesses come and go among the other faults.
+    /// Whether degradations start and end among the other faults.
     package var hasPassingDegradation: Bool = false
     package var sabotage: Set<Sabotage> = []
 

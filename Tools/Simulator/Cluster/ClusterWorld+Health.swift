@@ -6,7 +6,7 @@ internal import Membership
 internal import NodeCore
 
 extension ClusterWorld {
-    /// How often the shell looks at the machine's interfaces.
+    /// How often the shell polls the machine's interfaces.
     private static let addressInterval: Duration = .seconds(5)
 
     /// Runs the health core and announces its verdict. Call once a second.

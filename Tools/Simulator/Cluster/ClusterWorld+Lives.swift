@@ -6,7 +6,7 @@ internal import MemoryLedger
 internal import NodeCore
 
 extension ClusterWorld {
-    /// How long a node looks for the others before it takes itself for the only one, as the shell does.
+    /// How long a node searches for the cluster before it assumes that it is alone, as the real shell does.
     private static let joinTimeout = Duration.seconds(5)
 
     /// Adds a machine with an empty disk; it does not run yet.
@@ -153,7 +153,7 @@ extension ClusterWorld {
         retry(node, at: node.recovery.fail(at: node.member.local(now)))
     }
 
-    /// There is space again: the process starts anew.
+    /// There is space again: the process restarts.
     func freeSpace(_ node: ClusterNode) {
         node.disk.isFull = false
         node.disk.isTight = false

@@ -1,5 +1,5 @@
-// What people and machines do to a cluster besides crashes and cuts: copied data directories, web servers that say nothing,
-// languages that are missing on some machine, disks with room for a trial alone, questions whether a machine may go.
+// Faults that come from misconfiguration or unusual operation, and their checks: cloned data directories, unresponsive
+// web servers, languages that some machines lack, disks with space only for a probe write, and dry-run drains.
 
 internal import ClusterModel
 internal import Coordination
@@ -12,7 +12,7 @@ extension ClusterWorld {
     /// Returns of a node that last less than this are no returns.
     private static let steadyTime = Duration.seconds(15)
     private static let relapseCount = 2
-    /// After a death or a start others need so long to know of it; who is paused meanwhile hears later.
+    /// How long the other nodes may take to learn of a death or a start. A node that is paused meanwhile learns later.
     private static let propagationTime = Duration.seconds(70)
     /// A member is replaced so much later at most than his absence, as this node knows it, has lasted.
     private static let replacementDelay = Duration.seconds(4)

@@ -1,10 +1,11 @@
-// The shell of a simulated node that carries out the orders of `DeliveryPlanner`, as `SinkWriter` does.
+// The shell of a simulated node that carries out the tasks of `DeliveryPlanner`, as `SinkWriter` does.
 
 internal import ClusterModel
 internal import Coordination
 internal import NodeCore
 
 extension ClusterWorld {
+    /// A record that has not been delivered to its sink yet, with its arrival sequence number and its result.
     private typealias UndeliveredRecord = (sequence: Int64, record: Record, result: StoredResult?)
 
     /// Starts the delivery of a process.
@@ -94,7 +95,7 @@ extension ClusterWorld {
                 lines.append(SinkEntry(kind: .pdfPending, record: record, stub: entry.result))
                 owed.append(stamp)
             case .write:
-                // A remainder says by itself that the sink has the whole.
+                // A stub implies that the sink already has the whole result.
                 if entry.result?.body.isEmpty != true {
                     lines.append(SinkEntry(kind: .whole, record: record, stub: stub))
                 }
@@ -124,18 +125,18 @@ extension ClusterWorld {
         let due: [UndeliveredRecord] = records.filter {
             node.planner[id].isDue($0.record.stamp, at: node.member.local(now))
         }
-        let printable: [UndeliveredRecord] = due.filter {
+        let deliverable: [UndeliveredRecord] = due.filter {
             $0.record.outcome == .done && Self.concernsPDF($0, of: delivery.batch)
         }
         let lost: Set<JobKey> = store.lostOriginals
-        request(by: node, isRefused: now < store.refusesPDFsUntil && !printable.isEmpty) { [self] in
+        request(by: node, isRefused: now < store.refusesPDFsUntil && !deliverable.isEmpty) { [self] in
             store.deliveredPDFs.formUnion(
-                printable.filter { !lost.contains($0.record.key) }.compactMap(\.record.resultDigest))
+                deliverable.filter { !lost.contains($0.record.key) }.compactMap(\.record.resultDigest))
         } then: { [self] isWritten in
             guard node.life == life else { return }
             let local: Instant = node.member.local(now)
             for (_, record, result) in due where isWritten {
-                guard lost.contains(record.key), let result, printable.contains(where: { $0.record == record }) else {
+                guard lost.contains(record.key), let result, deliverable.contains(where: { $0.record == record }) else {
                     node.planner[id].markPDFDelivered(record.stamp)
                     continue
                 }

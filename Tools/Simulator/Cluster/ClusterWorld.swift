@@ -34,7 +34,7 @@ package final class ClusterWorld {
     var checker = ClusterChecker()
     var client = ClusterClient()
     var store = SimulatedStore()
-    /// The one that is among the other faults now.
+    /// The degradation that is currently active among the other faults, if any.
     var degradation: Degradation?
     let tables = PlacementTables()
     /// Until when a web server says nothing.

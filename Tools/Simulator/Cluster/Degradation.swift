@@ -1,9 +1,10 @@
-// The ways in which a machine half works, and what the cluster is expected to do about each.
+// Partial failures of a simulated machine, such as blocked traffic or a stalled disk, and how the cluster is expected
+// to respond to each.
 
 internal import ClusterModel
 internal import Membership
 
-/// One fault that has been injected into a world.
+/// A partial failure that has been injected into a simulated cluster, and the response that the checkers expect.
 struct Degradation {
     /// Of the failures of `failingMachine`.
     static let failureDetail: String = "only here"

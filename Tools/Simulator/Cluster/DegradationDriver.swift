@@ -1,12 +1,12 @@
-// A node half works while clients keep submitting. The fault lasts until all work has finished in spite of it, and in some
-// runs to the end. Timing is that of a real node with default settings.
+// Simulates a cluster in which one node is degraded while clients keep submitting. The fault lasts until all work has
+// finished in spite of it, and in some runs until the end. Timing is that of a real node with default settings.
 
 internal import ClusterModel
 internal import Coordination
 
-/// Drives one world through one sickness.
+/// Runs a simulated cluster through one `Degradation`, and checks that work finishes and the cluster recovers.
 final class DegradationDriver {
-    /// From the last submission until all work has finished: a lease of the sick node may have to expire first.
+    /// From the last submission until all work has finished: a lease of the degraded node may have to expire first.
     private static let progressBound: Duration = .seconds(90)
     /// From the end of the fault until the node leads its shards again.
     private static let returnBound: Duration = .seconds(90)
@@ -38,7 +38,7 @@ final class DegradationDriver {
         if chance.happens(0.7) { submit() }
         world.world.run(for: chance.uniform(.zero, .seconds(2)))
 
-        // The sick node may take itself for the primary of anything.
+        // The degraded node may take itself for the primary of anything.
         world.checker.openWindows += 1
         world.checker.allowDuplicates(world.pendingCount())
         let degradation = Degradation(kind, in: world, chance: &chance)

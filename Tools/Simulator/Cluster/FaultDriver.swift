@@ -213,7 +213,7 @@ struct FaultDriver {
             node.sourcesReturn = world.now + duration
             return forTime
         case .copiedDisk, .tightDisk, .silentHost, .farHost, .lackedLanguage, .proof:
-            return blunder(kind, node, duration)
+            return injectOperatorError(kind, node, duration)
         case _ where ClusterPlan.Fault.ofStores.contains(kind):
             return world.injectStoreFault(kind, at: node, for: duration)
         case _ where ClusterPlan.Fault.degradations.contains(kind): return degrade(kind, for: duration)
@@ -221,7 +221,7 @@ struct FaultDriver {
         }
     }
 
-    private mutating func blunder(
+    private mutating func injectOperatorError(
         _ kind: ClusterPlan.Fault, _ node: ClusterNode, _ duration: Duration
     ) -> String? {
         let forTime = "for \(duration.inSeconds.text(1)) s"
@@ -256,6 +256,7 @@ struct FaultDriver {
         }
     }
 
+    /// Injects a degradation for `duration` and describes it; nil if one is active or fewer than three nodes run.
     private mutating func degrade(_ kind: ClusterPlan.Fault, for duration: Duration) -> String? {
         guard world.running.count >= 3, world.degradation == nil else { return nil }
         world.openWindow(for: duration + .seconds(30))
@@ -286,7 +287,7 @@ struct FaultDriver {
             guard world.nodes.contains(where: { $0 !== node && !$0.isGone && $0.drain != .leave }) else { break }
             world.destroy(node)
             lost.append(node.name)
-            // A new machine takes its place.
+            // A new machine replaces it.
             if world.nodes.count < 14, chance.happens(0.7) { lost.append("(\(join().name) instead)") }
         }
         return lost.joined(separator: " ")

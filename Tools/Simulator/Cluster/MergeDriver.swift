@@ -48,7 +48,7 @@ final class MergeDriver {
         if chance.happens(0.3) { restart(pick(world.nodes)) }
         world.world.run(for: world.settings.timing.catalogue * 2)
         checkPauses()
-        // One order reaches both histories from now on.
+        // One command reaches both histories from now on.
         if histories.contains(where: \.isPaused) { _ = ask(pick(world.open)) { .setClusterPaused($0, false) } }
         let healer = FaultDriver(world: world, chance: chance, kinds: [], hasOperatorErrors: false)
         guard healer.settle(within: healingBound) != nil else {
@@ -195,7 +195,7 @@ final class MergeDriver {
 }
 
 extension ClusterWorld {
-    /// A short job that succeeds on any healthy machine, entered in the book of jobs.
+    /// A short job that succeeds on any healthy machine, added to the `JobRegistry`.
     func soundJob(_ number: Int, in batch: BatchID) -> Submission {
         let key = JobRegistry.key(batch, number)
         jobs.add(

@@ -1,4 +1,4 @@
-// Checks who is passed over during and after a sickness. It reads only the placement of each node, so it does not depend
+// Checks who is passed over during and after a degradation. It reads only the placement of each node, so it does not depend
 // on how the cluster reaches its verdict: a node is passed over if another one leads a shard that it led before.
 
 internal import ClusterModel
@@ -24,7 +24,7 @@ struct PrimaryWatch {
     private let start: Instant
     private var views: [View] = []
     private var isRecovered: Bool = false
-    /// From the start of the fault until every healthy node passed the sick one over.
+    /// From the start of the fault until every healthy node passed over the degraded one.
     private(set) var detection: Duration?
 
     /// Call at the moment of the fault.
@@ -53,7 +53,7 @@ struct PrimaryWatch {
             let isPassedOver = view.shards.contains { placement.primary(of: $0) != view.subject.id }
             guard isPassedOver != view.isPassedOver else { continue }
             views[index].isPassedOver = isPassedOver
-            // A sick node may believe anything of the others.
+            // A degraded node may believe anything of the others.
             guard isPassedOver, !isSuspect(view.observer) else { continue }
             views[index].passCount += 1
             if !isSuspect(view.subject) {

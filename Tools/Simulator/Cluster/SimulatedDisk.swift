@@ -4,7 +4,7 @@ internal import ClusterModel
 internal import Coordination
 internal import MemoryLedger
 
-/// Passes everything on to an `InMemoryLedger`, and notes what the checkers look at after a commit.
+/// Passes everything on to an `InMemoryLedger`, and notes what the checkers inspect after a commit.
 final class SimulatedDisk: Ledger {
     /// What one transaction did.
     struct Notes {
@@ -15,7 +15,7 @@ final class SimulatedDisk: Ledger {
         var copied: Set<JobKey> = []
         /// To whom jobs were noted to be owed.
         var owed: [JobKey: Set<NodeID>] = [:]
-        /// Records whose texts were dropped as being in a sink.
+        /// The records whose text was dropped because it was marked as delivered to a sink.
         var delivered: [Record] = []
         /// Jobs that came into a batch that was removed.
         var revived: [JobKey] = []

@@ -2,7 +2,7 @@
 
 internal import ClusterModel
 
-/// What a worker makes of a job.
+/// What happens when a worker runs a simulated job.
 enum Behaviour: Hashable {
     case succeeds
     case failsForGood
@@ -109,7 +109,7 @@ struct SimulatedJob {
     var duplicates: Int { first != nil ? 0 : results.values.reduce(0) { $0 + max(0, $1 - 1) } }
 }
 
-/// All jobs that clients have ever submitted.
+/// All jobs that clients have ever submitted to a simulated cluster, by key and in order of submission.
 struct JobRegistry {
     private(set) var jobs: [SimulatedJob] = []
     private var index: [JobKey: Int] = [:]

@@ -2,7 +2,7 @@
 
 internal import ClusterModel
 
-/// What a line of a sink is about. Equal results have equal texts.
+/// Identifies the state of a job that one line of a sink describes. The digest stands for the text.
 struct SinkLine: Hashable {
     let key: JobKey
     let epoch: UInt32
@@ -24,7 +24,7 @@ struct SimulatedStore {
     var lostOriginals: Set<JobKey> = []
     /// Every line that it has ever been given.
     private(set) var written: Set<SinkLine> = []
-    /// The results of which a PDF was written.
+    /// The digests of the results whose PDF has been written to a sink.
     var deliveredPDFs: Set<Bits128> = []
     /// Changes whenever a sink loses something, as if its user submitted again.
     private(set) var opening: Int = 0

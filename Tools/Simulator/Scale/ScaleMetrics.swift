@@ -1,7 +1,8 @@
-// What a run of many machines gives.
+// The results of simulating a large cluster (`ScaleWorld`), and the targets that they are compared with.
 
 internal import ClusterModel
 
+/// The makespan, utilisation, traffic and ledger writes of one run of a `ScalePlan`.
 package struct ScaleMetrics: Sendable {
     package let plan: ScalePlan
     /// The jobs that were submitted, and the further parts of books.
@@ -21,6 +22,7 @@ package struct ScaleMetrics: Sendable {
     /// Answers to steal requests, and those of them without a job.
     package internal(set) var stealAnswers: Int = 0
     package internal(set) var refusals: Int = 0
+    /// The number of runs that speculative execution started, summed over all nodes.
     package internal(set) var speculativeRuns = 0
     package internal(set) var leasesExpired = 0
     package internal(set) var messages = 0
@@ -31,7 +33,7 @@ package struct ScaleMetrics: Sendable {
     /// Machines that were replaced, and those that were cut off before they were safe.
     package internal(set) var replaced = 0
     package internal(set) var cutOff = 0
-    /// How often a sick node and how often a healthy one was passed over, and when that happened last.
+    /// How often a degraded node and how often a healthy one was passed over, and when that happened last.
     package internal(set) var passedOver: Int = 0
     package internal(set) var evictions: Int = 0
     package internal(set) var lastPassedOver: Duration?
@@ -68,7 +70,7 @@ package struct ScaleMetrics: Sendable {
     package static let busyTarget = 0.98
     package static let ratioTarget = 1.03
     package static let duplicateTarget = 0.001
-    /// The makespan with sick machines, relative to that of the healthy ones alone.
+    /// The greatest acceptable makespan with degraded machines, relative to that of the healthy machines alone.
     package static let degradedRatioTarget: Double = 1.05
 
     /// The targets that were missed, and what must never happen, in a few words each.

@@ -32,7 +32,7 @@ final class ScaleNode {
     var views: [MemberView] = []
     /// When the core wants to be called again.
     var timer: Instant?
-    /// Its figures as of the last time that somebody heard them.
+    /// The node's load metrics, as computed when another node last heard them.
     var load = LoadMetrics()
     var loadTime = Instant(nanoseconds: -1)
     var serviceState = ServiceState.serving
@@ -58,10 +58,10 @@ final class ScaleNode {
 
     static func index(_ id: NodeID) -> Int { Int(id.bits.low) }
 
-    /// Looks at the core where it is: a read through the property would copy all of it.
+    /// Calls `body` with the coordinator in place. Reading it through the property would copy all of it.
     func withCoordinator<Value>(_ body: (inout Coordinator) -> Value) -> Value { body(&coordinator) }
 
-    /// What the node says of itself now, at most once for each moment.
+    /// The node's current load metrics, which are computed at most once for each instant.
     func metrics(at now: Instant) -> LoadMetrics {
         guard loadTime != now else { return load }
         loadTime = now

@@ -4,7 +4,7 @@ internal import ClusterModel
 
 /// A cluster and its work.
 package struct ScalePlan: Sendable, CustomStringConvertible {
-    /// How a machine that keeps gossiping fails to serve.
+    /// A fault that stops a machine from serving while it continues to gossip.
     package enum Degradation: Hashable, Sendable, CaseIterable {
         /// No coordination message reaches or leaves it.
         case tcpDown
@@ -17,7 +17,7 @@ package struct ScalePlan: Sendable, CustomStringConvertible {
         package var slots: Int
         /// Work that a slot does in a second.
         package var speed: Double
-        /// What is wrong with it for the whole run.
+        /// The fault that the machine has for the whole run; nil if it is healthy.
         package var degradation: Degradation?
 
         package init(slots: Int, speed: Double = 1) {
@@ -65,8 +65,9 @@ package struct ScalePlan: Sendable, CustomStringConvertible {
     /// Others' loads that a node hears in a second: with 10 nodes they are 1.7 s old in the mean, with 100 nodes 17 s, as
     /// docs/internals/membership.md has them.
     static let freshLoads = 6
-    /// How long a change is on its way to each node: joins, leaves and drains; deaths.
+    /// The least and greatest delay until a node learns of a join, leave or drain.
     static let propagationTime: (Duration, Duration) = (.milliseconds(300), .milliseconds(1_200))
+    /// The least and greatest delay until a node learns that another has died.
     static let deathDetectionTime: (Duration, Duration) = (.milliseconds(4_000), .milliseconds(6_500))
     /// Nodes that start leave their shards alone for a moment; clients come afterwards, and the time counts from there.
     static let start = Instant.origin + .seconds(3)
@@ -116,7 +117,8 @@ package struct ScalePlan: Sendable, CustomStringConvertible {
         return plan
     }
 
-    /// `count` of the machines are sick for the whole run. The healthy ones and the clients are those of an `even` plan.
+    /// A plan in which `count` of the machines are degraded for the whole run. The healthy machines and the clients are
+    /// those of an `even` plan.
     package static func degraded(nodes: Int, slots: Int, jobs: Int, count: Int, seed: UInt64 = 1) -> ScalePlan {
         var plan = even(nodes: nodes - count, slots: slots, jobs: jobs, seed: seed)
         plan.name = "\(count) machines sick"

@@ -1,4 +1,4 @@
-// Sick machines in a large cluster. Every node runs the real health core; the oracle spreads its verdicts.
+// Degraded machines in a large cluster. Every node runs the real health core; the oracle spreads its verdicts.
 
 internal import ClusterModel
 internal import Coordination

@@ -22,7 +22,7 @@ extension ScaleWorld {
         }
     }
 
-    /// A second's news of loads: those of some random members.
+    /// Gives a node one second's load updates: those of a few random members.
     func hearLoads(_ node: ScaleNode) throws(LedgerError) {
         guard !node.isGone else { return }
         queue.insert(.hearLoads(node.index), at: now + .seconds(1))

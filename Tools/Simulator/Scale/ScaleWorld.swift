@@ -1,5 +1,5 @@
-// Hundreds of coordination cores in virtual time: what the cluster makes of its slots when machines are given notice, sick
-// or overloaded. Membership is an oracle with the delays that the membership core was measured to have; networks and
+// Hundreds of coordination cores in virtual time: what the cluster makes of its slots when machines are given notice,
+// degraded or overloaded. Membership is an oracle with the delays that the membership core was measured to have; networks and
 // disks take time and lose nothing. The simulation of faults is another one (World).
 
 package import ClusterModel
@@ -8,7 +8,7 @@ internal import MemoryLedger
 internal import Membership
 internal import Synchronization
 
-/// Placement tables, made once for all nodes that have the same members.
+/// A cache of placement tables, so that all nodes with the same member list share one table.
 private final class TableCache: Sendable {
     private let tables = Mutex<[[PlacementMember]: PlacementTable]>([:])
 
@@ -53,6 +53,7 @@ package final class ScaleWorld {
     var queue = EventQueue<Event>()
     var chance: Chance
     package internal(set) var now = Instant.origin
+    /// The measurements of the run so far.
     package internal(set) var metrics: ScaleMetrics
     var clients: [Client] = []
     /// The truth about the members, in the same order for the coordination core and for the health core.
@@ -133,7 +134,7 @@ package final class ScaleWorld {
         nodes[0].inbox.append(
             .openBatch(
                 RequestID(0), BatchDraft(name: batch.name, profile: .standard, language: "eng", createdSeconds: 0)))
-        // Sick machines come last, and have no clients.
+        // Degraded machines come last, and have no clients.
         let healthyCount = plan.machines.count { $0.degradation == nil }
         for client in 0..<plan.clientCount {
             clients.append(
