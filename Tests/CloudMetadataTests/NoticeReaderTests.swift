@@ -91,7 +91,7 @@ extension [NoticeChange] {
         var reading = Reading(.ec2)
         _ = reading.take([:], clockError: error)
         reading.seconds = 5
-        // It may have come right after the last look.
+        // It may have come right after the last poll.
         let end = try #require(reading.take([.spotAction: ok(Self.action)], clockError: error).end)
         #expect(end.at == 120)
     }
@@ -185,7 +185,7 @@ extension [NoticeChange] {
         .preempted: ok("FALSE"), .maintenanceEvent: ok("NONE"),
     ]
 
-    @Test func `a preemption leaves 30 s from the last look at which there was none`() throws {
+    @Test func `a preemption leaves 30 s from the last poll at which there was none`() throws {
         var reading = Reading(.gcp)
         #expect(reading.take(Self.quiet).isEmpty)
         reading.seconds = 4
@@ -195,7 +195,7 @@ extension [NoticeChange] {
         #expect(reading.take([.preempted: ok("TRUE"), .maintenanceEvent: ok("NONE")]).isEmpty)
     }
 
-    @Test func `when the last look was long ago the notice is no older than one interval`() throws {
+    @Test func `when the last poll was long ago the notice is no older than one interval`() throws {
         var reading = Reading(.gcp)
         #expect(reading.take(Self.quiet).isEmpty)
         reading.seconds = 600
@@ -285,7 +285,7 @@ extension [NoticeChange] {
 }
 
 @Suite(.computes) struct PollScheduleTests {
-    @Test func `looks are as far apart as configured, and after failures up to 30 s, not all at the same moment`() {
+    @Test func `polls are as far apart as configured, and after failures up to 30 s, not all at the same moment`() {
         var schedule = PollSchedule(interval: .seconds(5), seed: 1)
         #expect(schedule.wait(afterFailure: false) == .seconds(5))
         var waits: [Duration] = []

@@ -14,7 +14,7 @@ import Testing
         try body(directory)
     }
 
-    @Test func `a flag beats the environment, which beats the usual places`() throws {
+    @Test func `a flag beats the environment, which beats the standard locations`() throws {
         try Self.withDirectory { directory in
             let first = directory.appending(path: "first.conf").path
             let second = directory.appending(path: "second.conf").path

@@ -70,7 +70,7 @@ import Testing
         #expect(seen == Set(FileVerdict.allCases))
     }
 
-    @Test func `without versions, a first part that has begun anew and failed supersedes the others`() {
+    @Test func `without versions, a first part that has restarted and failed supersedes the others`() {
         var first = FilePart(pages: .all, outcome: .failed)
         let further = FilePart(pages: .pages(first: 5, last: 8), outcome: .done)
         #expect(FileResult([first, further]).parts.count == 2)

@@ -1,4 +1,4 @@
-// Pages that Tesseract doubts become jobs of the batch's second reader.
+// Pages that Tesseract reads with low confidence become jobs for the batch's fallback engine.
 
 import ClusterModel
 import Coordination
@@ -6,11 +6,11 @@ import MemoryLedger
 import TestHarness
 import Testing
 
-@Suite("A doubtful page", .computes) struct FallbackJobTests {
+@Suite("A low-confidence page", .computes) struct FallbackJobTests {
     private static let pass = BatchID(name: "books.redo-paddle")
     private static let profile = Profile(reader: "paddle")
 
-    /// A node that runs job 1 of a batch with a reader. Results below 5 are doubtful.
+    /// A node that runs job 1 of a batch with a reader. Results below 5 need the fallback engine.
     private func world() throws -> World {
         var world = try World(slots: 1) { configuration in
             configuration.abilities.readerTurns = ["paddle": 1]

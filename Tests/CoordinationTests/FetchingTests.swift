@@ -77,7 +77,7 @@ import Testing
         #expect(waits.map(\.need) == [.origin(.host("http://silent"))] && (waits.first?.count ?? 0) > 20)
     }
 
-    @Test func `jobs that were not tried are shown with the reason of their place`() throws {
+    @Test func `jobs that were not tried are shown with the reason of their origin`() throws {
         var world = try Self.world()
         try world.step(.submit(world.request(), (0..<30).map { Self.submission($0, "http://down/\($0)") }))
         try world.step(.fetched(world.fetching.removeFirst(), Failure(.sourceUnreachable, "refused")))
@@ -137,7 +137,7 @@ import Testing
         #expect(denials == world.coordinator.configuration.maximumFailures)
     }
 
-    @Test func `the jobs of a place that is gone for good are failed after a while, and others not`() throws {
+    @Test func `the jobs of an origin that is permanently gone are failed after a while, and others not`() throws {
         let timeout = Duration.seconds(7_200)
         var world = try World {
             $0.fetchCount = 8

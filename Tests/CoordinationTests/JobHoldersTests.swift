@@ -1,17 +1,17 @@
-// A job leaves the places that are named, whichever they are, and no other.
+// `Coordinator.takeOut` removes a job from exactly the holders that are named, such as the queue or a lease.
 
 import ClusterModel
 @testable import Coordination
 import TestHarness
 import Testing
 
-@Suite("Places of a job", .computes)
+@Suite("Holders of a job", .computes)
 struct JobHoldersTests {
     private let key = World.key(1)
     private let other = NodeID(Bits128(high: 2, low: 2))
 
     @Test(
-        "A job leaves the places that are named, and stays in the others",
+        "A job leaves the holders that are named, and stays in the others",
         arguments: [.queue, .lease, .speculativeRun, .mark, .held, [.queue, .lease, .speculativeRun, .mark, .held]]
             as [JobHolders])
     func leavesWhatIsNamed(holders: JobHolders) throws {
@@ -21,7 +21,7 @@ struct JobHoldersTests {
         #expect(self.holders(of: core) == all.subtracting(holders))
     }
 
-    @Test("With its place in the queue, the fetch of a job's file ends")
+    @Test("Taking a job out of the queue ends the fetch of its file")
     func endsFetch() throws {
         var core = try World().coordinator
         let assignment = Assignment(
@@ -52,7 +52,7 @@ struct JobHoldersTests {
             key: key, position: QueuePosition(priority: 0, sequence: 1), language: "eng", models: .fast, origin: nil)
     }
 
-    /// A core that has one job in all places at once, as it never stands.
+    /// A core that has one job in all holders at once, which never happens in practice.
     private func crowded() throws -> Coordinator {
         var core = try World().coordinator
         core.queue.refill([entry], lastPosition: entry.position, reachedEnd: true)

@@ -49,7 +49,7 @@ final class MiniCluster {
     var heldBack: [(from: NodeID, to: NodeID, message: CoordinationMessage)] = []
     /// Everything that was sent, for tests of what is said.
     var sent: [(from: NodeID, to: NodeID, message: CoordinationMessage)] = []
-    /// How members see each other's standing and life; the test changes it and calls `tellMembers`.
+    /// How members see each other's service state and liveness; the test changes it and calls `tellMembers`.
     var serviceStates: [NodeID: ServiceState] = [:]
     var dead: Set<NodeID> = []
     var left: Set<NodeID> = []

@@ -28,7 +28,7 @@ import Testing
         #expect(NextEpoch.relabel(to: "deu", after: 3) != NextEpoch.relabel(to: "fra", after: 3))
     }
 
-    @Test func `has begun anew with another file or language only`() {
+    @Test func `has restarted with another file or language only`() {
         #expect(!NextEpoch.hasRestarted(better(1_000, after: NextEpoch.retry(after: 0))))
         #expect(NextEpoch.hasRestarted(NextEpoch.changedFile(after: 0)))
     }

@@ -71,7 +71,7 @@ struct PlacementTests {
         #expect((40...160).contains(moved))
     }
 
-    @Test("a dead member keeps its place in the replica set, the primary moves to the next alive one")
+    @Test("a dead member keeps its position in the replica set, the primary moves to the next alive one")
     func liveness() {
         let members = nodes(5)
         let all = placement(members, 3)

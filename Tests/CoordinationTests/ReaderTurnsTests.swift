@@ -1,4 +1,4 @@
-// Jobs of a second reader take no more slots than the reader reads pages at the same time (Coordinator+Readers).
+// Jobs of a fallback engine take no more slots than the engine reads pages at the same time (Coordinator+Readers).
 
 import ClusterModel
 import Coordination
@@ -6,7 +6,7 @@ import MemoryLedger
 import TestHarness
 import Testing
 
-@Suite("Turns at a second reader", .computes) struct ReaderTurnsTests {
+@Suite("Turns at a fallback engine", .computes) struct ReaderTurnsTests {
     private static let pass = BatchID(name: "books.redo-paddle")
     private static let broken = WorkOutcome.failed(Failure(.undecodable, "cut off"))
 

@@ -36,7 +36,8 @@ struct SinkTests {
         return own
     }
 
-    @Test("What has ended is unsunk at each replica, and whole, until the primary's shell says that the sink has it")
+    @Test(
+        "What has ended is undelivered at each replica, and whole, until the primary's shell says that the sink has it")
     func leaves() throws {
         let cluster = try finished()
         for member in cluster.members {
@@ -79,7 +80,7 @@ struct SinkTests {
         for member in cluster.members { #expect(try undelivered(member).isEmpty) }
     }
 
-    @Test("A job that began anew since its segment was written stays whole, and is written again")
+    @Test("A job that restarted since its segment was written stays whole, and is written again")
     func changed() throws {
         let cluster = try finished()
         let number = 3

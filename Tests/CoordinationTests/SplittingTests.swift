@@ -98,7 +98,7 @@ struct SplittingTests {
         #expect(try world.counts().pending == 4)
     }
 
-    @Test("that has changed begins all its parts anew")
+    @Test("that has changed restarts all its parts")
     func changed() throws {
         var world = try World(slots: 1)
         try world.open()

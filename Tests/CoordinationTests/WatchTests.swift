@@ -32,7 +32,7 @@ struct WatchTests {
         #expect(WatchPlacement.runner(of: watch, serving: Self.nodes) == watch.origin)
     }
 
-    @Test("When the origin is away, the others come in turn, each in another place; the origin stands")
+    @Test("When the origin is away, the others come in turn, each with a different rank; the origin stands")
     func folderWithoutOrigin() {
         let watch = Self.watch()
         let others = Array(Self.nodes.dropFirst())
@@ -134,7 +134,7 @@ struct WatchTests {
             #expect(member.core.watches.map(\.state) == [.stopped])
             #expect(member.core.watches.first?.version == 2)
         }
-        // The same place is watched again: the tombstone is the same watch.
+        // The same location is watched again: the tombstone is the same watch.
         try start(Self.watch(origin: a.id), at: b, cluster)
         for member in cluster.members { #expect(member.core.watches.map(\.isRunning) == [true]) }
     }

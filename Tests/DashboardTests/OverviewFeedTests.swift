@@ -12,7 +12,7 @@ import Testing
         func add() { count.withLock { $0 += 1 } }
     }
 
-    @Test func `pages that come at once share one look at the cluster`() async throws {
+    @Test func `pages that come at once share one poll of the cluster`() async throws {
         let polls = Counter()
         let feed = OverviewFeed(FixedAnswers(onOverview: { polls.add() }), interval: .seconds(3_600))
         try await withThrowingTaskGroup(of: ByteBuffer.self) { group in

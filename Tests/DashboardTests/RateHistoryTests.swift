@@ -7,7 +7,7 @@ import Testing
 @Suite(.computes) struct RateHistoryTests {
     private let start: Int64 = 1_800_000_000
 
-    @Test func `the curve has the pace between looks, and a bounded number of points`() {
+    @Test func `the curve has the throughput between polls, and a bounded number of points`() {
         var history = RateHistory()
         for minute in 0..<2_000 { history.note(done: UInt64(minute * 120), at: start + Int64(minute * 60)) }
         let now = start + 1_999 * 60

@@ -13,7 +13,7 @@ import Testing
 struct FixedAnswers: Answers {
     static let hostile = "<script>alert(1)</script>\u{202E}\n\"&"
 
-    /// Called at every look at the cluster.
+    /// Called at every poll of the cluster.
     var onOverview: @Sendable () -> Void = {}
 
     func overview() async throws(OperationError) -> Overview {

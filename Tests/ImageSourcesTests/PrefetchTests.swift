@@ -402,7 +402,7 @@ import Testing
 }
 
 extension SourcePrefetcher {
-    /// Waits until the figures are so; other threads work towards it.
+    /// Waits until the metrics satisfy the condition; other threads work towards it.
     func settle(_ isSo: (PrefetchStatistics) -> Bool) throws {
         let deadline = Date(timeIntervalSinceNow: 300)
         while !isSo(metrics()) {

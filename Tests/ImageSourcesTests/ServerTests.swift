@@ -89,7 +89,7 @@ import Testing
         let served = try server(origins: [jobKey(1)]).open(request(path)).get()
         #expect(try served.next(limit: 50).get()?.count == 50)
         try #require(truncate(path, off_t(size)) == 0)
-        // Written anew with the same size: the time tells.
+        // Rewritten with the same size: the time tells.
         if size == 5_000 { try TestDirectory.setTime(path, nanoseconds: 1_000_000_000) }
         #expect(all(served).failure?.code == .sourceChanged)
     }

@@ -104,7 +104,7 @@ import Testing
         #expect(network.reads.last == FakeNetwork.Call(key: jobKey(4), node: nodeID(7), isDigestOnly: true))
     }
 
-    @Test func `the standing of a directory only falls from shared to not shared`() throws {
+    @Test func `the status of a directory only falls from shared to not shared`() throws {
         let directories = SharedDirectories(limit: 10)
         let file = try FileSource.openFile(SourceReference(path: try folder.write("a", [1])), maximumBytes: 9).get()
         func directory(_ name: String) -> SharedDirectories.Directory {

@@ -1,4 +1,4 @@
-// Files to read, nodes to read them from, and something to wait at.
+// Helpers for the tests of image sources: temporary files, nodes to read them from, and thread synchronisation.
 
 import ClusterModel
 import Foundation
@@ -7,7 +7,7 @@ import ImageSources
 import Synchronization
 import Testing
 
-/// A directory of its own, removed at the end.
+/// A temporary directory for one test, which is removed when the test ends.
 final class TestDirectory: Sendable {
     let root: String
 

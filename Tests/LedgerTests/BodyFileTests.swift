@@ -182,7 +182,7 @@ struct BodyFileTests {
         #expect(try reader.record(key(2))?.result == result(2))
         #expect(errorKind { _ = try ledger.result(key(1)) } == .corrupt)
         ledger.rollback()
-        // The same bytes for another job: written anew, whatever is there.
+        // The same bytes for another job: written again, whatever is there.
         try commit(ledger) { _ = try ledger.merge(done(3, result(1)), result: result(1)) }
         #expect(try ledger.result(key(1)) == result(1))
     }

@@ -47,7 +47,7 @@ import Testing
         try index.records(below: limit, batch: batch, shards: .all(.standard), after: 0, limit: 10)
     }
 
-    @Test func `poor pages are counted by batch, and found below any confidence`() throws {
+    @Test func `low-confidence pages are counted by batch, and found below any confidence`() throws {
         let ledger = try SQLiteLedger(directory: directory.path)
         try store(ledger, 1, [59, 60, 10])
         try store(ledger, 2, [95])
@@ -96,7 +96,7 @@ import Testing
         #expect(try counts(nil, ShardSet(layout: .standard)) == [:])
     }
 
-    @Test func `a better result takes the place of a poor one, and one that has gone counts no more`() throws {
+    @Test func `a better result replaces a low-confidence one, and one that has gone counts no more`() throws {
         let ledger = try SQLiteLedger(directory: directory.path)
         for number in 1...3 { try store(ledger, number, [20]) }
         let index = try open(ledger)
@@ -110,7 +110,7 @@ import Testing
     }
 
     @Test
-    func `the index outlives its process, and is made anew for another ledger, for an older one and when damaged`()
+    func `the index outlives its process, and is rebuilt for another ledger, for an older one and when damaged`()
         throws
     {
         let path = directory.path + "/confidence.sqlite"
@@ -123,7 +123,7 @@ import Testing
             "UPDATE source SET last_result = 99", "UPDATE source SET node = zeroblob(16)", "PRAGMA user_version = 9",
             "UPDATE rated SET shard = -7, batch = 1 << 40",
         ] {
-            // Its figure is wrong, too: only one that was made anew has the right one.
+            // Its count is wrong too, so only a rebuilt index has the right one.
             try SQLConnection(path: path).execute(change + "; UPDATE rated SET poor = 5")
             let index = try open(ledger)
             #expect(try pages(index).values.reduce(0, +) <= 1, "\(change)")

@@ -13,7 +13,7 @@ struct QuarantineTests {
 
     private func exists(_ name: String) -> Bool { access(path + "/" + name, F_OK) == 0 }
 
-    @Test("moves the ledger, its log and the index, each time to a new place, and leaves the rest")
+    @Test("moves the ledger, its log and the index, each time to a new location, and leaves the rest")
     func moves() throws {
         var ledger: SQLiteLedger? = try SQLiteLedger(directory: path)
         let first = try #require(ledger).nodeID

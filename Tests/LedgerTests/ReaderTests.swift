@@ -122,7 +122,7 @@ struct ReaderTests {
         #expect(throws: LedgerError.self) { try reader.makeExportOrder(BatchID(name: "unknown")) }
     }
 
-    @Test("goes on behind a place, which need not be a job's")
+    @Test("resumes after a position, which need not be a job's")
     func exportAfterPosition() throws {
         let ledger = try filled()
         let reader = try LedgerReader(directory: directory.path)

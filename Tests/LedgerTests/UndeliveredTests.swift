@@ -1,4 +1,4 @@
-// What stays of results that the sinks of their batches have.
+// What a ledger keeps of a result after it has been delivered to its batch's sink.
 
 import ClusterModel
 import LedgerWorkload
@@ -8,9 +8,9 @@ import Testing
 
 @testable import Ledger
 
-@Suite("Unsunk records", .computes)
+@Suite("Undelivered records", .computes)
 struct UndeliveredTests {
-    @Test("An equal result of a later epoch is stored whole again: of the older one only a remainder was left")
+    @Test("An equal result of a later epoch is stored whole again: of the older one only a stub was left")
     func laterEpoch() throws {
         let directory = TemporaryDirectory()
         let ledgers: [any Ledger] = [try SQLiteLedger(directory: directory.path), InMemoryLedger()]

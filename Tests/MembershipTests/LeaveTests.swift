@@ -1,4 +1,4 @@
-// A node that goes is gone the moment that its process ends: somebody has confirmed by then that it has left.
+// A leaving node exits only after another member has confirmed its leave announcement, or its attempts have run out.
 
 import ClusterModel
 import TestHarness

@@ -132,7 +132,7 @@ import Testing
 
     // MARK: Size
 
-    /// Every datagram fits `Limits.datagramByteCount`, over random tables, labels, figures and queues.
+    /// Every datagram fits `Limits.datagramByteCount`, over random tables, labels, metrics and queues.
     @Test(arguments: 0..<30) func `no packet is longer than a datagram's payload`(seed: Int) {
         var generator = SeededGenerator(seed: UInt64(seed))
         let label = { (generator: inout SeededGenerator) in

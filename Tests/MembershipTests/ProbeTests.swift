@@ -161,7 +161,7 @@ import Testing
     }
 
     /// "... the membership list is rearranged in a random order" at the end of each traversal.
-    @Test func `the order is drawn anew for each round`() {
+    @Test func `the order is reshuffled for each round`() {
         var order = ProbeOrder()
         var generator = SeededGenerator(seed: 3)
         let ids = (1...8).map { Make.id($0) }
@@ -176,7 +176,7 @@ import Testing
     }
 
     /// "A newly joining member is inserted in the list at a position that is chosen uniformly at random."
-    @Test func `a newcomer gets a place that is uniformly random`() {
+    @Test func `a newcomer gets a position that is uniformly random`() {
         var positions = [Int](repeating: 0, count: 5)
         for seed in 0..<2_000 {
             var order = ProbeOrder()
@@ -184,7 +184,7 @@ import Testing
             for number in 1...4 { order.insert(Make.id(number), using: &generator) }
             order.insert(Make.id(9), using: &generator)
             // A position of 0 leaves the inserted order as it is for the first round but for its shuffle at the start;
-            // how many of the round come before the newcomer is its place.
+            // how many of the round come before the newcomer is its position.
             var position = 0
             while let id = order.next(using: &generator), id != Make.id(9) { position += 1 }
             positions[position] += 1

@@ -1,4 +1,4 @@
-// What a member says of itself: that it drains, that it serves again, that it ends and will come back.
+// How a member announces its service state: that it is draining, is serving again, or is stopping for a restart.
 
 import ClusterModel
 import TestHarness
@@ -26,9 +26,9 @@ import Testing
         events.compactMap { if case .serviceStateChanged(_, let serviceState) = $0 { serviceState } else { nil } }
     }
 
-    // MARK: The own standing
+    // MARK: The local service state
 
-    @Test func `a node tells its standing at once, with a raised incarnation`() throws {
+    @Test func `a node tells its service state at once, with a raised incarnation`() throws {
         var driver = Driver(among: 5)
         driver.give(.serviceState(.draining))
         #expect(driver.events == [.serviceStateChanged(Make.id(1), .draining)])
@@ -59,7 +59,7 @@ import Testing
     }
 
     @Test(arguments: [MemberStatus.suspect, .dead, .left])
-    func `a refutation carries the standing`(status: MemberStatus) throws {
+    func `a refutation carries the service state`(status: MemberStatus) throws {
         var driver = Driver(among: 5)
         driver.give(.serviceState(.draining))
         driver.core.settle()
@@ -70,7 +70,7 @@ import Testing
         #expect(told.incarnation == 2 && told.status == .alive && told.facts?.serviceState == .draining)
     }
 
-    @Test func `a new boot of the same process carries the standing`() {
+    @Test func `a new boot of the same process carries the service state`() {
         var driver = Driver(among: 5)
         driver.give(.serviceState(.failing))
         driver.hear(Make.update(1, .left, boot: 5, session: 9))
@@ -78,7 +78,7 @@ import Testing
         #expect(serviceState(1, at: driver.core) == .failing)
     }
 
-    @Test func `nobody else says what a node's standing is`() {
+    @Test func `nobody else says what a node's service state is`() {
         var driver = Driver(among: 5)
         driver.hear(update(1, .alive, .draining, incarnation: 7))
         #expect(serviceState(1, at: driver.core) == .serving)
@@ -86,7 +86,7 @@ import Testing
         #expect(driver.events.isEmpty)
     }
 
-    @Test func `a node that leaves has no other standing any more`() {
+    @Test func `a node that leaves has no other service state any more`() {
         var driver = Driver(among: 5)
         driver.give(.leave)
         driver.forgetEffects()
@@ -94,9 +94,9 @@ import Testing
         #expect(driver.effects.isEmpty && serviceState(1, at: driver.core) == .serving)
     }
 
-    // MARK: Others' standing
+    // MARK: Other members' service states
 
-    @Test func `another standing is told once as an event, and passed on`() throws {
+    @Test func `another service state is told once as an event, and passed on`() throws {
         var driver = Driver(among: 5)
         driver.hear(update(4, .alive, .draining, incarnation: 1))
         driver.hear(update(4, .alive, .draining, incarnation: 1))
@@ -110,7 +110,7 @@ import Testing
         #expect(changes(driver.events) == [.draining, .serving])
     }
 
-    @Test func `a new member's standing is in its facts`() {
+    @Test func `a new member's service state is in its facts`() {
         var driver = Driver(among: 5)
         driver.hear(update(9, .alive, .failing))
         #expect(driver.events.count == 1 && serviceState(9, at: driver.core) == .failing)
@@ -132,7 +132,7 @@ import Testing
         }
     }
 
-    @Test func `an own suspicion, its confirmation and the verdict tell the standing`() throws {
+    @Test func `an own suspicion, its confirmation and the verdict tell the service state`() throws {
         var driver = Driver(among: 5)
         driver.respond = { MembershipEffect.answers(to: $0, silent: [4]) }
         driver.hear(update(4, .alive, .draining, incarnation: 1))
@@ -158,7 +158,7 @@ import Testing
         #expect(serviceState(4, at: driver.core) == .serving)
     }
 
-    @Test(arguments: 0..<60) func `the order of arrival does not change the standing`(seed: Int) {
+    @Test(arguments: 0..<60) func `the order of arrival does not change the service state`(seed: Int) {
         var generator = SeededGenerator(seed: UInt64(seed))
         // What each member says at each boot and incarnation.
         var said: [MemberRank: ServiceState] = [:]

@@ -1,4 +1,4 @@
-// Lifeguard: how long a suspect has (§IV-B), how far a node doubts itself (§IV-A), and who is told first (§IV-C).
+// Lifeguard: how long a suspect has (§IV-B), how far a node distrusts its own health (§IV-A), and who is told first (§IV-C).
 
 import ClusterModel
 import TestHarness
@@ -81,7 +81,7 @@ import Testing
 
     // MARK: LHA-Probe
 
-    @Test func `a failed probe that nobody who was asked spoke of makes a node doubt itself`() {
+    @Test func `a failed probe that nobody who was asked spoke of makes a node distrust its own health`() {
         var driver = Driver(among: 8)
         driver.respond = { MembershipEffect.answers(to: $0, silent: [5]) }
         driver.run(for: .seconds(20)) { !$0.events.isEmpty }

@@ -120,7 +120,7 @@ final class Browser {
         return (answer["result"] as? [String: Any])?["value"]
     }
 
-    /// Looks again until an expression is true, on this page or the one that it leads to.
+    /// Polls until an expression is true, on this page or the one that it leads to.
     func wait(_ what: String, seconds: Double = 120, _ expression: String) throws {
         let end = Date(timeIntervalSinceNow: seconds)
         // While a page gives way to another one there is none to ask.

@@ -15,7 +15,7 @@ struct BrowserTests {
         return (try RunningNode(workers: 1, flags: ["--http", "\(port)"]), try Browser(), "http://127.0.0.1:\(port)")
     }
 
-    @Test func `the overview moves while work is done, and goes on after the node was started anew`() throws {
+    @Test func `the overview moves while work is done, and continues after the node was restarted`() throws {
         let (node, browser, site) = try Self.start()
         try browser.open(site)
         try browser.wait("an empty cluster", "document.body.innerText.includes('No jobs yet')")
@@ -119,7 +119,7 @@ struct BrowserTests {
         #expect(browser.complaints.isEmpty, "\(browser.complaints)")
     }
 
-    @Test func `names are text on every page, and a phrase is marked in a text without places of words`() throws {
+    @Test func `names are text on every page, and a phrase is marked in a text without word positions`() throws {
         let (node, browser, site) = try Self.start()
         let name = "<img src=x onerror=\"window.isHurt=true\">'&amp;"
         let file = node.directory + "/" + name + "\u{202E}\n.png"
@@ -204,7 +204,7 @@ struct BrowserTests {
         let said = "document.querySelector('.words').getAttribute('aria-valuetext')"
         #expect((try browser.value(said) as? String)?.hasPrefix(texts[other + 1] + ", ") == true)
 
-        // A reader's text has none of Tesseract's doubts, and a word that only the reader found is marked in it.
+        // A reader's text has none of Tesseract's low-confidence marks, and a word that only the reader found is marked in it.
         _ = try browser.value(
             """
             (async () => {
@@ -219,7 +219,7 @@ struct BrowserTests {
         #expect(try browser.value("document.querySelectorAll('.unsure').length") as? Int == 0)
         #expect(try browser.value("document.body.innerText.includes('read by m')") as? Bool == true)
 
-        // A scan that lay on its side, and askew, is shown as its words were read.
+        // A scan that lay on its side, and skewed, is shown as its words were read.
         let lying = node.directory + "/lying.png"
         try Self.lyingSample(from: browser).write(to: URL(fileURLWithPath: lying))
         let options = ["--outputs", "text,words", "--rotate-pages", "--deskew"]
@@ -236,7 +236,7 @@ struct BrowserTests {
         #expect(browser.complaints.isEmpty, "\(browser.complaints)")
     }
 
-    /// A PNG of a page that lies on its side and 4° askew.
+    /// A PNG of a page that lies on its side and is skewed by 4°.
     private static func lyingSample(from browser: Browser) throws -> Data {
         let onItsSide = TestPaths.repository + "/Tests/Fixtures/images/eng_sideways.png"
         let file = try Data(contentsOf: URL(fileURLWithPath: onItsSide)).base64EncodedString()

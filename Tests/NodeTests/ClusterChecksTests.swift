@@ -144,7 +144,7 @@ private struct ScriptedSeeds: SeedProbe {
         #expect(findings.map(\.message) == ["scan-2 fails jobs that other nodes finish: timeout: over 1 s"])
     }
 
-    @Test func `dropped and blocked datagrams are named with their cure`() {
+    @Test func `dropped and blocked datagrams are named with their fix`() {
         var status = Ocr_V1_StatusResponse()
         status.answeredBy = "1"
         var own = Ocr_V1_NodeStatus()

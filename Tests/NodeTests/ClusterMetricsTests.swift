@@ -1,4 +1,4 @@
-// What scrapes of `/metrics` share.
+// The cluster-wide metrics that scrapes of `/metrics` share.
 
 import Dashboard
 @testable import NodeEngine

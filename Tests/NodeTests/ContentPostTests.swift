@@ -37,7 +37,7 @@ import Wire
         }
     }
 
-    /// Looks again until the condition holds, on a thread of its own; a generous deadline, no race.
+    /// Polls until the condition holds, on a thread of its own; a generous deadline, no race.
     private static func settle(_ condition: @escaping @Sendable () -> Bool) async throws {
         await BlockingQueue("look").run {
             let end = Date(timeIntervalSinceNow: 300)

@@ -1,4 +1,5 @@
-// The same image twice: what is given for it, what is refused, and who waits for whom. No processes.
+// Deduplication of identical images: which results are reused or rejected, and which job waits for which. These tests
+// start no processes.
 
 import ClusterModel
 import Foundation
@@ -199,8 +200,7 @@ import Wire
 
     // MARK: Other nodes
 
-    @Test func `another node's answer is a hint: its result is looked at, and recognised where it does not fit`() throws
-    {
+    @Test func `another node's answer is a hint: its result is checked, and recognised where it does not fit`() throws {
         let world = World()
         world.state.withLock { $0.home = Self.other }
         let deduplicator = world.deduplicator()
@@ -324,7 +324,7 @@ private final class Later<Value: Sendable>: Sendable {
     }
 }
 
-/// Looks again until the condition holds; a generous deadline, no race.
+/// Polls until the condition holds; a generous deadline, no race.
 private func settle(_ condition: () -> Bool) {
     let end = Date(timeIntervalSinceNow: 300)
     while !condition(), Date() < end { poll(nil, 0, 5) }

@@ -17,7 +17,7 @@ import Testing
         #expect(turns == [0, 10, 15])
     }
 
-    @Test func `a failing duty backs off up to the limit, and starts anew after a success`() {
+    @Test func `a failing duty backs off up to the limit, and resets after a success`() {
         var duties = Duties<Int>(Self.policy)
         let attempts = (0...16).filter { second in
             guard duties.begin(1, at: Self.time(second)) else { return false }

@@ -1,4 +1,5 @@
-// Second readers through whole nodes: who reads, which text is kept, where pages go, and what a death costs.
+// Fallback engines on real nodes: which engine reads a page, which text is kept, where pages are sent, and what a crash
+// costs.
 
 import Foundation
 import Glibc
@@ -54,7 +55,7 @@ struct FallbackEngineTests {
         return directory
     }
 
-    @Test func `a doubtful page gets the reader's text, and says whose it is`() throws {
+    @Test func `a low-confidence page gets the reader's text, and says whose it is`() throws {
         let directory = try Self.scratch()
         defer { try? FileManager.default.removeItem(atPath: directory) }
         let node = try RunningNode(configuration: try Self.program(Self.text, in: directory))

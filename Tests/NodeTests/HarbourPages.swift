@@ -1,4 +1,4 @@
-// A page that Tesseract doubts, as often as a test needs one.
+// A page that Tesseract reads with low confidence, as often as a test needs one.
 
 import Foundation
 

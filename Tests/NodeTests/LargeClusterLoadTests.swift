@@ -18,7 +18,7 @@ import Testing
         }
     }
 
-    @Test func `wait looks often near the end, and soon after its start`() {
+    @Test func `wait polls often near the end, and soon after its start`() {
         #expect(WaitInterval.pause(nodeCount: 200, waited: .seconds(100), remaining: .seconds(1)) == .seconds(2))
         #expect(WaitInterval.pause(nodeCount: 200, waited: .seconds(1), remaining: .seconds(7_200)) == .seconds(2))
         #expect(

@@ -1,4 +1,4 @@
-// Pages that were read poorly are told at the end of each command that tells of the work, and can be listed.
+// Each command that reports on a batch ends with its low-confidence pages, and `jobs` can list them.
 
 import Foundation
 import TestHarness
@@ -8,7 +8,7 @@ import Testing
 struct LowConfidencePagesTests {
     private static let samples = TestPaths.repository + "/Samples"
 
-    @Test func `poor pages are told by wait, status and export, and listed by jobs`() throws {
+    @Test func `low-confidence pages are reported by wait, status and export, and listed by jobs`() throws {
         let node = try RunningNode()
         // English that is read as Hebrew.
         let lowConfidence = Self.samples + "/eng_notice.webp"

@@ -211,7 +211,7 @@ struct NodeTests {
         try node.wait("the node has gone") { node.command("status").exitCode == 69 }
     }
 
-    @Test func `doctor says what is in force, and fails with the cure where a model is missing`() throws {
+    @Test func `doctor says what is in force, and fails with the fix where a model is missing`() throws {
         let node = try SharedNode.idle
         let healthy = node.command("doctor", "--json")
         #expect(healthy.exitCode == 0, "\(healthy.output)")

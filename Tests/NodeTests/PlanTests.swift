@@ -55,7 +55,7 @@ import Testing
         #expect(forecast.failures.map(\.name) == ["undecodable", "timeout"] && forecast.failures[0].count == 2)
     }
 
-    @Test func `a second reader is foretold its pages, hours and dollars of the whole, at its own speed`() {
+    @Test func `a fallback engine is foretold its pages, hours and dollars of the whole, at its own speed`() {
         var page = PageResult(
             text: "", confidence: nil, wordCount: 0, width: 9, height: 9, dpi: 300, rotationDegrees: 0, isBlank: false)
         page.notes.secondReading = FallbackReading(
@@ -120,7 +120,7 @@ import Testing
 
     @Test func `both sets of models are compared where both are there`() throws {
         defer { try? FileManager.default.removeItem(atPath: directory) }
-        // The better models need not be installed here: the ordinary ones in another place are as good a second set.
+        // The better models need not be installed here: the ordinary ones in another directory are as good a second set.
         let best = directory + "/tessdata_best"
         try FileManager.default.createDirectory(atPath: best, withIntermediateDirectories: true)
         let fast = try #require(

@@ -25,7 +25,7 @@ struct PrefixWatchCommandTests {
         return batches.first { $0["name"] as? String == batch }?["done"] as? Int ?? 0
     }
 
-    @Test("are looked at again and again, and what comes is recognised; a store that is away is said")
+    @Test("are scanned repeatedly, and what comes is recognised; a store that is away is said")
     func scans() throws {
         let moto = try MotoServer(checksSignatures: true)
         try moto.aws("s3", "mb", "s3://scans")
@@ -111,7 +111,7 @@ struct PrefixWatchCommandTests {
             #"{"QueueConfigurations":[{"QueueArn":"arn:aws:sqs:us-east-1:123456789012:news","Events":["s3:ObjectCreated:*"]}]}"#
         )
         let node = try node(moto)
-        // No second look within the test: what is found was told by the queue.
+        // No second scan within the test: what is found was told by the queue.
         let started = node.command(
             "submit", "--watch", "s3://scans/in/", "--batch", "w", "--interval", "1h", "--queue", url, "--json")
         #expect(started.exitCode == 0, "\(started.errors)")

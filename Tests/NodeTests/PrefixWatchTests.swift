@@ -63,7 +63,7 @@ private final class ScriptedPrefix: PrefixLister {
     var requests: [String] { state.withLock { $0.requests } }
 }
 
-/// What was submitted; refuses as often as told.
+/// A fake ledger that records what is submitted, and refuses a configurable number of submissions.
 private final class RecordingLedger: Sendable {
     struct State {
         var chunks: [[String]] = []
@@ -178,7 +178,7 @@ private final class ScriptedQueue: EventQueue {
         }
     }
 
-    /// One look: what is given out, all of it safe.
+    /// One scan: what is given out, all of it safe.
     private func scan(_ blocks: inout KnownBlocks, _ entries: [KnownBlocks.Entry]) -> [KnownBlocks.Entry] {
         blocks.begin()
         var given: [KnownBlocks.Entry] = []
@@ -274,7 +274,7 @@ private final class ScriptedQueue: EventQueue {
         pauses.wake()
         await pauses.next()
         #expect(runner.metrics.message(watch().id).error == "not now")
-        // The next look is due in some seconds; until then only the end is looked at.
+        // The next scan is due in some seconds; until then only the end is scanned.
         while recorder.sources.isEmpty {
             pauses.wake()
             await pauses.next()
@@ -284,7 +284,7 @@ private final class ScriptedQueue: EventQueue {
         pauses.end()
     }
 
-    @Test func `the pause between looks grows while nothing comes, and with what a look takes`() {
+    @Test func `the pause between scans grows while nothing comes, and with what a scan takes`() {
         var pacing = ScanScheduler(interval: .seconds(30))
         #expect(pacing.pause(afterScan: .seconds(1), pages: 1, foundNew: false) == .seconds(30))
         #expect(pacing.pause(afterScan: .seconds(1), pages: 9, foundNew: false) == .seconds(60))
@@ -327,16 +327,16 @@ private final class ScriptedQueue: EventQueue {
         #expect(read(Self.record("")) == [] && read(Self.record("x", bucket: "no/bucket")) == [])
     }
 
-    /// Looks again and again until the condition holds, for 300 s at most.
+    /// Polls until the condition holds, for 300 s at most.
     private static func wait(until condition: () -> Bool) async throws {
         let end = ContinuousClock.now + .seconds(300)
         while !condition(), ContinuousClock.now < end {
-            // The pause between two looks; `yield` would take the processor from the runner.
+            // The pause between two polls; `yield` would take the processor from the runner.
             try await Task.sleep(for: .milliseconds(5))
         }
     }
 
-    @Test func `a message is deleted when what it tells of is safe, not before; one of another place stays`()
+    @Test func `a message is deleted when what it tells of is safe, not before; one of another location stays`()
         async throws
     {
         let prefix = ScriptedPrefix(["in/1.png"])

@@ -1,4 +1,4 @@
-// Doubtful pages through a whole node: from the start, and afterwards.
+// Low-confidence pages through a whole node: from the start, and afterwards.
 
 import Foundation
 import TestHarness
@@ -13,7 +13,7 @@ struct QualityTests {
         node.rows(batch).first?["text"] as? String ?? ""
     }
 
-    @Test func `a doubtful page is read better where that is wanted, and says what was done`() throws {
+    @Test func `a low-confidence page is read better where that is wanted, and says what was done`() throws {
         let node = try SharedNode.working
         #expect(
             node.command("submit", "--quality", "better", "--shrink", "--batch", "better", Self.small).exitCode == 0)
@@ -31,7 +31,7 @@ struct QualityTests {
         #expect(node.command("submit", "--quality", "superb", Self.small).exitCode == 64)
     }
 
-    @Test func `a second pass reads poor results better, and the first batch has them`() throws {
+    @Test func `a second pass reads low-confidence results better, and the first batch has them`() throws {
         let node = try RunningNode()
         #expect(node.command("submit", "--batch", "letters", Self.small).exitCode == 0)
         #expect(node.command("wait", "--batch", "letters", "--timeout", "300s").exitCode == 0, "\(node.log)")

@@ -1,4 +1,4 @@
-// `node redo` with real nodes and models: a second pass betters what was recognised poorly, and nothing else.
+// `node redo` with real nodes and models: a second pass improves low-confidence results, and nothing else.
 
 import Foundation
 import TestHarness
@@ -40,7 +40,7 @@ struct RedoTests {
 
     private func text(_ node: RunningNode) -> String { node.rows("letters").first?["text"] as? String ?? "" }
 
-    @Test func `better models replace a poor result, and doing it again adds nothing`() throws {
+    @Test func `better models replace a low-confidence result, and doing it again adds nothing`() throws {
         defer { try? FileManager.default.removeItem(atPath: directory) }
         let sets = try ModelSets(in: directory)
         let node = try RunningNode(configuration: sets.configuration(fast: sets.bad, best: sets.good))

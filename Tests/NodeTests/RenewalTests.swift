@@ -45,7 +45,7 @@ struct RenewalTests {
     }
 
     @Test(.systemTier)
-    func `a damaged ledger is set aside and filled anew under the same id`() throws {
+    func `a damaged ledger is set aside and refilled under the same id`() throws {
         let cluster = try cluster()
         let (a, b) = (cluster.nodes[0], cluster.nodes[1])
         let before = export("first", cluster)

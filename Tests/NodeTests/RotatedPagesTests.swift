@@ -1,4 +1,4 @@
-// Pages that are turned, and languages that nobody named, through a whole node.
+// Detection of page rotation and language, tested on a real node.
 
 import Foundation
 import TestHarness

@@ -159,7 +159,7 @@ import Wire
         }
     }
 
-    @Test func `it is the sources that keep a run from its end when all of the rest comes from places that fail`() {
+    @Test func `it is the sources that keep a run from its end when all of the rest comes from origins that fail`() {
         func obstacle(_ sources: String..., running: UInt64 = 0) -> RunObstacle? {
             var waiting = Ocr_V1_WaitingStatus()
             (waiting.kind, waiting.what, waiting.reason) = ("place", "http://down", "connection refused")

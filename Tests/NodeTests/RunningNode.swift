@@ -59,7 +59,7 @@ struct TimedOut: Error, CustomStringConvertible {
     let description: String
 }
 
-/// Looks again until the condition holds; a generous deadline, no race.
+/// Polls until the condition holds; a generous deadline, no race.
 ///
 /// - Parameter log: is shown when it never does.
 func waitUntil(
@@ -70,12 +70,13 @@ func waitUntil(
         let began = ContinuousClock.now
         if try condition() { return }
         guard Date() < end else { throw TimedOut(description: "\(what): not within \(seconds) s\n\(log())") }
-        // Many conditions ask a node, and that one all others: looks must not take the processor from what is waited for.
+        // Many conditions ask a node, and that one all others: polls must not take the processor from what is waited for.
         let milliseconds = (ContinuousClock.now - began) / .milliseconds(1)
         poll(nil, 0, Int32(min(max(50, 10 * milliseconds), 1_000)))
     }
 }
 
+/// The paths of the repository, the built binary and the other files that the tests use.
 enum TestPaths {
     static let repository = Checkout.root
     static let binary = Checkout.product("node")

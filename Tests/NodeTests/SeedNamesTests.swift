@@ -24,7 +24,7 @@ import Testing
         #expect(names.note([own, third], isAlone: false) == [own, third])
     }
 
-    @Test func `a node without seeds, or with company, has no trouble`() {
+    @Test func `a node without seeds, or with company, has no problem`() {
         #expect(SeedNames([], addresses: []).problem == nil)
         let names = SeedNames(["seed"], addresses: [])
         _ = names.note([], isAlone: false)

@@ -46,7 +46,7 @@ import Testing
         #expect(chosen("/srv/ocr", where: [Self.service]) == "/srv/ocr")
     }
 
-    @Test func `a service that does not run is looked at, and no other node started`() {
+    @Test func `a service that does not run is inspected, and no other node started`() {
         #expect(NodeClient.unreachable(Self.service, ENOENT).hint.contains("systemctl status ocr-node"))
         #expect(NodeClient.unreachable("/srv/ocr", ENOENT).hint.contains("node start"))
     }

@@ -59,7 +59,8 @@ import Testing
         #expect(try site.verdict() == "0 true")
     }
 
-    @Test func `a new cluster keeps the options and orders of the old one, and reports a source that has gone`() throws
+    @Test func `a new cluster keeps the options and job commands of the old one, and reports a source that has gone`()
+        throws
     {
         for name in ["cancelled", "relabelled"] { try site.add(name) }
         let old = try node("old", isPaused: true)

@@ -61,7 +61,7 @@ struct SinkTests {
         let access = try #require(FileStatus(sink + "/b/" + firstSegment))
         #expect(access.group == group && access.permissions == 0o660)
 
-        // The cluster has figures, and reads the text from the sink.
+        // The cluster keeps the job's statistics, and reads the text from the sink.
         let source = images + "/eng_simple.gif"
         let shown = node.command("show", source, "--batch", "b", "--text")
         #expect(shown.exitCode == 0 && shown.output.contains("Lighthouse"), "\(shown.errors)")

@@ -21,7 +21,7 @@ import Testing
 
     @Test func `an empty answer replaces nothing`() { #expect(page(30, answer: "").text == first) }
 
-    @Test func `a poor page stays poor unless the reader has a score of its own`() {
+    @Test func `a low-confidence page stays so unless the reader has a score of its own`() {
         #expect(page(30, answer: right).text == right + "\n" && page(30, answer: right).confidence == 30)
         #expect(page(30, answer: right, score: 97).confidence == 97)
     }

@@ -1,4 +1,4 @@
-// The parts of `node verify` that need no node: what differs and why, the sample of several nodes, who looks at what.
+// The parts of `node verify` that need no node: what differs and why, the sample of several nodes, who checks what.
 
 import ClusterModel
 @testable import NodeServices

@@ -74,7 +74,7 @@ struct WatchCommandTests {
         let waited = node.command("wait", "--batch", "w")
         #expect(waited.exitCode == 0 && waited.errors.contains("1 watches are running"), "\(waited.errors)")
 
-        // The same place in the same batch is the same watch.
+        // The same location in the same batch is the same watch.
         let again = node.command("submit", "--watch", inbox.path, "--batch", "w", "--json")
         #expect((again.json["watches"] as? [[String: Any]])?.first?["id"] as? String == id)
 

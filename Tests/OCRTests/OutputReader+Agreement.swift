@@ -14,7 +14,7 @@ extension OutputReader {
                 }))
     }
 
-    /// Expects that all outputs with boxes have the same words at the same places.
+    /// Expects that all outputs with boxes have the same words at the same positions.
     func expectAgreement(_ comment: Comment) throws {
         let words = try #require(try wordPages().first)
         let texts = [words.map(\.text)]

@@ -131,7 +131,7 @@ struct OutputToolTests {
         }
     }
 
-    /// The characters in an order of their own: a PDF has places, not a sequence, and each reader makes its own.
+    /// The characters in an order of their own: a PDF has positions, not a sequence, and each reader makes its own.
     private static func sorted(_ text: String) -> [Unicode.Scalar] {
         OutputTests.packed(text).unicodeScalars.filter { $0.properties.generalCategory != .format }.sorted()
     }

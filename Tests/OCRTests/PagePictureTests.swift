@@ -53,7 +53,7 @@ struct PagePictureTests {
         #expect(try Self.picture(file) == file)
     }
 
-    @Test("is made anew where the file's tag mirrors it: turned by who shows it, it is the page that was read")
+    @Test("is regenerated where the file's tag mirrors it: turned by who shows it, it is the page that was read")
     func mirrored() throws {
         var file = Array(try Samples.fixture("eng_simple_rot90.jpg"))
         // Its tag of orientation: a quarter turn. 5 is that, and a mirror.

@@ -6,8 +6,8 @@ import Testing
 
 @testable import OCR
 
-/// Pages that are read with care: `Profile.quality` and `Profile.shrinks`.
-@Suite("A page that is looked at again", .serialized, .computes)
+/// Further recognition passes over a page, as selected by `Profile.quality` and `Profile.shrinks`.
+@Suite("A page that may get further recognition passes", .serialized, .computes)
 struct RecognitionPassTests {
     let recogniser: Recogniser
 

@@ -5,9 +5,9 @@ import Testing
 
 @testable import OCR
 
-/// Character error rates of pages that lie on their side or head. Small pages, each turned once; with OCR_LONG=1 larger
-/// ones too, turned each way.
-@Suite("A turned page of the corpus", .serialized, .computes)
+/// Character error rates of pages that are sideways or upside down. Small pages are each rotated once; with OCR_LONG=1,
+/// larger ones are included and rotated each way.
+@Suite("A rotated page of the corpus", .serialized, .computes)
 struct RotatedCorpusTests {
     private struct Page {
         let name: String

@@ -1,4 +1,4 @@
-// Pages that lie as no scanner should leave them, made of good ones.
+// Makes rotated, skewed and scaled test pages from upright ones.
 
 import CImages
 import CLayout
@@ -8,6 +8,7 @@ import Testing
 
 @testable import OCR
 
+/// Generates images of a page that is rotated, skewed or scaled.
 enum RotatedPage {
     /// The first page of an image as a PGM file, turned clockwise by quarter turns and then by some degrees, and scaled.
     static func file(of image: Data, quarterTurns: Int = 0, degrees: Float = 0, scale: Float = 1) throws -> Data {

@@ -5,8 +5,8 @@ import Testing
 
 @testable import OCR
 
-/// What is found out about a page before it is recognised: its way up, its skew, its language.
-@Suite("A page that lies wrongly", .serialized, .computes)
+/// Detection of a page's orientation, skew and language before it is recognised.
+@Suite("A rotated or skewed page", .serialized, .computes)
 struct RotatedPageTests {
     let recogniser: Recogniser
 
@@ -65,7 +65,7 @@ struct RotatedPageTests {
         #expect(blank.findings == PageFindings(language: "eng"))
     }
 
-    @Test("askew is levelled", arguments: [-5, 2, 6] as [Float])
+    @Test("is deskewed", arguments: [-5, 2, 6] as [Float])
     func skewed(degrees: Float) throws {
         let upright = try RotatedPage.file(of: try Samples.fixture("eng_sideways.png"), quarterTurns: 3)
         let profile = Profile(rotatesPages: true, deskews: true)

@@ -24,7 +24,7 @@ struct TableTests {
             .map { $0.split(separator: "\t", omittingEmptySubsequences: false) }
     }
 
-    /// Whether two cells are the same but for a misread character or two, which says nothing about their place.
+    /// Whether two cells are the same but for a misread character or two, which says nothing about their position.
     private static func isAlike(_ cell: Substring, _ truth: Substring) -> Bool {
         cell.isEmpty == truth.isEmpty && Array(cell).difference(from: Array(truth)).count <= max(2, truth.count / 4)
     }

@@ -146,7 +146,7 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         return WordOverlay(words, on: [line]).lines.map { $0.words.map(\.text).joined(separator: " ") }
     }
 
-    @Test func `typeset words replace their readings, and outlined ones keep their place`() {
+    @Test func `typeset words replace their readings, and outlined ones keep their position`() {
         let lines = overlaid(
             [word("Łódź", 0), word("liable", 200), word("footer", 0, y: 500)],
             on: [("todz", 0, 90), ("NOT", 110, 20), ("llable", 200, 90)])

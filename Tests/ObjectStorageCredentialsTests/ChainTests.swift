@@ -1,4 +1,4 @@
-// The places together: their order, refreshing, and what is shown of it.
+// The credential sources together: their order, refreshing, and what is shown of it.
 
 import CloudMetadata
 import ClusterModel
@@ -174,7 +174,7 @@ private final class StubSource: CredentialSource {
         #expect(service.requests.count == 3)
     }
 
-    @Test func `refused credentials are loaded anew once, not for each request that fails with the same ones`()
+    @Test func `refused credentials are reloaded once, not for each request that fails with the same ones`()
         async throws
     {
         let now = Mutex<Int64>(0)

@@ -1,4 +1,4 @@
-// Each place where credentials may be, alone.
+// Each source of credentials, tested alone.
 
 import CloudMetadata
 import Foundation
@@ -88,14 +88,14 @@ import Testing
         ("sso_session = x", "SSO"), ("aws_access_key_id = A", "without aws_secret_access_key"),
         ("region = eu-west-1", "has no credentials"),
     ])
-    func `what a profile cannot do here is said with its cure`(settings: String, message: String) async throws {
+    func `what a profile cannot do here is said with its fix`(settings: String, message: String) async throws {
         let scratch = try Scratch()
         try scratch.write(".aws/config", "[profile p]\n\(settings)\n")
         let error = await #expect(throws: CredentialError.self) { try await load(scratch, ["AWS_PROFILE": "p"]) }
         #expect(error?.text.contains(message) == true, "\(String(describing: error))")
     }
 
-    @Test func `the cure for a role's profile leads to credentials`() async throws {
+    @Test func `the fix for a role's profile leads to credentials`() async throws {
         let scratch = try Scratch()
         let role = "[profile p]\nrole_arn = arn:aws:iam::1:role/x\nsource_profile = default\n"
         try scratch.write(".aws/config", role)
@@ -258,7 +258,7 @@ import Testing
         """
     }
 
-    @Test func `the endpoint of the container is asked with its token, which is read anew each time`() async throws {
+    @Test func `the endpoint of the container is asked with its token, which is read again each time`() async throws {
         let scratch = try Scratch()
         let fake = try await FakeService { request in
             request.headers["authorization"] == "Bearer 2" || request.headers["authorization"] == "Bearer 1"

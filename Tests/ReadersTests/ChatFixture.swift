@@ -1,11 +1,12 @@
-// A reader of a server on loopback (`ChatServer`).
+// The fixture for tests of a fallback engine that calls a chat API on loopback (`ChatServer`).
 
 import Foundation
 import ObjectStorage
 import Readers
 import Synchronization
 
-/// A reader of such a server that never waits, a page for it, and a directory for what it keeps.
+/// Makes fallback engines for a chat API that record their delays instead of sleeping, and provides a test page and a
+/// temporary directory for them.
 final class ChatFixture: Sendable {
     private static let bytes = Data([0x89, 0x50, 0x4E, 0x47, 1, 2, 3])
     /// The page as it stands in a request.

@@ -30,7 +30,7 @@ import Testing
         #expect(try await fixture.reader(at: server.endpoint).read(fixture.page).text == "Dear Sir,")
     }
 
-    @Test func `odd figures beside a text do not spoil it`() async throws {
+    @Test func `invalid numbers beside a text do not spoil it`() async throws {
         let fixture = try ChatFixture()
         let server = try await FakeService { _ in
             FakeAnswer(

@@ -9,7 +9,7 @@ import Testing
         text.split(separator: " ").map { FirstWord(text: String($0), confidence: confidence) }
     }
 
-    @Test func `a page is doubtful by the confidence of its letters, not of its words`() {
+    @Test func `a page is low-confidence by the confidence of its letters, not of its words`() {
         let sure = Self.words("Gartenwirthschaft beschäftigung", 95)
         #expect(!TextChoice.isLowConfidence(sure))
         #expect(!TextChoice.isLowConfidence(sure + Self.words("— | .", 20)))

@@ -9,7 +9,7 @@ import Testing
 @testable import Results
 
 @Suite(.computes) struct DocumentFolderTests {
-    /// A folder that is removed with this value.
+    /// A temporary directory that is removed when this object is released.
     private final class TestDirectory {
         let path = NSTemporaryDirectory() + "documents-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
         deinit { try? FileManager.default.removeItem(atPath: path) }
@@ -194,7 +194,7 @@ import Testing
         #expect(scratch("/scans/a.txt/b.png", ["scans"]) == "a.txt~/b.png~j.txt")
     }
 
-    @Test func `a summary names reasons with their cures, and the worst pages first`() {
+    @Test func `a summary names reasons with their fixes, and the worst pages first`() {
         var summary = RunSummary()
         for number in 0..<5 {
             var failed = record("/scans/\(number).png", nil, outcome: .failed)

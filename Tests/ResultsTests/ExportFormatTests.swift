@@ -56,7 +56,7 @@ import Wire
         #expect(line.contains(#""reused":"00000000000000ab0000000000000001","#))
     }
 
-    @Test func `what was found out about a page stands beside its figures, and its language in the column`() throws {
+    @Test func `what was found out about a page stands beside its statistics, and its language in the column`() throws {
         var result = try #require(Self.records[0].result)
         result.pages[0].findings = PageFindings(
             script: "Latin", scriptConfidence: 12.5, orientationConfidence: 9, skewDegrees: -1.5, language: "deu")
@@ -250,7 +250,7 @@ import Wire
             try scratch.files(below: path) == [
                 "a.pdf.txt", "b.pdf.txt", "index.jsonl", "manifest.json", "failures.jsonl",
             ])
-        // Pages 3 and 4 have no result, and keep their places.
+        // Pages 3 and 4 have no result, and keep their positions.
         let gap = String(repeating: "\u{0C}", count: 4)
         #expect(try scratch.text(path + Array("/a.pdf.txt".utf8)) == "part 0\(gap)part 1\u{0C}")
         #expect(try scratch.text(path + Array("/b.pdf.txt".utf8)) == "part 2\(gap)part 3\u{0C}")

@@ -1,4 +1,4 @@
-// Lines of `node jobs`.
+// How `JobFormatter` formats the lines of `node jobs`.
 
 import ClusterModel
 import Foundation

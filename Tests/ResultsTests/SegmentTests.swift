@@ -110,7 +110,7 @@ import Wire
         }
     }
 
-    @Test func `what second readers cost after the text had gone to the sink is added to it`() throws {
+    @Test func `what fallback engines cost after the text had gone to the sink is added to it`() throws {
         let reading = FallbackReading(reader: "qwen", costMicros: 2_000, milliseconds: 3_100)
         let records = ExportSamples.records(3)
         func lines(epoch: UInt32, _ readings: [FallbackReading], isWhole: Bool) -> [SegmentRecord] {
@@ -132,7 +132,7 @@ import Wire
         // A later text brings its own.
         let later = try Self.segment(lines(epoch: 4, [], isWhole: true))
         #expect(try Self.merged([changes, later]).allSatisfy { $0.result?.pages[0].notes == PageNotes.none })
-        // A remainder of which no reader had a page has no line.
+        // A stub of which no reader had a page has no line.
         #expect(lines(epoch: 5, [], isWhole: false).allSatisfy { $0.line.isEmpty })
     }
 

@@ -1,4 +1,4 @@
-// What stands at the top of the status when something is wrong: what, which node, what to type.
+// The problems listed at the top of the status: what is wrong, on which node, and the command that fixes it.
 
 @testable import Reports
 import TestHarness
@@ -21,7 +21,7 @@ import Wire
 
     @Test func `nothing is said of a cluster that is in order`() { #expect(texts { _ in }.isEmpty) }
 
-    @Test func `a language that some node has is no trouble, one that nobody has is`() {
+    @Test func `a language that some node has is no problem, one that nobody has is`() {
         #expect(
             texts { nodes in
                 nodes[0].languages = ["eng"]
@@ -33,7 +33,7 @@ import Wire
             } == ["15 jobs wait: no node has the language deu+fra"])
     }
 
-    @Test func `a reader that reads somewhere is no trouble, one that rests or is nowhere is`() {
+    @Test func `a reader that reads somewhere is no problem, one that rests or is nowhere is`() {
         func texts(_ readers: [(name: String, problem: String)]) -> [String] {
             self.texts { nodes in
                 nodes[0].waits = [waiting("reader", "paddle", 5)]
@@ -49,7 +49,7 @@ import Wire
         #expect(texts([("qwen", "")]) == ["5 jobs wait for the fallback engine paddle: no node has it"])
     }
 
-    @Test func `a place that does not answer is named with what it said`() {
+    @Test func `an origin that does not answer is named with what it said`() {
         #expect(
             texts { nodes in
                 nodes[0].waits = [

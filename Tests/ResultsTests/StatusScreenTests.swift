@@ -171,7 +171,7 @@ import Wire
         #expect(!screen.contains("STARTS"))
     }
 
-    @Test func `a cure is never cut off, and names the program as it was called`() {
+    @Test func `a fix is never cut off, and names the program as it was called`() {
         let report = StatusReport(Self.five)
         #expect(report.screen(width: 40).contains("\n  → restart the node, or terminate the\n  machine\n"))
         let piped = report.screen(ScreenSize(width: 40, hasEdge: false)) { $0.replacing("`node", with: "`ocr-node") }
@@ -224,7 +224,7 @@ import Wire
         #expect(json.contains(#""cost_per_hour":0.45,"cost_so_far":null"#))
     }
 
-    @Test func `what a second reader has read and cost is told of its node, and why it rests`() {
+    @Test func `what a fallback engine has read and cost is told of its node, and why it rests`() {
         var reader = Ocr_V1_ReaderStatus()
         (reader.name, reader.pages, reader.failed, reader.running) = ("qwen", 1_204, 3, 2)
         (reader.spent, reader.trouble) = (0.25, "busy: HTTP 429")

@@ -11,7 +11,7 @@ import Testing
 
     init() throws { scratch = try Scratch() }
 
-    @Test func `a table is a run of lines with as many tabs, and empty cells keep their place`() {
+    @Test func `a table is a run of lines with as many tabs, and empty cells keep their position`() {
         let tables = PageTable.all(in: "Title\n\n\tb\t\n\t\t\nx\t\u{301}y\tz\n\np\tq\nr\ts\tt\n\n\tIndented\n")
         #expect(tables.map(\.firstLine) == [2, 6, 7])
         #expect(tables[0].rows == [["", "b", ""], ["", "", ""], ["x", "\u{301}y", "z"]])

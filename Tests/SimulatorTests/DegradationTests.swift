@@ -1,4 +1,4 @@
-// A node that half works costs only itself, and a merge of two clusters deletes nothing.
+// A degraded node costs the cluster only its own capacity, and a merge of two clusters deletes nothing.
 
 import ClusterModel
 import Coordination
@@ -27,7 +27,7 @@ import Testing
         #expect(jobCount > 0)
     }
 
-    /// 3173: a healthy node had missed the sick one's latest report. 18232: the sick node convicted a healthy one.
+    /// 3173: a healthy node had missed the degraded one's latest report. 18232: the degraded node convicted a healthy one.
     /// 305: it did so before it had stepped aside.
     @Test(arguments: [305, 3_173, 18_232] as [UInt64])
     func `a node with bad links evicts no healthy one`(seed: UInt64) {
@@ -75,7 +75,7 @@ import Testing
     }
 
     @Test(.systemTier)
-    func `two sick nodes cost little more than their own slots`() throws {
+    func `two degraded nodes cost little more than their own slots`() throws {
         let healthy = try measure(.even(nodes: 8, slots: 1, jobs: 3_000))
         let degraded = try measure(.degraded(nodes: 10, slots: 1, jobs: 3_000, count: 2))
         #expect(healthy.hasEnded && degraded.hasEnded && degraded.pendingLeft == 0 && degraded.copiesOff == 0)
@@ -83,7 +83,7 @@ import Testing
         #expect(degraded.makespan.inSeconds <= healthy.makespan.inSeconds * ScaleMetrics.degradedRatioTarget)
     }
 
-    @Test func `without the health core two sick nodes hold up the work for ever`() throws {
+    @Test func `without the health core two degraded nodes hold up the work for ever`() throws {
         #expect(try !measure(.degraded(nodes: 6, slots: 8, jobs: 100, count: 2), passesOver: false).hasEnded)
     }
 

@@ -3,6 +3,6 @@
 import Foundation
 
 enum Environment {
-    /// Write the traces of the scenarios anew instead of comparing them.
+    /// Regenerate the traces of the scenarios instead of comparing them.
     static let updatesScenarios = ProcessInfo.processInfo.environment["UPDATE_SCENARIOS"] != nil
 }

@@ -60,7 +60,7 @@ import Testing
         #expect(fleet.aside == [degraded])
     }
 
-    @Test func `a healthy node does not step aside for a sick one whose report lags behind`() {
+    @Test func `a healthy node does not step aside for a degraded one whose report lags behind`() {
         var fleet = Fleet(5)
         fleet.cut([(0, 3), (0, 4)])
         fleet.signs[0].links = LinkReport(silent: [fleet.ids[4]], broken: [fleet.ids[4]])

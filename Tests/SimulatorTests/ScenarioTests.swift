@@ -1,5 +1,5 @@
 // The narrated scenarios: each file has a script, a line of three dashes, and what happens. `UPDATE_SCENARIOS=1 swift test
-// --filter ScenarioTests` writes what happens anew; the difference is reviewed like code.
+// --filter ScenarioTests` regenerates the traces; the difference is reviewed like code.
 
 import Foundation
 import Simulator

@@ -52,7 +52,7 @@ private final class Collector: FolderWatchTarget, Sendable {
     func times(_ path: [UInt8]) -> Int { state.withLock { $0.files[path]?.count ?? 0 } }
     var count: Int { state.withLock { $0.files.count } }
 
-    /// Looks again until the condition holds.
+    /// Polls until the condition holds.
     func wait(_ what: String, seconds: Double = 300, _ condition: (Collector) -> Bool) throws {
         let end = Date(timeIntervalSinceNow: seconds)
         while !condition(self) {
@@ -84,9 +84,9 @@ private final class Collector: FolderWatchTarget, Sendable {
         #expect(Glibc.rename(text(from), text(to)) == 0)
     }
 
-    // The interval of these is an hour: what is found after the first look is found by events.
+    // The interval of these is an hour: what is found after the first scan is found by events.
 
-    @Test func `what is there is found by the first look, what comes by events, each once`() throws {
+    @Test func `what is there is found by the first scan, what comes by events, each once`() throws {
         try scratch.file("old.png", Self.image)
         scratch.folder("sub")
         try scratch.file("sub/old.png", Self.image)
@@ -177,7 +177,7 @@ private final class Collector: FolderWatchTarget, Sendable {
         #expect(watch.count == 1)
     }
 
-    @Test func `without events files are found by looks, and those that were taken are not handed over again`() throws {
+    @Test func `without events files are found by scans, and those that were taken are not handed over again`() throws {
         try scratch.file("a.png", Self.image)
         let watch = try Collector(scratch.path, intervalSeconds: 1, listens: false)
         try watch.wait("the first look") { $0.now.scanCount == 1 }

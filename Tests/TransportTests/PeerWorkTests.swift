@@ -451,7 +451,7 @@ import Wire
         }
     }
 
-    @Test func `a stream on a connection that broke meanwhile is begun anew`() async throws {
+    @Test func `a stream on a connection that broke meanwhile is restarted`() async throws {
         try await withClients(keyring: ring) { clients in
             var list = Ocr_V1_PeerListRequest()
             list.limit = 3

@@ -134,7 +134,7 @@ func withClients<Value>(
     }
 }
 
-/// Yields until the condition holds; false when it does not within the patience.
+/// Yields until the condition holds; false when it does not within the timeout.
 func eventually(_ condition: () -> Bool) async -> Bool {
     let end = ContinuousClock.now + Loopback.timeout
     while !condition() {

@@ -77,7 +77,7 @@ import WireDecoders
         for message in messages { #expect(try decode(CoordinationCodec.encode(message)) == message) }
     }
 
-    @Test func `figures that no core means are cut to their limits`() throws {
+    @Test func `values that no core means are cut to their limits`() throws {
         let request = StealRequest(
             number: 1, boot: Boot(2), workMilliseconds: .max, workers: 1, idle: 1, languages: [])
         guard case .steal(let read) = try decode(CoordinationCodec.encode(.steal(request))) else {
@@ -465,7 +465,7 @@ import WireDecoders
             refusal(of: list) { $0.keys.bucket = UInt32(ShardLayout.bucketCount) } == .malformed("number of a bucket"))
     }
 
-    @Test func `figures of work are within their limits`() {
+    @Test func `the values in work-stealing messages are within their limits`() {
         var generator = random(9)
         let steal = CoordinationMessage.steal(
             StealRequest(number: 1, boot: Boot(1), workMilliseconds: 1, workers: 1, idle: 1, languages: ["deu"]))

@@ -152,7 +152,7 @@ import Wire
     }
 
     @Test(arguments: [3, 255, 256, .max] as [UInt32])
-    func `a standing that is not known is not serving`(number: UInt32) throws {
+    func `a service state that is not known is not serving`(number: UInt32) throws {
         for serviceState in ServiceState.allCases {
             var generator = SeededGenerator(seed: 8)
             var facts = generator.facts()

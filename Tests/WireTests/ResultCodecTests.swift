@@ -30,7 +30,7 @@ import Wire
         #expect(throws: ResultCodecError.self) { try ResultCodec.decode(stored.body + [0x4A, 1, 0]) }
     }
 
-    @Test func `a remainder has the figures and the digest of the whole, and no text`() throws {
+    @Test func `a stub has the statistics and the digest of the whole, and no text`() throws {
         let stored = try ResultCodec.encode(Self.resultWithOutputs)
         let stub = try #require(ResultCodec.stub(of: stored))
         #expect(stub.digest == stored.digest && stub.body.count < stored.body.count)
@@ -261,7 +261,7 @@ import Wire
         #expect(refused > 10_000)
     }
 
-    @Test func `figures out of range are refused when encoding`() {
+    @Test func `values out of range are refused when encoding`() {
         for change: (inout JobResult) -> Void in [
             { $0.pages = [] }, { $0.pages[0].width = -1 }, { $0.pages[0].confidence = .nan },
             { $0.pages[0].rotationDegrees = 45 }, { $0.sourceSHA256 = [] },

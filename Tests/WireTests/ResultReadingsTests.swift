@@ -1,4 +1,4 @@
-// Whichever result of a job is kept tells what second readers made of its pages, and what they cost.
+// Whichever result of a job is kept tells what fallback engines made of its pages, and what they cost.
 
 import ClusterModel
 import TestHarness
@@ -56,7 +56,7 @@ import Wire
         #expect(!reading.isKept && reading.otherText == "Dear Sir")
     }
 
-    @Test func `are added to a remainder without their texts`() throws {
+    @Test func `are added to a stub without their texts`() throws {
         let stub = try #require(ResultCodec.stub(of: Self.stored("D€ar S1r", nil, Self.qwen)))
         #expect(try Self.notes(stub).otherReadings.map(\.otherText) == [""])
         let noted = try #require(

@@ -209,7 +209,7 @@ import WorkerPool
     }
 }
 
-/// Looks again until the condition holds; fails after 300 s. For what nothing tells of.
+/// Polls until the condition holds; fails after 300 s. For what nothing tells of.
 func waitUntil(_ what: String, sourceLocation: SourceLocation = #_sourceLocation, _ condition: () -> Bool) throws {
     let end = ContinuousClock.now + .seconds(300)
     while !condition() {

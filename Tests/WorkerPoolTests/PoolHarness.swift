@@ -61,7 +61,7 @@ final class Mailbox: Sendable {
     }
 }
 
-/// A directory with a model, a file beside it and an image; removed at the end.
+/// A temporary directory with a model, a file beside it and an image, which is removed when the test ends.
 final class TestDirectory: Sendable {
     let root: String
     var tessdata: String { root + "/tessdata" }

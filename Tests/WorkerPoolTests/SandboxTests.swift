@@ -86,7 +86,7 @@ import WorkerPool
         #expect(metrics["descriptors"] == "0,1,2,3")
     }
 
-    @Test func `what is missing has the cure that fits`() {
+    @Test func `what is missing has the fix that fits`() {
         func fix(_ landlockError: Int32, seccompError: Int32 = 0) -> String {
             SandboxReport(
                 policy: .enforced, landlockABI: landlockError == 0 ? 1 : 0, seccomp: seccompError == 0,

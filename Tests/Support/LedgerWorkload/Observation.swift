@@ -118,7 +118,7 @@ package struct Observation: Hashable, Sendable {
         }
     }
 
-    /// The answers in which two ledgers differ, by name, each with the first place where they do.
+    /// The answers in which two ledgers differ, by name, each with the first position where they do.
     package func differences(from other: Observation) -> [String] {
         if self == other { return [] }
         return zip(Mirror(reflecting: self).children, Mirror(reflecting: other).children).compactMap { mine, theirs in

@@ -18,7 +18,7 @@ package enum LedgerCall: Sendable {
     case noteOrigin([JobKey], BatchID)
     /// Drops the records of these jobs by their stamps, which are off by `skew`.
     case drop([JobKey], skew: UInt64)
-    /// The sink has the n-th of the unsunk records; something stays of its result where `withStub` is set.
+    /// The sink has the n-th of the undelivered records; something stays of its result where `withStub` is set.
     case markDelivered(index: Int, withStub: Bool)
 }
 

@@ -1,4 +1,4 @@
-// What a running node says of itself, asked over one connection that stays open. Tests look at a state again and again until it
+// What a running node says of itself, asked over one connection that stays open. Tests poll a state until it
 // has come: to start the command each time would take more of the machine than what they wait for.
 
 import GRPCCore
@@ -51,7 +51,7 @@ package final class NodeObserver: Sendable {
 /// Is closed with the last reference to it.
 private final class Connection: Sendable {
     let client: GRPCClient<HTTP2ClientTransport.Posix>
-    /// What tells its socket from those of other processes at the same place.
+    /// What tells its socket from those of other processes at the same path.
     let birth: [Int]
     private let life: Task<Void, Never>
 
