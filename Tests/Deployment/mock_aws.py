@@ -6,6 +6,7 @@ has no timers, so `run_schedule` runs it here.
 """
 
 import base64
+import functools
 import io
 import json
 import logging
@@ -35,9 +36,14 @@ STACK = "ocr"
 INSTANCE_KEY = "AKIAINSTANCE"
 
 
+@functools.cache
+def template_json() -> str:
+    return json.dumps(cfn_yaml.load(str(TEMPLATE)))
+
+
 def template() -> Any:
-    """The template, with its intrinsic functions in their long form."""
-    return json.loads(json.dumps(cfn_yaml.load(str(TEMPLATE))))
+    """A copy of the template, with its intrinsic functions in their long form."""
+    return json.loads(template_json())
 
 
 def as_list(value: Any) -> list[Any]:
@@ -78,6 +84,8 @@ class MockAWS:
             "AWS_ENDPOINT_URL": self.url, "AWS_REGION": REGION, "AWS_EC2_METADATA_DISABLED": "true",
             "AWS_ACCESS_KEY_ID": INSTANCE_KEY, "AWS_SECRET_ACCESS_KEY": "testing", "AWS_CONFIG_FILE": os.devnull,
             "AWS_SHARED_CREDENTIALS_FILE": os.devnull, "NODE_CLOUD_PROVIDER": "none",
+            # Loading moto's catalogue of images would take most of the time of a deployment.
+            "MOTO_EC2_LOAD_DEFAULT_AMIS": "false",
         }
         cleanup.enter_context(mock.patch.dict(os.environ, self.environment, clear=True))
 
@@ -106,7 +114,7 @@ class MockAWS:
         body["Parameters"]["ClusterKey"] = {"Type": "String", "Default": key["ARN"]}
         # Only AWS may write to the default path.
         body["Parameters"]["Image"]["Default"] = "/debian"
-        image = ec2.describe_images()["Images"][0]["ImageId"]
+        image = ec2.register_image(Name="debian")["ImageId"]
         self.client("ssm").put_parameter(Name="/debian", Type="String", Value=image)
         subnets = ec2.describe_subnets()["Subnets"]
         parameters |= {"Vpc": subnets[0]["VpcId"], "Subnets": ",".join(subnet["SubnetId"] for subnet in subnets)}

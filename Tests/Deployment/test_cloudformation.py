@@ -35,6 +35,8 @@ MODELS = {"lines": ROOT / ".build/test-models/tiny/lines", "best": Path("/usr/sh
 USER_DATA_BYTE_LIMIT = 16_384
 TIMEOUT_SECONDS = 300
 POLL_SECONDS = 0.5
+# Stands for the minute between two passes of the boot script's main loop. Each pass starts the AWS CLI.
+LOOP_SECONDS = 4
 
 
 def accepts(parameter: str, value: str) -> bool:
@@ -68,7 +70,8 @@ class Instance:
             "aws": f'exec "{TOOLS}/aws" "$@"', "journalctl": f"cat {root}/log", "useradd": "", "chown": "",
             "systemctl": "",
             # Retries and polls are fast, and the timer for slow submissions never fires.
-            "sleep": f'[ "$1" -lt 600 ] && exec /bin/sleep {POLL_SECONDS}; exec /bin/sleep infinity',
+            "sleep": f'case "$1" in 600) set infinity ;; 60) set {LOOP_SECONDS} ;; *) set {POLL_SECONDS} ;; esac\n'
+                     'exec /bin/sleep "$1"',
         }
         for program, body in stubs.items():
             self.write(f"bin/{program}", f"#!/bin/sh\n{body}\n", 0o755)
