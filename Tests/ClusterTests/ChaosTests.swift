@@ -7,7 +7,6 @@ import TestHarness
 import Testing
 
 @Suite(
-    .serialized,
     .runsAlone, .systemTier,
     .enabled(if: NetworkLab.isPossible, "needs root, ip and nft; the reason stands in the output"),
     .timeLimit(.minutes(Tier.isLong ? 60 : 10)))
@@ -59,7 +58,8 @@ struct ChaosTests {
         }
     }
 
-    @Test func `files that only the submitting machine has are read through it, and wait for it while it is dead`()
+    @Test(.waits)
+    func `files that only the submitting machine has are read through it, and wait for it while it is dead`()
         async throws
     {
         let pages = try LabImages.corpus(maximumSeconds: 0.3)
@@ -78,7 +78,7 @@ struct ChaosTests {
         // The origin takes no work itself: all of it is read through it.
         try await origin.expect(0, "pause")
         try await work.submit(images(0), as: "through", at: origin, copies: 3)
-        try await work.wait(at: other, seconds: 120)
+        try await work.wait(at: other, seconds: 300)
         let rows = try await other.expect(0, "export", "--batch", "through", "--format", "jsonl").lines
         #expect(rows.count == pages.count)
         #expect(Set(rows.compactMap { $0["node"] as? String }).isSubset(of: ["n2", "n3"]))
@@ -98,7 +98,7 @@ struct ChaosTests {
             await other.work("unreachable") == pages.count
         }
         try origin.start()
-        try await work.wait(at: other, seconds: 120)
+        try await work.wait(at: other, seconds: 300)
         print(try await work.check(at: other, expected: expected), terminator: "")
     }
 

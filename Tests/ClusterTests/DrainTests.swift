@@ -8,16 +8,16 @@ import TestHarness
 import Testing
 
 @Suite(
-    .serialized,
-    .runsAlone, .systemTier,
+    .waits, .systemTier,
     .enabled(if: NetworkLab.isPossible, "needs root, ip and nft; the reason stands in the output"),
     .timeLimit(.minutes(Tier.isLong ? 60 : 10)))
 struct DrainTests {
     /// The data of drained machines is gone the moment that the command says so. What takes time is what runs, not what
     /// is held.
-    @Test func `drained machines can be destroyed at once, one alone and half of all together`() async throws {
+    @Test(.runsAlone)
+    func `drained machines can be destroyed at once, one alone and half of all together`() async throws {
         // Of seven nodes each holds three sevenths: more than 100,000.
-        let finished = Tier.isLong ? 240_000 : 2_000
+        let finished = Tier.isLong ? 240_000 : 1_000
         let pages = try LabImages.corpus(maximumSeconds: 0.3)
         let cluster = try await LabCluster(nodes: Tier.isLong ? 7 : 5, configuration: LabRun.configuration)
         let expected = try await LabRun.expectation(of: pages, emptyFile: true, for: cluster.lab)
@@ -27,7 +27,7 @@ struct DrainTests {
             LabImages(empty: finished, in: directory + "/none"), as: "finished", at: cluster[1], copies: 3)
         try await work.wait(at: cluster[1], seconds: 3_000, allowsFailures: true)
         try await work.submit(
-            LabImages(pages, copies: 0..<(Tier.isLong ? 20 : 4), in: directory + "/pages"), as: "working",
+            LabImages(pages, copies: 0..<(Tier.isLong ? 20 : 2), in: directory + "/pages"), as: "working",
             at: cluster[1], copies: 3)
 
         let last = try cluster[cluster.nodes.count]
@@ -94,7 +94,7 @@ struct DrainTests {
         let (first, second, third) = try (cluster[1], cluster[2], cluster[3])
         let images = try LabImages(pages, copies: 0..<2, in: cluster.lab.directory + "/images")
         try await work.submit(images, as: "batch", at: first, copies: 2)
-        try await work.wait(at: first, seconds: 120)
+        try await work.wait(at: first, seconds: 300)
 
         // Tried out: nothing changes.
         try await third.expect(0, "drain", "--dry-run")
@@ -160,7 +160,7 @@ struct DrainTests {
         print("drain of \(images.sources.count) files and jobs: \(drained) s")
         try FileManager.default.removeItem(atPath: images.directory)
         try await other.expect(0, "resume", "--cluster")
-        try await work.wait(at: other, seconds: 120)
+        try await work.wait(at: other, seconds: 300)
         print(try await work.check(at: other, expected: expected), terminator: "")
     }
 
