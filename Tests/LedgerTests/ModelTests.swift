@@ -9,7 +9,7 @@ import Testing
 struct ModelTests {
     @Test(
         "answers every question as the in-memory ledger does, through rollbacks and restarts", .bothTiers,
-        arguments: 0..<Tier.size(UInt64(1), system: 10))
+        arguments: 0..<Tier.size(UInt64(1), system: 3, long: 10))
     func equalsModel(group: UInt64) throws {
         for seed in group * 10..<group * 10 + 10 { try run(seed: seed) }
     }

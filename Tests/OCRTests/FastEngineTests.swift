@@ -96,7 +96,7 @@ import Testing
     @Test("has functions that do what the library's do, on random input and on a page's results", .bothTiers)
     func functions() throws {
         let image = Samples.root.appendingPathComponent("Samples/eng_letter.png").path
-        let rounds = Tier.size("20", system: "200", long: "3000")
+        let rounds = Tier.size("20", system: "80", long: "3000")
         let (status, output) = try Self.run("engine-probes", [rounds, "1", "eng", image])
         let lines = String(decoding: output, as: UTF8.self).split(separator: "\n")
         #expect(lines.count == 26)

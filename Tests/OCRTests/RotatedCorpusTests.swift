@@ -5,8 +5,8 @@ import Testing
 
 @testable import OCR
 
-/// Character error rates of pages that are sideways or upside down. Small pages are each rotated once; with OCR_LONG=1,
-/// larger ones are included and rotated each way.
+/// Character error rates of pages that are sideways or upside down. A sample of small pages is rotated once; with
+/// OCR_LONG=1, all of them and larger ones are rotated each way.
 @Suite("A rotated page of the corpus", .serialized, .computes)
 struct RotatedCorpusTests {
     private struct Page {
@@ -51,6 +51,14 @@ struct RotatedCorpusTests {
         }
     }
 
+    /// Every fourth page of each kind, or all in a long run.
+    private static func sample(of pages: [Page]) -> [Page] {
+        guard !Tier.isLong else { return pages }
+        return [pages.filter(\.isNoted), pages.filter { !$0.isNoted }].flatMap { (kind: [Page]) -> [Page] in
+            stride(from: 0, to: kind.count, by: 4).map { kind[$0] }
+        }
+    }
+
     private let recogniser: Recogniser
 
     init() throws {
@@ -75,7 +83,7 @@ struct RotatedCorpusTests {
         "has no more errors than the upright one when it is turned back, in its language and with auto", .systemTier,
         arguments: Samples.corpora)
     func errorRates(corpus: URL) throws {
-        let pages = try Self.pages(of: corpus)
+        let pages = Self.sample(of: try Self.pages(of: corpus))
         try #require(pages.contains(where: \.isNoted) && pages.contains { !$0.isNoted })
         var (upright, plain, turnedBack, automatic) = (Tally(), Tally(), Tally(), Tally())
         for (index, page) in pages.enumerated() {

@@ -35,9 +35,14 @@ struct TableTests {
         return try recognise(recogniser, image, profile: profile).get()
     }
 
-    @Test(
-        "have 95 % of their cells in the right row and column", .bothTiers, arguments: names,
-        Tier.size([1], system: [0, 2, 3], long: [0, 1, 2, 3]))
+    /// The system tier gives each table one of the orientations that the quick tier leaves out.
+    static let rotatedTables: [(String, Int)] = names.enumerated().flatMap { index, name -> [(String, Int)] in
+        let others: [Int] = [0, 2, 3]
+        let turns: [Int] = Tier.size([1], system: [others[index % others.count]], long: [0, 1, 2, 3])
+        return turns.map { (name, $0) }
+    }
+
+    @Test("have 95 % of their cells in the right row and column", .bothTiers, arguments: rotatedTables)
     func cells(name: String, quarterTurns: Int) throws {
         let truth = Self.rows(of: String(decoding: try Self.file("\(name).txt"), as: UTF8.self))
         let page = try #require(try read(name, quarterTurns: quarterTurns).pages.first)

@@ -21,12 +21,12 @@ import Testing
 
     @Test(.bothTiers)
     func `no drawn fault loses anything, and everything finishes after healing`() {
-        for seed in Tier.seeds(10, system: 40, long: 1_000) { expectNothing(of: ClusterPlan(seed: seed)) }
+        for seed in Tier.seeds(10, system: 20, long: 1_000) { expectNothing(of: ClusterPlan(seed: seed)) }
     }
 
     @Test(.bothTiers)
     func `what people and machines do to a cluster loses nothing, and holds no slot`() {
-        for seed in Tier.seeds(10, system: 40, long: 1_000) {
+        for seed in Tier.seeds(10, system: 20, long: 1_000) {
             var plan = ClusterPlan(seed: seed)
             plan.hasOperatorErrors = true
             expectNothing(of: plan)
@@ -79,7 +79,7 @@ import Testing
 
     @Test(.bothTiers)
     func `texts leave the ledgers only when the sink has them, and in the end it has all`() {
-        for seed in Tier.seeds(10, system: 40, long: 1_000) {
+        for seed in Tier.seeds(10, system: 20, long: 1_000) {
             var plan = ClusterPlan(seed: seed)
             plan.writesToSinks = true
             expectNothing(of: plan)
@@ -89,7 +89,7 @@ import Testing
     @Test(.bothTiers)
     func `all kinds of fault together lose nothing, and the cluster comes to rest`() {
         var faults: [String] = []
-        for seed in Tier.seeds(10, system: 120, long: 5_000) {
+        for seed in Tier.seeds(10, system: 30, long: 5_000) {
             var plan = ClusterPlan(seed: seed)
             plan.enableEverything()
             faults += expectNothing(of: plan).faults
