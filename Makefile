@@ -20,7 +20,7 @@ BUILD_TESTS = $(STAGE) 'Build of the tests' $(QUICK) --product ocr-clusterPackag
 PACKAGE_GROUPS = $(addprefix packages-,build check test test-system bench bench-membership package test-package samples)
 
 .PHONY: help demo samples test test-system test-long fuzz check reference bench bench-membership build package test-package \
-    test-upgrade install clean toolchain $(PACKAGE_GROUPS)
+    test-upgrade install clean toolchain dependencies $(PACKAGE_GROUPS)
 # Package managers and builds take locks, and use all cores themselves.
 .NOTPARALLEL:
 .DEFAULT_GOAL := help
@@ -111,6 +111,9 @@ toolchain:
 	@[ -n "$(SWIFT)" ] || { \
 	    echo "Swift 6.2 or newer is needed and was neither found in PATH nor in /opt/swift/usr/bin." >&2; \
 	    echo "Get it from https://www.swift.org/install/linux/ and put its usr/bin into PATH." >&2; exit 1; }
+
+dependencies: toolchain
+	@$(QUICK) --resolve
 
 $(PACKAGE_GROUPS): packages-%:
 	@$(STAGE) 'Packages for $*' scripts/install-packages.sh $*

@@ -5,6 +5,7 @@
 #   release   .build/release
 #
 # Beside `node` it builds the folder `accelerate`. Warnings and errors pass through. VERBOSE=1 shows every line.
+# `quick --resolve` only fetches the dependencies.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 swift=${SWIFT:-swift}
@@ -72,6 +73,11 @@ condense() {
 # The compilers allocate much and briefly. Huge pages and larger caches save them about a fifth of their time.
 malloc=glibc.malloc
 export GLIBC_TUNABLES=$malloc.hugetlb=1:$malloc.top_pad=$((64 << 20)):$malloc.mmap_threshold=$((32 << 20)):$malloc.tcache_count=2000
+if [ "$*" = "quick --resolve" ]; then
+    # In the environment of the build, which can then use the compiled manifests.
+    env -u SHLVL SWIFT_DETERMINISTIC_HASHING=1 "$swift" package --scratch-path .build/quick resolve 2>&1 | condense
+    exit
+fi
 # SwiftPM passes some flags in the order of a set, and another order would rebuild their target.
 env -u SHLVL SWIFT_DETERMINISTIC_HASHING=1 "$swift" build "${flags[@]}" "${headers[@]}" "${@:2}" 2>&1 | condense
 if [[ ! " ${*:2} " =~ " --"(product|target)" " || " ${*:2} " =~ " --product "(node|ocr-clusterPackageTests)" " ]]; then

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Installs the system packages of a group that are missing: scripts/install-packages.sh GROUP
+# Installs the system packages of a group that are missing: scripts/install-packages.sh GROUP [--system-only]
 #
+# --system-only leaves out the tools that go into .build, which no compiler reads.
 # Debian and Ubuntu only; says what it installs. Where it may not install, it prints the command and exits with status 1.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
@@ -104,9 +105,10 @@ check_candidate() {
     if [[ $candidate == [0-9]* ]] && dpkg --compare-versions "$candidate" lt 11; then refuse_qpdf "${candidate%%-*}"; fi
 }
 needs_qpdf() { [[ " ${wanted[*]} " == *" libqpdf-dev "* ]]; }
-group=$1
+group=$1 option=${2:-}
 finish() {
     if needs_qpdf; then check_versions; fi
+    if [ "$option" = --system-only ]; then exit 0; fi
     if [ "$group" = check ]; then install_from_pypi linters; fi
     if [ "$group" = bench-membership ]; then unpack serf serf "its side is not measured"; fi
     if [ "$group" = test ] || [ "$group" = test-system ]; then install_from_pypi test-tools; fi
