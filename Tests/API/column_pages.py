@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import random
 
-from documents import pdf, tool
+from documents import pdf, png
 
 VOCABULARY = (  # noqa: SIM905
     "the council will meet again before winter and decide whether every street near our harbour needs new lamps since "
@@ -99,4 +99,4 @@ class ColumnPage:
 
     def scan(self) -> bytes:
         """The page as a PNG."""
-        return tool("pdftoppm", "-r", "250", "-gray", "-png", "-", given=self.document())
+        return png(self.document(), 250)

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import functools
 import io
 import json
+import struct
 import subprocess
 import unittest
 import zipfile
+import zlib
 from pathlib import Path
 from typing import Any, ClassVar
 
@@ -57,9 +60,28 @@ def typeset(word: str, page: str = "") -> bytes:
     )
 
 
+def png(document: bytes, dpi: int) -> bytes:
+    """A PDF of one page as an RGB PNG. `pdftoppm -png` would spend most of its time on compression."""
+    _, size, _, samples = tool("pdftoppm", "-r", str(dpi), "-", given=document).split(b"\n", 3)
+    width, height = map(int, size.split())
+    rows = b"".join(b"\0" + samples[start : start + 3 * width] for start in range(0, len(samples), 3 * width))
+    pixels_per_metre = int(dpi / 0.0254)
+    chunks = (
+        b"IHDR" + struct.pack(">IIBBBBB", width, height, 8, 2, 0, 0, 0),
+        b"pHYs" + struct.pack(">IIB", pixels_per_metre, pixels_per_metre, 1),
+        b"IDAT" + zlib.compress(rows, 1),
+        b"IEND",
+    )
+    return b"\x89PNG\r\n\x1a\n" + b"".join(
+        struct.pack(">I", len(chunk) - 4) + chunk + struct.pack(">I", zlib.crc32(chunk)) for chunk in chunks
+    )
+
+
+@functools.cache
 def image(word: str, kind: str = "-png", page: str = "") -> bytes:
     """`typeset` as an image of 800 by 200 pixels. `kind` is a flag of pdftoppm."""
-    return tool("pdftoppm", "-r", "200", kind, "-", given=typeset(word, page))
+    document = typeset(word, page)
+    return png(document, 200) if kind == "-png" else tool("pdftoppm", "-r", "200", kind, "-", given=document)
 
 
 def scanned(word: str, *more: bytes, catalog: str = "", page: str = "") -> bytes:

@@ -11,7 +11,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from api_nodes import NOTICE, SCAN, SCAN_WORD, WebServer
-from documents import WORDS, DocumentTest, archive, image, pdf, scanned, tool, words_in, words_of
+from documents import WORDS, DocumentTest, archive, image, pdf, png, scanned, tool, words_in, words_of
 
 METS = """<mets xmlns="http://www.loc.gov/METS/" xmlns:xlink="http://www.w3.org/1999/xlink"><fileSec>
 <fileGrp USE="THUMBS"><file ID="t1" MIMETYPE="image/png"><FLocat xlink:href="small.png"/></file></fileGrp>
@@ -28,7 +28,7 @@ def spread(left_degrees: float, right_degrees: float) -> bytes:
         cos, sin = math.cos(angle), math.sin(angle)
         lines = " ".join(f"(The register of the port lists the {word} and its owner) '" for word in WORDS)
         content += f"BT /F 10 Tf 14 TL {cos:f} {sin:f} {-sin:f} {cos:f} {left} 190 Tm {lines} ET "
-    return tool("pdftoppm", "-r", "200", "-gray", "-png", "-", given=pdf(content, size="576 216"))
+    return png(pdf(content, size="576 216"), 200)
 
 
 class BookTests(DocumentTest):
@@ -118,13 +118,13 @@ class BookTests(DocumentTest):
         self.assertEqual(server.paths, ["/two/full/full/0/default.jpg", "/three/full/max/0/default.jpg"])
 
     def test_further_image_formats_are_read(self) -> None:
-        png, grey = self.write("page.png", image("anchor")), self.write("page.pgm", image("anchor", "-gray"))
+        colour, grey = self.write("page.png", image("anchor")), self.write("page.pgm", image("anchor", "-gray"))
         header, _, samples = grey.read_bytes().partition(b"\n255\n")
         deep = b"".join((16 * sample).to_bytes(2, "big") for sample in samples)
         folder = self.write("in/twelve-bits.pgm", header + b"\n4095\n" + deep).parent
-        tool("cjxl", png, folder / "page.jxl")
-        tool("avifenc", "--speed", "10", png, folder / "page.avif")
-        tool("heif-enc", png, "-o", folder / "page.heic")
+        tool("cjxl", colour, folder / "page.jxl")
+        tool("avifenc", "--speed", "10", colour, folder / "page.avif")
+        tool("heif-enc", colour, "-o", folder / "page.heic")
         tool("c44", "-dpi", "200", grey, folder / "page.djvu")
         self.assertEqual([words_in(row["text"]) for row in self.rows(folder)], [["anchor"]] * 5)
         self.assertIn(SCAN_WORD, self.ocr("run", self.write("no-trailer.gif", SCAN[:-1])).stdout)

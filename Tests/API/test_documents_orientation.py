@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from documents import WORDS, DocumentTest, pdf, tool
+from documents import WORDS, DocumentTest, pdf, png
 
 HEAD = (
     "BT /F 11 Tf 14 TL 30 400 Td (The harbour office of the northern district keeps these) ' "
@@ -35,7 +35,7 @@ def prose() -> str:
 
 
 def page(body: str, matrix: str) -> bytes:
-    return tool("pdftoppm", "-r", "250", "-gray", "-png", "-", given=pdf(f"{HEAD} {matrix} cm {body}", size="360 420"))
+    return png(pdf(f"{HEAD} {matrix} cm {body}", size="360 420"), 250)
 
 
 class OrientationTest(DocumentTest):

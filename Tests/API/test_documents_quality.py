@@ -7,7 +7,7 @@ import json
 from pathlib import Path
 
 from api_nodes import ROOT
-from documents import DocumentTest, pdf, tool
+from documents import DocumentTest, pdf, png
 from test_documents_orientation import BODIES, page, prose
 
 TABLES = ROOT / "Tests/Fixtures/tables"
@@ -15,7 +15,7 @@ GROUND = "0.1 g 0 0 360 340 re f 0.85 g"
 
 
 def render(content: str, size: str = "360 340") -> bytes:
-    return tool("pdftoppm", "-r", "250", "-gray", "-png", "-", given=pdf(content, size=size))
+    return png(pdf(content, size=size), 250)
 
 
 class QualityTest(DocumentTest):

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any, ClassVar
 
 from api_nodes import BINARY, command, scratch
-from documents import DocumentTest, image, pdf, tool
+from documents import DocumentTest, image, pdf, png, tool
 
 REGISTER = [
     ["", "Name", "Regiment", "Died", ""],
@@ -37,7 +37,7 @@ TRUTH = "The register lists the {} today\nand nothing else of value\n"
 def blot() -> bytes:
     """A page with ink but no words, which goes to the fallback engine."""
     disc = "60 20 m 160 20 l 140 120 l 90 100 l f"
-    return tool("pdftoppm", "-r", "100", "-png", "-", given=pdf(disc, size="220 150"))
+    return png(pdf(disc, size="220 150"), 100)
 
 
 def parsed(content: bytes) -> list[list[str]]:
