@@ -12,6 +12,10 @@ system) export OCR_SYSTEM=1 ;;
 long) export OCR_LONG=1 ;;
 esac
 
+# The Python tools are installed without bytecode. If it could not be cached, every interpreter would compile them again.
+unset PYTHONDONTWRITEBYTECODE
+export PYTHONPYCACHEPREFIX=$PWD/.build/pycache
+
 # Ledgers sync at every commit, which is free in memory. Tests need 8 GiB there, and must be able to run programs from it.
 if [ -z "${TMPDIR-}${OCR_LONG-}" ] && findmnt -bno AVAIL,OPTIONS /dev/shm | awk '{ ok = $1 >= 8 * 2^30 && !/noexec/ } END { exit !ok }' &&
     awk '/^MemAvailable:/ { exit $2 < 12 * 2^20 }' /proc/meminfo; then
