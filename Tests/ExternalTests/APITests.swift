@@ -8,11 +8,19 @@ import Testing
     .waits,
     .enabled(if: FileManager.default.fileExists(atPath: APIModules.python), "run scripts/install-packages.sh test"))
 struct APITests {
-    @Test(arguments: try APIModules.names(of: .http))
-    func `the HTTP API`(module: String) throws { try APIModules.run(module) }
+    // The cases of one test run in sequence. As one test, either group would still be running after all others had finished.
 
-    @Test(arguments: try APIModules.names(of: .documents))
-    func `commands on documents`(module: String) throws { try APIModules.run(module) }
+    @Test(arguments: try APIModules.names(of: .http, half: 0))
+    func `the HTTP API, part 1`(module: String) throws { try APIModules.run(module) }
+
+    @Test(arguments: try APIModules.names(of: .http, half: 1))
+    func `the HTTP API, part 2`(module: String) throws { try APIModules.run(module) }
+
+    @Test(arguments: try APIModules.names(of: .documents, half: 0))
+    func `commands on documents, part 1`(module: String) throws { try APIModules.run(module) }
+
+    @Test(arguments: try APIModules.names(of: .documents, half: 1))
+    func `commands on documents, part 2`(module: String) throws { try APIModules.run(module) }
 
     @Test(arguments: try APIModules.names(of: .accelerate))
     func `accelerate`(module: String) throws { try APIModules.runWithAccelerator(module) }
@@ -33,6 +41,12 @@ enum APIModules {
         return try ExternalSuite.modules(in: folder).filter { name in
             group == prefixes.first { name.hasPrefix($0.text) }?.group ?? .documents
         }
+    }
+
+    /// Every second module of a group, starting at index `half`.
+    static func names(of group: Self, half: Int) throws -> [String] {
+        let all: [String] = try names(of: group)
+        return stride(from: half, to: all.count, by: 2).map { all[$0] }
     }
 
     /// A plain `swift test` has not built the accelerator.
