@@ -37,10 +37,14 @@ ENVIRONMENT = {
 def until(what: str, condition: Callable[[], object]) -> None:
     """Polls a condition of other processes."""
     deadline = time.monotonic() + LIMIT_SECONDS
-    while not condition():
-        if time.monotonic() > deadline:
+    while True:
+        start = time.monotonic()
+        if condition():
+            return
+        if start > deadline:
             raise AssertionError(f"never happened: {what}")
-        time.sleep(0.05)
+        # A condition that runs a command must leave most of the CPU time to the processes that it waits for.
+        time.sleep(min(max(0.05, 4 * (time.monotonic() - start)), 1))
 
 
 def free_port() -> int:
