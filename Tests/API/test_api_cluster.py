@@ -102,8 +102,8 @@ class Cluster(APITest):
         second = Node(folder / "n2", self.addCleanup, seed=first)
         until("the cluster has formed", lambda: second.call("GET", "/v1/batches/b").ok)
 
-        drain = command("drain", "--server", first.url, "--allow-fewer-replicas", cwd=folder)
-        self.assertEqual(drain.returncode, 0, drain.stderr)
+        drain = command("drain", "--server", first.url, "--allow-fewer-replicas", "--deadline", "4m", cwd=folder)
+        self.assertEqual(drain.returncode, 0, drain.stdout + drain.stderr)
         self.assertIn("safe to terminate", drain.stdout)
         self.assertEqual(first.process.wait(LIMIT_SECONDS), 0)
         second.run("resume", "--cluster")

@@ -125,7 +125,7 @@ class Verdicts(DocumentTest, APITest):
         until("the text is delivered", lambda: list(sink.glob("b/*.jsonl.zst")))
         second = Node(scratch(self.addCleanup) / "second", self.addCleanup, seed=first)
         until("they are a cluster", lambda: second.is_settled(2))
-        second.run("drain", "first", "--allow-fewer-replicas")
+        second.run("drain", "first", "--allow-fewer-replicas", "--deadline", "4m")
         blocker.unlink()
         second.run("wait")
         self.assertEqual([words_of(file) for file in sink.glob("b/pdf/**/*.pdf")], [["anchor"]])
