@@ -83,7 +83,8 @@ struct CorpusTests {
 
 @Suite("Hostile files", .serialized, .computes)
 struct HostileFileTests {
-    @Test("each end as they should", arguments: Samples.hostileCorpora)
+    /// NodeTests runs the real files in every `make test`.
+    @Test("each end as they should", arguments: Tier.isLong ? Samples.hostileCorpora : [Samples.hostile])
     func all(directory: URL) throws {
         let recogniser = Recogniser(tessdata: try #require(Samples.tessdata))
         let good = try Samples.fixture("eng_simple.gif")
