@@ -62,10 +62,10 @@ import Testing
     func `GCP and Azure see the header that they demand`(cloud: Cloud, kind: FakeMetadata.Kind) async throws {
         let metadata = FakeMetadata(kind)
         let fake = try await FakeService(metadata.answer)
-        let question = MetadataQuestion.allCases.first { $0.cloud == cloud } ?? .preempted
+        let question = MetadataRequest.allCases.first { $0.cloud == cloud } ?? .preempted
         metadata.set(String(question.path.prefix { $0 != "?" }), "FALSE")
         let answer = try await MetadataService(Self.endpoint(cloud, fake)).ask(question)
-        #expect(answer == MetadataAnswer(status: 200, "FALSE"))
+        #expect(answer == MetadataResponse(status: 200, "FALSE"))
         #expect(fake.requests.map(\.target) == [question.path])
     }
 

@@ -18,11 +18,11 @@ private struct Reading {
     static func instant(_ seconds: Int64) -> Instant { Instant(nanoseconds: (3_600 + seconds) * 1_000_000_000) }
 
     /// One round; what is not answered is 404.
-    mutating func take(_ answers: [MetadataQuestion: MetadataAnswer], clockError: Int64 = 0) -> [NoticeChange] {
+    mutating func take(_ answers: [MetadataRequest: MetadataResponse], clockError: Int64 = 0) -> [NoticeChange] {
         let all = reader.questions.map { question in
             (
                 question,
-                Result<MetadataAnswer, MetadataError>.success(answers[question] ?? MetadataAnswer(status: 404, ""))
+                Result<MetadataResponse, MetadataError>.success(answers[question] ?? MetadataResponse(status: 404, ""))
             )
         }
         let wall = WallTime(seconds: Self.noon + seconds + clockError)
@@ -36,7 +36,7 @@ private struct Reading {
     }
 }
 
-private func ok(_ text: String) -> MetadataAnswer { MetadataAnswer(status: 200, text) }
+private func ok(_ text: String) -> MetadataResponse { MetadataResponse(status: 200, text) }
 
 extension [NoticeChange] {
     /// The only change, an end: its reason and the seconds after noon at which the machine is gone.
@@ -105,7 +105,7 @@ extension [NoticeChange] {
     }
 
     @Test func `a machine that will sleep stays, takes nothing from others, and does again when it has woken`() {
-        let answers: [MetadataQuestion: MetadataAnswer] = [
+        let answers: [MetadataRequest: MetadataResponse] = [
             .spotAction: ok(#"{"action":"hibernate","time":"2023-11-15T12:00:05Z"}"#),
             .rebalance: ok(#"{"noticeTime":"2023-11-15T11:59:00Z"}"#),
         ]
@@ -170,7 +170,7 @@ extension [NoticeChange] {
     @Test func `a service that fails for one page is still heard on the others`() throws {
         var reading = Reading(.ec2)
         let changes = reading.take([
-            .spotAction: MetadataAnswer(status: 500, ""), .lifecycleState: ok("Terminated"),
+            .spotAction: MetadataResponse(status: 500, ""), .lifecycleState: ok("Terminated"),
         ])
         #expect(changes.count == 2)
         #expect(
@@ -181,7 +181,7 @@ extension [NoticeChange] {
 }
 
 @Suite(.computes) struct GCPNoticeTests {
-    private static let quiet: [MetadataQuestion: MetadataAnswer] = [
+    private static let quiet: [MetadataRequest: MetadataResponse] = [
         .preempted: ok("FALSE"), .maintenanceEvent: ok("NONE"),
     ]
 
@@ -208,7 +208,7 @@ extension [NoticeChange] {
         #expect(reading.take([.preempted: ok("FALSE"), .maintenanceEvent: ok("MIGRATE_ON_HOST_MAINTENANCE")]).isEmpty)
         let answers =
             [.preempted: ok("FALSE"), .maintenanceEvent: ok("TERMINATE_ON_HOST_MAINTENANCE")]
-            as [MetadataQuestion: MetadataAnswer]
+            as [MetadataRequest: MetadataResponse]
         reading.seconds = 1
         #expect(try #require(reading.take(answers).end) == ("GCP host maintenance at 12:01:00", 60))
     }
@@ -222,7 +222,7 @@ extension [NoticeChange] {
 }
 
 @Suite(.computes) struct AzureNoticeTests {
-    private static func events(_ events: String...) -> MetadataAnswer {
+    private static func events(_ events: String...) -> MetadataResponse {
         ok(#"{"DocumentIncarnation": 2, "Events": [\#(events.joined(separator: ","))]}"#)
     }
 
@@ -237,7 +237,7 @@ extension [NoticeChange] {
         """
     }
 
-    private func take(_ reading: inout Reading, _ events: MetadataAnswer) -> [NoticeChange] {
+    private func take(_ reading: inout Reading, _ events: MetadataResponse) -> [NoticeChange] {
         reading.take([.ownName: ok("OCR-7"), .scheduledEvents: events])
     }
 

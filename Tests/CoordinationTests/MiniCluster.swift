@@ -108,7 +108,7 @@ final class MiniCluster {
         try member.core.finishStep(at: now, ledger: member.ledger, into: &effects)
         if member.core.configuration.isReadOnly {
             member.ledger.rollback()
-            effects = effects.filter(\.isWithoutCommit)
+            effects = effects.filter(\.isSafeWithoutCommit)
         } else {
             try member.ledger.commit()
         }

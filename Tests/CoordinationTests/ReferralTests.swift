@@ -49,7 +49,7 @@ import Testing
         let cluster = try busyCluster(3, maximumFailures: attempts)
         let degraded = cluster.members[0]
         let number = try submit(1, of: degraded, in: cluster)[0]
-        #expect(degraded.running.first?.assignment.hasSecondChance == true)
+        #expect(degraded.running.first?.assignment.canRetryElsewhere == true)
         #expect(try work(cluster, failing: code, on: [degraded]) == [degraded.id])
         #expect(try cluster.record(number, at: degraded)?.outcome == .done)
     }

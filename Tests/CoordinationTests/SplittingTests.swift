@@ -39,7 +39,7 @@ struct SplittingTests {
             #expect(specification == parent.specification && record.outcome == .pending)
         }
         #expect(try world.record(1)?.outcome == .pending)
-        try world.end(0, .recognisedInPart(World.result(), pageCount: Self.pageCount))
+        try world.end(0, .recognisedFirstPart(World.result(), pageCount: Self.pageCount))
         #expect(try world.record(1)?.outcome == .done)
         #expect(try world.counts().total == 5)
         // No reply of the core's own submission reaches a client.
@@ -51,7 +51,7 @@ struct SplittingTests {
         var world = try World(slots: 1)
         try world.open()
         try world.submit([1])
-        try world.end(0, .recognisedInPart(World.result(), pageCount: Self.pageCount))
+        try world.end(0, .recognisedFirstPart(World.result(), pageCount: Self.pageCount))
         #expect(try world.record(1)?.outcome == .done)
         #expect(try records(keys(of: 1, world.coordinator), world.ledger).count == 4)
     }
@@ -68,7 +68,7 @@ struct SplittingTests {
             try world.end(
                 0,
                 isParent
-                    ? .recognisedInPart(World.result(), pageCount: Self.pageCount) : .recognised(World.result()))
+                    ? .recognisedFirstPart(World.result(), pageCount: Self.pageCount) : .recognised(World.result()))
         }
         let counts = try world.counts()
         #expect(counts.total == 5 && counts.done == 5)
@@ -82,7 +82,7 @@ struct SplittingTests {
         let (slot, parent) = world.running[0]
         try world.step(
             .counted(parent, pageCount: Self.pageCount),
-            .finished(slot, parent, .recognisedInPart(World.result(), pageCount: Self.pageCount)), commit: false)
+            .finished(slot, parent, .recognisedFirstPart(World.result(), pageCount: Self.pageCount)), commit: false)
         #expect(try world.record(1)?.outcome == .pending)
         #expect(try world.counts().total == 1)
     }
@@ -109,7 +109,7 @@ struct SplittingTests {
                 try world.end(
                     0,
                     isParent
-                        ? .recognisedInPart(World.result(), pageCount: Self.pageCount) : .recognised(World.result()))
+                        ? .recognisedFirstPart(World.result(), pageCount: Self.pageCount) : .recognised(World.result()))
             }
         }
         try finish()
@@ -129,7 +129,7 @@ struct SplittingTests {
             try world.end(
                 0,
                 isParent && PageSplit.isSplit(pageCount: pageCount)
-                    ? .recognisedInPart(World.result(), pageCount: pageCount) : .recognised(World.result()))
+                    ? .recognisedFirstPart(World.result(), pageCount: pageCount) : .recognised(World.result()))
             // Parts beyond the end are looked for in several steps.
             for _ in 0..<10 { try world.step() }
         }
@@ -221,7 +221,7 @@ struct SplittingTests {
         try world.open()
         try world.submit([1])
         try world.step(.removeBatch(world.request(), World.batch.name))
-        try world.end(0, .recognisedInPart(World.result(), pageCount: Self.pageCount))
+        try world.end(0, .recognisedFirstPart(World.result(), pageCount: Self.pageCount))
         #expect(try world.counts().total == 0)
         #expect(world.coordinator.busySlots == 0)
     }
@@ -247,7 +247,7 @@ struct SplittingTests {
         }
     }
 
-    private static let inPart = WorkOutcome.recognisedInPart(
+    private static let inPart = WorkOutcome.recognisedFirstPart(
         StoredResult(digest: Bits128(high: 3, low: 1), body: [1]), pageCount: pageCount)
 
     @Test("is not done before the primaries of its parts have said that they have them")

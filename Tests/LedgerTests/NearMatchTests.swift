@@ -50,7 +50,7 @@ struct NearMatchTests {
         ])
         let all: [String] = ["/1 2 0", "/1 1 1", "/2 1 2", "/3 1 3"]
         for limit in 1...5 {
-            let found: SearchFindings = try index.search("Hammersmith~", batch: nil, limit: limit)
+            let found: SearchResults = try index.search("Hammersmith~", batch: nil, limit: limit)
             let hits: [String] = found.hits.map { "\($0.record.specification.source.text) \($0.page) \($0.distance)" }
             #expect(hits == Array(all.prefix(limit)) && found.gaps == [])
         }
@@ -67,7 +67,7 @@ struct NearMatchTests {
         let (_, index) = try index(of: [variants.joined(separator: " "), "mmmmmmmm"])
         #expect(try index.search("mmmmmmmm~", batch: nil, limit: 10).gaps == [])
         let query: String = "mmmmmmmm~" + String(repeating: " OR other~", count: 7)
-        let found: SearchFindings = try index.search(query, batch: nil, limit: 10)
+        let found: SearchResults = try index.search(query, batch: nil, limit: 10)
         #expect(found.hits.count == 2 && found.gaps.count == 1 && found.gaps[0].contains("more than 256 similar words"))
         // The exact hit fills this one.
         #expect(try index.search(query, batch: nil, limit: 1).gaps == [])
@@ -93,12 +93,12 @@ struct NearMatchTests {
         try fixture.makeFormerIndex(ledger, version)
         try fixture.makeFormerIndex(ledger, .words, name: "search-next")
         let index = try fixture.open(ledger)
-        let early: SearchFindings = try index.search("Isaac~", batch: nil, limit: 10)
+        let early: SearchResults = try index.search("Isaac~", batch: nil, limit: 10)
         #expect(early.hits.count == 1 && early.gaps.count == 1)
         #expect(try index.missingCount(upTo: 2) == 0 && index.missingCount(upTo: 2, forNearMatches: true) == 2)
         try fixture.catchUp(index)
         #expect(try index.missingCount(upTo: 2, forNearMatches: true) == 0)
-        let late: SearchFindings = try index.search("Isaac~", batch: nil, limit: 10)
+        let late: SearchResults = try index.search("Isaac~", batch: nil, limit: 10)
         #expect(late.hits.count == 2 && late.gaps == [])
     }
 }

@@ -42,15 +42,15 @@ import Testing
         var driver = Driver(among: 4)
         driver.give(.leaveForRestart)
         let told = try #require(driver.sent.first?.packet.updates.first)
-        #expect(told.isOwnVerdict && told.isConsistent && told.facts == nil)
+        #expect(told.isRestartAnnouncement && told.isConsistent && told.facts == nil)
         let reply = driver.give(.exchangeRequested(StreamID(3), Make.state(from: 2, members: nil)))
         guard case .replyToExchange(_, .state(let state))? = reply.first else {
             Issue.record("no answer")
             return
         }
-        #expect(state.sender.isOwnVerdict && state.sender.isConsistent && state.sender.facts == Make.facts(1))
+        #expect(state.sender.isRestartAnnouncement && state.sender.isConsistent && state.sender.facts == Make.facts(1))
         #expect(state.members?.allSatisfy(\.isConsistent) == true)
-        #expect(state.members?.first { $0.identity.id == Make.id(1) }?.isOwnVerdict == true)
+        #expect(state.members?.first { $0.identity.id == Make.id(1) }?.isRestartAnnouncement == true)
     }
 
     @Test func `it refutes nothing any more`() {
@@ -95,13 +95,13 @@ import Testing
         driver.hear(ownVerdict(4))
         driver.run(for: .milliseconds(200))
         let packets = driver.sent.filter { $0.to != Make.endpoint(4) }.map(\.packet)
-        #expect(try #require(packets.first?.updates.first).isOwnVerdict)
+        #expect(try #require(packets.first?.updates.first).isRestartAnnouncement)
         let reply = driver.give(.exchangeRequested(StreamID(3), Make.state(from: 2, members: nil)))
         guard case .replyToExchange(_, .state(let state))? = reply.first else {
             Issue.record("no answer")
             return
         }
-        #expect(state.members?.first { $0.identity.id == Make.id(4) }?.isOwnVerdict == true)
+        #expect(state.members?.first { $0.identity.id == Make.id(4) }?.isRestartAnnouncement == true)
     }
 
     @Test func `the word of another process or of an earlier incarnation or boot is not believed`() {

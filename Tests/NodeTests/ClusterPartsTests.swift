@@ -110,7 +110,7 @@ import Wire
 @Suite(.computes) struct StreamTests {
     @Test func `a conduit keeps the order, makes a fast maker wait, and hands its error over at the end`() async throws
     {
-        let conduit = Conduit<Int>(limit: 2)
+        let conduit = BoundedChannel<Int>(limit: 2)
         let made = Tally()
         let maker = Task {
             for value in 0..<100 {
@@ -134,7 +134,7 @@ import Wire
     }
 
     @Test func `a maker whose taker has gone is told`() async {
-        let conduit = Conduit<Int>(limit: 1)
+        let conduit = BoundedChannel<Int>(limit: 1)
         let maker = Task { while true { try await conduit.send(1) } }
         _ = try? await conduit.next()
         conduit.close()
@@ -149,7 +149,7 @@ import Wire
     }
 
     private func stream(_ name: String, _ rows: [Ocr_V1_ExportRow]) async throws -> ExportStream {
-        let stream = ExportStream(name: name, rows: Conduit(limit: rows.count + 1))
+        let stream = ExportStream(name: name, rows: BoundedChannel(limit: rows.count + 1))
         for row in rows { try await stream.rows.send(row) }
         stream.rows.finish(.success(()))
         return stream
@@ -187,8 +187,8 @@ import Wire
 
     /// Answers deliveries when the test says so.
     private final class Wire: Sendable {
-        let deliveries = Conduit<[CoordinationMessage]>(limit: 1_000)
-        let answers = Conduit<PeerSender.Answer>(limit: 1_000)
+        let deliveries = BoundedChannel<[CoordinationMessage]>(limit: 1_000)
+        let answers = BoundedChannel<PeerSender.Answer>(limit: 1_000)
 
         func deliver(_ messages: [CoordinationMessage]) async -> PeerSender.Answer {
             do {
@@ -229,7 +229,7 @@ import Wire
         let post = PeerSender { messages, _ in await wire.deliver(messages) }
         post.post([.catalogueDigest(0)], to: peer)
         _ = try await wire.deliveries.next()
-        let count = Limits.postMessageCount + 10
+        let count = Limits.sendQueueMessageCount + 10
         for number in 1...count { post.post([.catalogueDigest(UInt64(number))], to: peer) }
         #expect(post.counts.dropped == 10)
         try await wire.answers.send(.taken)

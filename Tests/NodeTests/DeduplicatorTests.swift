@@ -83,7 +83,7 @@ import Wire
     private static func take(_ number: UInt64, _ image: UInt8, _ deduplicator: Deduplicator) -> Deduplicator.Answer {
         let job = assignment(number)
         deduplicator.expect(job)
-        deduplicator.lookUp(for: content(image), job, cancellation: SourceCancellation())
+        deduplicator.lookup(for: content(image), job, cancellation: SourceCancellation())
         return deduplicator.answer(job)
     }
 
@@ -122,7 +122,7 @@ import Wire
         try Self.finish(1, 7, deduplicator)
         let again = Self.assignment(2, epoch: 1)
         deduplicator.expect(again)
-        deduplicator.lookUp(for: Self.content(7), again, cancellation: SourceCancellation())
+        deduplicator.lookup(for: Self.content(7), again, cancellation: SourceCancellation())
         #expect(deduplicator.answer(again) == .recognise)
         // Nor is a job given its own result.
         #expect(Self.take(1, 7, deduplicator) == .recognise)
@@ -255,7 +255,7 @@ import Wire
     @Test func `a copy has no readings that another job has paid for`() throws {
         var result = Self.result(7)
         let reading = FallbackReading(reader: "qwen", otherText: "other", costMicros: 2_000, milliseconds: 3_100)
-        result.pages[0].notes.secondReading = reading
+        result.pages[0].notes.fallbackReading = reading
         result.pages[0].notes.otherReadings = [reading]
         let known = KnownResult(
             job: Self.key(1), pages: .all, language: Self.language, recordDigest: nil,

@@ -81,7 +81,7 @@ import WorkerPool
             key: JobKey(Bits128(high: 1, low: 2)), epoch: 0, attempt: 1,
             specification: JobSpecification(
                 batch: BatchID(name: "b"), source: SourceReference(path: image), language: "deu"), profile: .standard)
-        let cases = EngineCases(dataDirectory: node.dataDirectory)
+        let cases = EngineMismatchStore(dataDirectory: node.dataDirectory)
         #expect(cases.reason == nil)
         try cases.keep(assignment, image: descriptor, engine: "fast (AVX2)", detail: "result 1 instead of 2")
         let reason = try #require(cases.reason)

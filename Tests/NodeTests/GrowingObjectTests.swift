@@ -19,7 +19,7 @@ import Testing
         let s3 = S3Client(
             client, addressing: S3Addressing(endpoint: StoreURL(moto.address)),
             credentials: StaticCredentials(credentials))
-        let object = GrowingObject(s3, S3Location(bucket: "out", key: Array("grown".utf8)))
+        let object = StreamingUpload(s3, S3Location(bucket: "out", key: Array("grown".utf8)))
         let part = (0..<object.partByteCount).map { UInt8(truncatingIfNeeded: $0 &* 31 &+ $0 >> 9) }
         for _ in 0..<2 { try await object.append(part) }
         try await object.finish([1, 2, 3])
@@ -29,7 +29,7 @@ import Testing
         #expect(moto.requests.count { $0.contains("partNumber=") } == 3)
 
         let location = S3Location(bucket: "out", key: Array("left".utf8))
-        let left = GrowingObject(s3, location)
+        let left = StreamingUpload(s3, location)
         try await left.append(part)
         #expect(try await s3.openUploads(location).count == 1)
         #expect(try await s3.openUploads(S3Location(bucket: "out", key: Array("lef".utf8))).isEmpty)

@@ -22,7 +22,7 @@ import Wire
             makeServer: { endpoint throws(TransportFailure) in
                 try PeerServer(
                     endpoint: endpoint, node: NodeID(Bits128(high: 1, low: 1)), keyring: Keyring(.random()),
-                    answers: PeerAnswers())
+                    answers: PeerHandlers())
             })
         await opened.server.stop()
         #expect(opened.bound.port == tried.last)

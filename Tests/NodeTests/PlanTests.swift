@@ -58,7 +58,7 @@ import Testing
     @Test func `a fallback engine is foretold its pages, hours and dollars of the whole, at its own speed`() {
         var page = PageResult(
             text: "", confidence: nil, wordCount: 0, width: 9, height: 9, dpi: 300, rotationDegrees: 0, isBlank: false)
-        page.notes.secondReading = FallbackReading(
+        page.notes.fallbackReading = FallbackReading(
             reader: "qwen", isKept: true, costMicros: 500_000, milliseconds: 9_000)
         // A part of a file that has four times as many pages.
         let read = PlanMeasurement(seconds: 2, confidence: 60, secondReadings: PlanReadings([page], part: 4))

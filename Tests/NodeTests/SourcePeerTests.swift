@@ -48,8 +48,8 @@ import Wire
     }
 
     /// Those of a node that knows of files only.
-    private static func handlers(_ files: SourcePeerAnswers) -> PeerAnswers {
-        var answers = PeerAnswers()
+    private static func handlers(_ files: SourcePeerAnswers) -> PeerHandlers {
+        var answers = PeerHandlers()
         answers.stream(PeerMethod.ReadSource.self) { request, _, send in
             try await files.readSource(request, send: send)
         }

@@ -58,7 +58,7 @@ struct UploadTests {
         let s3 = client(service)
         try await s3.put(Self.location, Array("whole".utf8))
         try await s3.put(Self.location, [])
-        let object = GrowingObject(s3, Self.location)
+        let object = StreamingUpload(s3, Self.location)
         try await object.append(Array("part".utf8))
         try await object.finish(Array("rest".utf8))
         #expect(service.requests.count { $0.method == "PUT" } == 4)
@@ -79,7 +79,7 @@ struct UploadTests {
     @Test("has parts of one size, however many")
     func parts() async throws {
         let service = try await store { _ in FakeAnswer(200, Self.made) }
-        let object = GrowingObject(client(service), Self.location)
+        let object = StreamingUpload(client(service), Self.location)
         let size = object.partByteCount
         // More than 10,000 parts no store takes; an export may have 150 GiB.
         #expect(size * 10_000 >= 150 << 30 && size >= 5 << 20)
@@ -96,7 +96,7 @@ struct UploadTests {
                 ? FakeAnswer(200, "  \n<?xml version=\"1.0\"?><Error><Code>InternalError</Code></Error>")
                 : FakeAnswer(200, Self.made)
         }
-        let object = GrowingObject(client(service), Self.location)
+        let object = StreamingUpload(client(service), Self.location)
         try await object.append(Array("part".utf8))
         try await object.finish([])
         #expect(service.requests.map(\.method) == ["POST", "PUT", "POST", "POST"])
@@ -111,7 +111,7 @@ struct UploadTests {
             number == 1
                 ? FakeAnswer(manner: .closed) : FakeAnswer(404, "<Error><Code>NoSuchUpload</Code></Error>")
         }
-        let object = GrowingObject(client(service), Self.location)
+        let object = StreamingUpload(client(service), Self.location)
         try await object.append(parts[0])
         do {
             try await object.finish(parts[1])

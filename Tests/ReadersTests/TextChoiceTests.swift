@@ -5,8 +5,8 @@ import TestHarness
 import Testing
 
 @Suite(.computes) struct TextChoiceTests {
-    private static func words(_ text: String, _ confidence: Float) -> [FirstWord] {
-        text.split(separator: " ").map { FirstWord(text: String($0), confidence: confidence) }
+    private static func words(_ text: String, _ confidence: Float) -> [FirstPassWord] {
+        text.split(separator: " ").map { FirstPassWord(text: String($0), confidence: confidence) }
     }
 
     @Test func `a page is low-confidence by the confidence of its letters, not of its words`() {

@@ -117,7 +117,8 @@ import Wire
 
     @Test func `who has read a page besides Tesseract is told, and what all of them cost`() throws {
         var record = Self.records[0]
-        record.result?.pages[0].notes.secondReading = FallbackReading(reader: "paddle", isKept: true, milliseconds: 900)
+        record.result?.pages[0].notes.fallbackReading = FallbackReading(
+            reader: "paddle", isKept: true, milliseconds: 900)
         record.result?.pages[0].notes.otherReadings = [
             FallbackReading(reader: "qwen", costMicros: 2_000, milliseconds: 3_100)
         ]

@@ -53,15 +53,16 @@ import Wire
             records[index].result?.pages[0].notes = PageNotes(
                 damage: "a \"row\"", hasUnreadInk: true,
                 enhancement: PageEnhancement(scale: 2, readings: 3, droppedLines: 1),
-                secondReading: FallbackReading(reader: "qwen", isKept: true, costMicros: 2_500, milliseconds: 4_200))
+                fallbackReading: FallbackReading(reader: "qwen", isKept: true, costMicros: 2_500, milliseconds: 4_200))
         }
         // Unread ink on a page without words, and above on one with some.
         records[4].result?.pages[0].isBlank = true
         records[4].result?.pages[0].wordCount = 0
         records[4].result?.pages[0].confidence = nil
-        records[2].result?.pages[1].notes.secondReading = FallbackReading(reader: "qwen", problem: "refused: I'm sorry")
+        records[2].result?.pages[1].notes.fallbackReading = FallbackReading(
+            reader: "qwen", problem: "refused: I'm sorry")
         for index in [2, 5] {
-            records[index].result?.pages[0].notes.secondReading = FallbackReading(
+            records[index].result?.pages[0].notes.fallbackReading = FallbackReading(
                 reader: "paddle", isKept: true, milliseconds: 900)
             records[index].result?.pages[0].notes.otherReadings = [
                 FallbackReading(reader: "qwen", costMicros: 2_000, milliseconds: 3_100),

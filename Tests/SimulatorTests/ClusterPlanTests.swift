@@ -94,10 +94,10 @@ import Testing
             plan.enableEverything()
             faults += expectNothing(of: plan).faults
         }
-        #expect(ClusterPlan.Fault.ofStores.contains { kind in faults.contains { $0.contains(kind.rawValue) } })
+        #expect(ClusterPlan.Fault.storeFaults.contains { kind in faults.contains { $0.contains(kind.rawValue) } })
     }
 
-    @Test(arguments: ClusterPlan.Fault.ofStores)
+    @Test(arguments: ClusterPlan.Fault.storeFaults)
     func `every result and PDF is delivered in spite of a faulty store`(_ fault: ClusterPlan.Fault) {
         for seed in 1...(Tier.isLong ? 300 : 2) as ClosedRange<UInt64> {
             var plan = ClusterPlan(seed: seed)

@@ -78,7 +78,7 @@ import Testing
     func `two degraded nodes cost little more than their own slots`() throws {
         let healthy = try measure(.even(nodes: 8, slots: 1, jobs: 3_000))
         let degraded = try measure(.degraded(nodes: 10, slots: 1, jobs: 3_000, count: 2))
-        #expect(healthy.hasEnded && degraded.hasEnded && degraded.pendingLeft == 0 && degraded.copiesOff == 0)
+        #expect(healthy.hasEnded && degraded.hasEnded && degraded.pendingLeft == 0 && degraded.misplacedCopyCount == 0)
         #expect(degraded.passedOver == 2 && degraded.evictions == 0)
         #expect(degraded.makespan.inSeconds <= healthy.makespan.inSeconds * ScaleMetrics.degradedRatioTarget)
     }

@@ -10,13 +10,13 @@ import Testing
 @Suite(.computes) struct NodeHealthTests {
     private struct Fleet {
         let ids: [NodeID]
-        var signs: [VitalSigns]
+        var signs: [HealthObservations]
         private var cores: [NodeHealth]
         private var now = Instant.origin
 
         init(_ count: Int) {
             ids = (0..<count).map { NodeID(Bits128(high: 1, low: UInt64($0))) }
-            signs = ids.map { _ in VitalSigns() }
+            signs = ids.map { _ in HealthObservations() }
             cores = ids.map { NodeHealth(node: $0) }
         }
 
@@ -117,7 +117,7 @@ import Testing
 
     @Test func `a long step on a starved node is no stall, but one that never ends is`() {
         var fleet = Fleet(5)
-        fleet.signs[0] = VitalSigns(runningStep: 1, isStarved: true)
+        fleet.signs[0] = HealthObservations(runningStep: 1, isStarved: true)
         fleet.run(reviews: 100)
         #expect(fleet.aside.isEmpty)
         fleet.run(reviews: 30)

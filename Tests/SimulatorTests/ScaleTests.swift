@@ -19,7 +19,7 @@ import Testing
         var plan = plan
         plan.meanJob = .milliseconds(1_850)
         let metrics = try ScaleWorld(plan: plan).run()
-        #expect(metrics.hasEnded && metrics.pendingLeft == 0 && metrics.copiesOff == 0)
+        #expect(metrics.hasEnded && metrics.pendingLeft == 0 && metrics.misplacedCopyCount == 0)
         #expect(metrics.busyShare >= ScaleMetrics.busyTarget)
         #expect(metrics.duplicateShare <= ScaleMetrics.duplicateTarget)
         // A short run: it is held against a queue without delays, and a few seconds for the last to find each other; they
@@ -42,7 +42,7 @@ import Testing
         let metrics = try ScaleWorld(
             plan: .replaced(nodes: Self.nodes, slots: Self.slots, jobs: Self.jobs, count: 4)
         ).run()
-        #expect(metrics.hasEnded && metrics.pendingLeft == 0 && metrics.copiesOff == 0)
+        #expect(metrics.hasEnded && metrics.pendingLeft == 0 && metrics.misplacedCopyCount == 0)
         #expect(metrics.replaced == 4 && metrics.cutOff == 0)
     }
 

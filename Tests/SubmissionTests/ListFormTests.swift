@@ -191,7 +191,7 @@ import Testing
             }
         }
         // A lone backslash is not the root of the disk.
-        #expect(WrittenName.otherForms(of: Array("\\".utf8)).isEmpty)
+        #expect(ListedName.otherForms(of: Array("\\".utf8)).isEmpty)
     }
 
     @Test func `a name that leads nowhere says why, and a table on standard input is none of names`() throws {

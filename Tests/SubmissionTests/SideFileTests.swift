@@ -20,7 +20,7 @@ import Testing
         _ = DirectoryWalk.walk(scratch.full("d")) { item in
             switch item {
             case .file(let path, _): found.append(String(decoding: RawPath.name(of: path), as: UTF8.self))
-            case .skipped(let path, let reason): counted.append(LeftOut.ending(of: path, reason: reason) ?? reason)
+            case .skipped(let path, let reason): counted.append(SkipReason.ending(of: path, reason: reason) ?? reason)
             case .unreadable(_, let reason, _): Issue.record("\(reason)")
             }
             return true

@@ -115,7 +115,7 @@ import Testing
         ("Sources/Interfaces/Operations/Wait/BatchState.swift", "Task.sleep", "bounds a long poll"),
         ("Sources/Network/CloudMetadata/NoticeWatch.swift", "Task.sleep", "rate of looks at the metadata service"),
         (
-            "Sources/Network/CloudMetadata/WholeExchange.swift", "Task.sleep",
+            "Sources/Network/CloudMetadata/BufferedExchange.swift", "Task.sleep",
             "bounds a request from its start to its last byte"
         ),
         ("Sources/Network/ObjectStorage/HTTP/RetryPolicy.swift", "Task.sleep", "pause before a store is asked again"),

@@ -32,8 +32,8 @@ struct Work: Sendable {
 
 extension EchoHandler {
     /// All calls, as a server takes them.
-    var answers: PeerAnswers {
-        var answers = PeerAnswers()
+    var answers: PeerHandlers {
+        var answers = PeerHandlers()
         var busy = Ocr_V1_DeliverResponse()
         busy.busy = true
         answers.answer(PeerMethod.Exchange.self) { await self.exchange($0, peer: $1) }
@@ -43,7 +43,7 @@ extension EchoHandler {
         answers.answer(PeerMethod.Deliver.self, busy: busy) { try await self.deliver($0, peer: $1) }
         answers.receive(PeerMethod.DeliverStream.self, isOpenEnded: true) { try await self.deliver($0, peer: $1) }
         answers.answer(PeerMethod.OfferSpool.self) { try await self.offerSpool($0, peer: $1) }
-        answers.answer(PeerMethod.LookUp.self) { try await self.lookUp($0, peer: $1) }
+        answers.answer(PeerMethod.LookUp.self) { try await self.lookup($0, peer: $1) }
         answers.answer(PeerMethod.SampleShards.self) { try await self.sampleShards($0, peer: $1) }
         answers.answer(PeerMethod.Contents.self) { try await self.contents($0, peer: $1) }
         answers.answer(PeerMethod.Pause.self) { try await self.pause($0, peer: $1) }
@@ -203,7 +203,7 @@ extension EchoHandler {
         try await self.send([hit], to: peer, send)
     }
 
-    func lookUp(_ request: Ocr_V1_PeerLookUpRequest, peer: NodeID) async throws -> Ocr_V1_PeerLookUpResponse {
+    func lookup(_ request: Ocr_V1_PeerLookUpRequest, peer: NodeID) async throws -> Ocr_V1_PeerLookUpResponse {
         try note(peer)
         var response = Ocr_V1_PeerLookUpResponse()
         response.jobs = request.keys.map { _ in Ocr_V1_JobDetail() }

@@ -357,7 +357,7 @@ import WireDecoders
                 { $0.grant.jobs = surplus($0.grant.jobs[0], Limits.grantCount) }
             ),
             ("keys of held jobs", .renew(held), { $0.renew.keys = keys(Limits.heldJobCount + 1) }),
-            ("keys of records in sinks", .delivered([]), { $0.sunk.keys = keys(Limits.deliveredCount + 1) }),
+            ("keys of records in sinks", .delivered([]), { $0.sunk.keys = keys(Limits.deliveryStatusChunkCount + 1) }),
             ("stamps of records in sinks", .undelivered([]), { $0.unsunk.stamps = [1, 2] }),
             ("keys of held jobs", .lost(held), { $0.lost.keys = keys(Limits.heldJobCount + 1) }),
             ("keys of held jobs", .giveBack(held), { $0.giveBack.keys = keys(Limits.heldJobCount + 1) }),

@@ -16,7 +16,7 @@ import Wire
     private static func stored(_ text: String = "D€ar S1r", _ readings: FallbackReading?...) throws -> StoredResult {
         var result = ResultCodecTests.result
         result.pages[0].text = text
-        result.pages[0].notes.secondReading = readings.first ?? nil
+        result.pages[0].notes.fallbackReading = readings.first ?? nil
         result.pages[0].notes.otherReadings = readings.dropFirst().compactMap(\.self)
         return try ResultCodec.encode(result)
     }
@@ -31,7 +31,7 @@ import Wire
         let noted = try #require(ResultCodec.adding(readingsOf: second, to: first))
         #expect(noted.digest == first.digest)
         let result = try ResultCodec.decode(noted.body)
-        #expect(result.pages[0].notes.secondReading == nil && result.pages[0].notes.otherReadings == [Self.qwen])
+        #expect(result.pages[0].notes.fallbackReading == nil && result.pages[0].notes.otherReadings == [Self.qwen])
         #expect(result.pages[1] == ResultCodecTests.result.pages[1])
         #expect(result.otherText == "Dear Madam\u{0C}")
         // It may come twice, and from a node that has died since.
@@ -70,12 +70,12 @@ import Wire
     @Test func `of another file, or of what is no result, are not added`() throws {
         let first = try Self.stored()
         var other = ResultCodecTests.result
-        other.pages[0].notes.secondReading = Self.qwen
+        other.pages[0].notes.fallbackReading = Self.qwen
         other.sourceSHA256[0] ^= 1
         #expect(try ResultCodec.adding(readingsOf: ResultCodec.encode(other), to: first) == nil)
         other = ResultCodecTests.result
         other.pages = [other.pages[0]]
-        other.pages[0].notes.secondReading = Self.qwen
+        other.pages[0].notes.fallbackReading = Self.qwen
         #expect(try ResultCodec.adding(readingsOf: ResultCodec.encode(other), to: first) == nil)
         let damaged = StoredResult(digest: first.digest, body: [1, 2, 3])
         #expect(ResultCodec.adding(readingsOf: damaged, to: first) == nil)

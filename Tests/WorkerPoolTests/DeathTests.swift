@@ -66,12 +66,12 @@ import WorkerPool
     }
 
     @Test(arguments: [false, true])
-    func `a page that takes too long is left out only if no other node will try it`(hasSecondChance: Bool) throws {
+    func `a page that takes too long is left out only if no other node will try it`(canRetryElsewhere: Bool) throws {
         let harness = try PoolHarness()
         harness.pool.assign(
-            PoolHarness.assignment("slow-at-2", 1, source: harness.folder.image, hasSecondChance: hasSecondChance),
+            PoolHarness.assignment("slow-at-2", 1, source: harness.folder.image, canRetryElsewhere: canRetryElsewhere),
             to: SlotIndex(0))
-        #expect(try harness.outcome(of: 1).failure?.code == (hasSecondChance ? .cpuLimit : nil))
+        #expect(try harness.outcome(of: 1).failure?.code == (canRetryElsewhere ? .cpuLimit : nil))
     }
 
     @Test func `the last words of a worker are part of its failure`() throws {

@@ -138,13 +138,13 @@ final class PoolHarness: Sendable {
 
     static func assignment(
         _ language: String, _ number: UInt64, source: String, attempt: UInt32 = 1, failures: UInt32 = 0,
-        hasSecondChance: Bool = false
+        canRetryElsewhere: Bool = false
     ) -> Assignment {
         Assignment(
             key: JobKey(Bits128(high: 7, low: number)), epoch: 0, attempt: attempt, failures: failures,
             specification: JobSpecification(
                 batch: BatchID(name: "batch"), source: SourceReference(path: source), language: language),
-            profile: .standard, hasSecondChance: hasSecondChance)
+            profile: .standard, canRetryElsewhere: canRetryElsewhere)
     }
 
     /// Runs one job and returns its outcome.

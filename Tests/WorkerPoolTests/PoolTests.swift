@@ -21,7 +21,7 @@ import WorkerPool
 
     @Test func `a file of many pages is counted before its first part is answered`() throws {
         let harness = try PoolHarness()
-        guard case .recognisedInPart(_, pageCount: 20) = try harness.run("counts", 1) else {
+        guard case .recognisedFirstPart(_, pageCount: 20) = try harness.run("counts", 1) else {
             Issue.record("no result in part")
             return
         }

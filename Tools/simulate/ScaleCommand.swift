@@ -84,7 +84,7 @@ struct ScaleCommand: ParsableCommand {
         let (degraded, _) = try measure(.degraded(nodes: nodes, slots: slots, jobs: jobs, count: sickNodes, seed: seed))
         let ratio = degraded.makespan.inSeconds / healthy.makespan.inSeconds
         let isFast = degraded.hasEnded && healthy.hasEnded && ratio <= ScaleMetrics.degradedRatioTarget
-        let faults = degraded.pendingLeft + degraded.copiesOff
+        let faults = degraded.pendingLeft + degraded.misplacedCopyCount
         print(
             Table([
                 Statistic("makespan of \(nodes - sickNodes) healthy nodes", Self.makespan(healthy)),

@@ -169,7 +169,7 @@ package struct JobResult: Hashable, Sendable {
     package var unreadPageCount: Int { pages.count { $0.notes.isUnread } }
 
     /// The number of pages whose text comes from a fallback engine.
-    package var fallbackPageCount: Int { pages.count { $0.notes.secondReading?.isKept ?? false } }
+    package var fallbackPageCount: Int { pages.count { $0.notes.fallbackReading?.isKept ?? false } }
 
     /// What of the pages is damaged, each with its number in the file where there are several; nil where nothing is.
     ///

@@ -44,7 +44,7 @@ package enum Limits {
     package static let stealNeedCount = 32
     package static let stealNeedByteCount = 300
     /// Free space that a node wants to see before it serves again after its disk was full.
-    package static let ledgerRoomByteCount = 16 << 20
+    package static let ledgerFreeSpaceByteCount = 16 << 20
     /// Slots of one node.
     package static let workerCount = 1_024
     /// Machines whose costs are counted, those that are gone among them.
@@ -103,7 +103,7 @@ package enum Limits {
     /// Languages that a thief names.
     package static let stealLanguageCount = 8
     /// Jobs that are looked up in one call between nodes.
-    package static let lookUpCount = 1_000
+    package static let lookupCount = 1_000
     /// Epochs of one version and language of a job (`NextEpoch`). There are 262,144 such blocks: a file may change every
     /// minute for half a year.
     package static let epochBlockSize: UInt32 = 1 << 14
@@ -115,13 +115,13 @@ package enum Limits {
     /// Records asked of the ledger at once by listings and exports.
     package static let listingPageCount = 500
     /// The same for listings that the node formats as lines itself, and the bytes of such lines in one message.
-    package static let printedPageCount = 2_000
-    package static let printedByteCount = 256 << 10
+    package static let formattedPageCount = 2_000
+    package static let formattedByteCount = 256 << 10
 
     // MARK: Sinks
 
     /// Most records in one report of deliveries to sinks, and in one request for such a report.
-    package static let deliveredCount = 1_024
+    package static let deliveryStatusChunkCount = 1_024
     /// Uncompressed bytes of lines behind which a segment ends, and records that are read for it at once, with the bytes
     /// of their results.
     package static let segmentByteCount = 64 << 20
@@ -132,7 +132,7 @@ package enum Limits {
     package static let segmentRecordCount = 20_000
     package static let sinkWriterCount = 2
     /// Results of one batch whose PDFs a node keeps track of. The text of further ones may be written more than once.
-    package static let owedPDFCount: Int = 500_000
+    package static let trackedPDFCount: Int = 500_000
     /// Fetched files that are kept in memory for their PDFs, their bytes, and for how long.
     package static let keptOriginalCount: Int = 256
     package static let keptOriginalByteCount: Int = 256 << 20
@@ -146,7 +146,7 @@ package enum Limits {
     package static let contentCount = 262_144
     /// Questions, and notes, about contents in one call between nodes; and what waits for one peer.
     package static let contentCallCount = 1_024
-    package static let contentPostCount = 4_096
+    package static let contentQueueCount = 4_096
     /// Latest results of a node that are kept for jobs with the same image, and their bytes.
     package static let recentResultCount = 256
     package static let recentResultByteCount = 8 << 20
@@ -198,8 +198,8 @@ package enum Limits {
     /// Bytes of messages of other nodes that one step takes into its transaction.
     package static let stepMessageByteCount = 8 << 20
     /// Messages for one peer that wait to be sent, and their bytes; when there are more, the oldest are dropped.
-    package static let postMessageCount = 4_096
-    package static let postByteCount = 32 << 20
+    package static let sendQueueMessageCount = 4_096
+    package static let sendQueueByteCount = 32 << 20
     /// Messages in one delivery, and their bytes; a larger message goes alone.
     package static let deliveryMessageCount = 1_024
     package static let deliveryByteCount = 4 << 20

@@ -81,7 +81,7 @@ package struct Failure: Error, Hashable, Comparable, Sendable {
 
         /// Whether the machine may be the cause although it passes its own tests. One node cannot end a job with such a
         /// failure while there are others.
-        package var mayBeOfMachine: Bool {
+        package var mayBeMachineFault: Bool {
             switch self {
             case .workerCrashed, .workerKilled, .workerProtocol, .engineError, .outOfMemory, .timeout, .cpuLimit,
                 .sourceUnreadable, .sourceMissing:

@@ -19,7 +19,7 @@ package struct PageNotes: Hashable, Sendable {
     /// How the page was enhanced for recognition; nil if it was recognised as scanned.
     package var enhancement: PageEnhancement?
     /// The fallback engine's reading of the page in this recognition; nil if no fallback engine received the page.
-    package var secondReading: FallbackReading?
+    package var fallbackReading: FallbackReading?
     /// Fallback readings from other passes over the job, latest first. None of their texts is the page's text.
     package var otherReadings: [FallbackReading]
     /// The worker's request that a fallback engine read this page. It is cleared once that is done.
@@ -43,20 +43,20 @@ package struct PageNotes: Hashable, Sendable {
 
     package init(
         damage: String? = nil, isUnread: Bool = false, hasUnreadInk: Bool = false, enhancement: PageEnhancement? = nil,
-        secondReading: FallbackReading? = nil, otherReadings: [FallbackReading] = [],
+        fallbackReading: FallbackReading? = nil, otherReadings: [FallbackReading] = [],
         fallbackRequest: FallbackRequest? = nil
     ) {
         self.damage = damage
         self.isUnread = isUnread
         self.hasUnreadInk = hasUnreadInk
         self.enhancement = enhancement
-        self.secondReading = secondReading
+        self.fallbackReading = fallbackReading
         self.otherReadings = otherReadings
         self.fallbackRequest = fallbackRequest
     }
 
     /// All fallback readings of the page. If one supplied the page's text, it is the first.
-    package var readings: [FallbackReading] { (secondReading.map { [$0] } ?? []) + otherReadings }
+    package var readings: [FallbackReading] { (fallbackReading.map { [$0] } ?? []) + otherReadings }
 }
 
 /// The reading of a page by a fallback OCR engine. Both texts are stored: the chosen one as the page's text, and the

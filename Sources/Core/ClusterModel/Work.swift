@@ -11,13 +11,13 @@ package struct Assignment: Hashable, Sendable {
     package let specification: JobSpecification
     package let profile: Profile
     /// Whether another node will try the job if it fails here for a reason that may be this machine's.
-    package let hasSecondChance: Bool
+    package let canRetryElsewhere: Bool
 
     package init(
         key: JobKey, epoch: UInt32, attempt: UInt32, failures: UInt32 = 0, specification: JobSpecification,
-        profile: Profile, hasSecondChance: Bool = false
+        profile: Profile, canRetryElsewhere: Bool = false
     ) {
-        self.hasSecondChance = hasSecondChance
+        self.canRetryElsewhere = canRetryElsewhere
         self.key = key
         self.epoch = epoch
         self.attempt = attempt
@@ -31,14 +31,14 @@ package struct Assignment: Hashable, Sendable {
 package enum WorkOutcome: Hashable, Sendable {
     case recognised(StoredResult)
     /// The first part of a file of so many pages (`PageSplit`): its job is done when the others are jobs.
-    case recognisedInPart(StoredResult, pageCount: Int)
+    case recognisedFirstPart(StoredResult, pageCount: Int)
     case failed(Failure)
     /// The job was given back un-started or interrupted by a stop: no attempt's fault.
     case returned
 
     package var isResult: Bool {
         switch self {
-        case .recognised, .recognisedInPart: true
+        case .recognised, .recognisedFirstPart: true
         case .failed, .returned: false
         }
     }

@@ -137,7 +137,7 @@ extension Coordinator {
     mutating func handleComparison(
         _ answer: DigestComparison, from peer: NodeID, in step: inout Step<some Ledger>
     ) throws(LedgerError) {
-        if noteProof(answer, from: peer) || noteRollCall(answer, from: peer, at: step.now) { return }
+        if noteProof(answer, from: peer) || noteFinalConfirmation(answer, from: peer, at: step.now) { return }
         guard let offer = comparisons.offers[peer], offer.number == answer.number else { return }
         comparisons.offers[peer] = nil
         for shard in answer.equal {

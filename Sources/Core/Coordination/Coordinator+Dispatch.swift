@@ -166,7 +166,7 @@ extension Coordinator {
         return Assignment(
             key: record.key, epoch: record.epoch, attempt: record.attempts, failures: record.failures,
             specification: record.specification, profile: profile,
-            hasSecondChance: record.failures == 0 && hasOtherRunner)
+            canRetryElsewhere: record.failures == 0 && hasOtherRunner)
     }
 
     /// Takes the next suitable job out of the queue, or out of the lanes beside it for another node. Nil when nothing of

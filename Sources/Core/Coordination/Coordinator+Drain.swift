@@ -133,16 +133,16 @@ extension Coordinator {
         let isSafe = isSafe(drain, at: step.now)
         guard drain.directive.mode == .leave, hasRecords, !isBroken(by: .drainWithoutProof) else { return isSafe }
         guard isSafe || !drain.silent.isEmpty else {
-            drain.rollCall = nil
+            drain.finalConfirmation = nil
             return false
         }
-        guard let call = drain.rollCall else {
-            drain.rollCall = callRoll(in: &step)
+        guard let call = drain.finalConfirmation else {
+            drain.finalConfirmation = beginFinalConfirmation(in: &step)
             return false
         }
         // Those who have answered may be enough: nobody waits for one that is away.
         var answered = drain
-        answered.rollCall = nil
+        answered.finalConfirmation = nil
         answered.silent = Set(call.asked.values).subtracting(call.answered)
         try countWhatIsLeft(&answered, ledger: step.ledger)
         let isProven = self.isSafe(answered, at: step.now)
@@ -150,7 +150,7 @@ extension Coordinator {
         return isProven
     }
 
-    private mutating func callRoll(in step: inout Step<some Ledger>) -> FinalConfirmation {
+    private mutating func beginFinalConfirmation(in step: inout Step<some Ledger>) -> FinalConfirmation {
         var call = FinalConfirmation(end: step.now + timing.proof)
         for peer in members.staying {
             let number = takeNumber()
@@ -162,10 +162,10 @@ extension Coordinator {
     }
 
     /// Takes an answer to a drain's last question. Returns false for any other.
-    mutating func noteRollCall(_ answer: DigestComparison, from peer: NodeID, at now: Instant) -> Bool {
-        guard drain?.rollCall?.asked[answer.number] == peer else { return false }
-        drain?.rollCall?.answered.insert(peer)
-        if drain?.rollCall?.isComplete == true { timers[.drainCount] = now }
+    mutating func noteFinalConfirmation(_ answer: DigestComparison, from peer: NodeID, at now: Instant) -> Bool {
+        guard drain?.finalConfirmation?.asked[answer.number] == peer else { return false }
+        drain?.finalConfirmation?.answered.insert(peer)
+        if drain?.finalConfirmation?.isComplete == true { timers[.drainCount] = now }
         return true
     }
 

@@ -14,14 +14,14 @@ import ClusterModel
 
 extension Coordinator {
     /// Holds a result back if it needs a job for its batch's fallback engine. Returns whether it did.
-    mutating func holdForReader(
+    mutating func holdForFallback(
         _ slot: SlotIndex, _ assignment: Assignment, _ outcome: WorkOutcome, in step: inout Step<some Ledger>
     ) throws(LedgerError) -> Bool {
         let result: StoredResult
         var pages = assignment.specification.pages
         switch outcome {
         case .recognised(let whole): result = whole
-        case .recognisedInPart(let first, let pageCount):
+        case .recognisedFirstPart(let first, let pageCount):
             result = first
             pages = PageSplit.firstPart(pageCount: pageCount)
         case .failed, .returned: return false

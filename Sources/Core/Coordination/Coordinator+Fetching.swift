@@ -32,12 +32,12 @@ extension Coordinator {
         return QueueEntry(
             key: record.key, position: position, language: record.specification.language, models: profile.models,
             origin: fetchOrigin(of: record.specification), reader: profile.reader,
-            support: JobNeed.support(for: profile),
+            support: JobRequirement.support(for: profile),
             source: record.specification.source)
     }
 
     /// What keeps this node from beginning a job now; nil when nothing does.
-    func lacking(_ entry: QueueEntry) -> JobNeed? {
+    func lacking(_ entry: QueueEntry) -> JobRequirement? {
         if !configuration.abilities.canRead(entry.language, entry.models), !isBroken(by: .takeWhatCannotBeRead) {
             return .language(entry.language, entry.models)
         }
@@ -49,7 +49,7 @@ extension Coordinator {
     }
 
     /// Whether this node meets a job requirement now. An origin counts as met unless it is quiet.
-    func canMeet(_ need: JobNeed) -> Bool {
+    func canMeet(_ need: JobRequirement) -> Bool {
         switch need {
         case .language(let language, let models): configuration.abilities.canRead(language, models)
         case .reader(let name): configuration.hasReader(name)
@@ -59,12 +59,12 @@ extension Coordinator {
     }
 
     /// What this node has not got for a job that another one has let it have; nil when it has all.
-    func lack(of record: Record, _ profile: Profile) -> JobNeed? {
+    func lack(of record: Record, _ profile: Profile) -> JobRequirement? {
         guard !isBroken(by: .takeWhatCannotBeRead) else { return nil }
-        let language = JobNeed.language(record.specification.language, profile.models)
+        let language = JobRequirement.language(record.specification.language, profile.models)
         if !canMeet(language) { return language }
-        if let need = JobNeed.support(for: profile).first(where: { !canMeet($0) }) { return need }
-        return profile.reader.map(JobNeed.reader).flatMap { canMeet($0) ? nil : $0 }
+        if let need = JobRequirement.support(for: profile).first(where: { !canMeet($0) }) { return need }
+        return profile.reader.map(JobRequirement.reader).flatMap { canMeet($0) ? nil : $0 }
     }
 
     /// Puts a job into the queue, or into the lane of what this node lacks for it.
@@ -108,7 +108,7 @@ extension Coordinator {
     // MARK: Lanes
 
     /// Brings back what can be begun again, and reads more of what others take.
-    mutating func tendLanes(in step: inout Step<some Ledger>) throws(LedgerError) {
+    mutating func updateLanes(in step: inout Step<some Ledger>) throws(LedgerError) {
         fetches.forgetUntriedFolders(at: step.now)
         guard !setAside.isEmpty else {
             timers[.languages] = nil
@@ -170,9 +170,11 @@ extension Coordinator {
             thief.lacked = thief.lacked.filter { !canMeet($0) }
             for batch in try step.ledger.batches() where !batch.isRemoved {
                 let profile = batch.jobProfile
-                let needs: [JobNeed] =
+                let needs: [JobRequirement] =
                     [.language(batch.language, profile.models)] + (profile.reader.map { [.reader($0)] } ?? [])
-                for need in needs + JobNeed.support(for: profile) where !canMeet(need) { thief.lacked.insert(need) }
+                for need in needs + JobRequirement.support(for: profile) where !canMeet(need) {
+                    thief.lacked.insert(need)
+                }
             }
         }
         // An origin that may be retried is not listed: only a job from there shows whether it responds.

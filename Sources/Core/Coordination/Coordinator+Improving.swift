@@ -39,7 +39,7 @@ extension Coordinator {
             specification: specification, result: result)
         improvements.byNumber[request.number] = Improvement(
             slot: slot, assignment: assignment, request: request,
-            timeout: step.now + timing.copies + timing.resend * 3,
+            deadline: step.now + timing.copies + timing.resend * 3,
             nextCheck: step.now)
         if let record = try step.ledger.record(assignment.key), record.outcome == .pending,
             record.epoch == assignment.epoch, record.attempts == assignment.attempt, isSuspect(record)
@@ -65,7 +65,7 @@ extension Coordinator {
     /// there is no primary or the wait has timed out.
     private mutating func findFirstResult(_ number: UInt64, in step: inout Step<some Ledger>) throws(LedgerError) {
         guard let improvement = improvements.byNumber[number] else { return }
-        guard step.now < improvement.timeout else {
+        guard step.now < improvement.deadline else {
             return try putOff(number, "the first result is not available yet", in: &step)
         }
         let request = improvement.request

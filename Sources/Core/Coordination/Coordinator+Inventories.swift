@@ -140,7 +140,7 @@ extension Coordinator {
     }
 
     /// A draining node hands over what only it may know, so that the others can tell what is lost if it goes too early.
-    mutating func bequeathInventories(in step: inout Step<some Ledger>) throws(LedgerError) {
+    mutating func handOverInventories(in step: inout Step<some Ledger>) throws(LedgerError) {
         guard !inventories.unshared.isEmpty, !configuration.isReadOnly else { return }
         let staying = writablePeers.filter { members.isServing($0) }
         let successors = Array(staying.shuffled(using: &generator).prefix(Self.successorCount))

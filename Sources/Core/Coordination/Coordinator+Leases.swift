@@ -92,7 +92,7 @@ extension Coordinator {
             if let reader = next.entry.reader {
                 // How many its reader takes at once is known there alone; never more than there are slots.
                 readings[reader, default: 0] += 1
-                if readings[reader, default: 0] >= thiefWorkers { lacked.insert(JobNeed.reader(reader).text) }
+                if readings[reader, default: 0] >= thiefWorkers { lacked.insert(JobRequirement.reader(reader).text) }
             }
         }
         backlog = max(0, backlog - jobs.count)

@@ -12,7 +12,7 @@ extension Coordinator {
     private static let namedCount = 500
 
     mutating func beginProof(_ request: RequestID, in step: inout Step<some Ledger>) throws(LedgerError) {
-        var proof = CopyProof(nextCheck: step.now + timing.proof)
+        var proof = CopyProof(deadline: step.now + timing.proof)
         var shards: [NodeID: [ShardDigest]] = [:]
         let staying = Set(members.staying)
         for index in 0..<layout.count where try step.ledger.counts(ShardIndex(index)).total > 0 {
@@ -49,7 +49,7 @@ extension Coordinator {
     /// Replies to the proofs that are complete or have timed out.
     mutating func continueProofs(in step: inout Step<some Ledger>) throws(LedgerError) {
         for (request, proof) in proofs.inOrder
-        where proof.isComplete || step.now >= proof.nextCheck {
+        where proof.isComplete || step.now >= proof.deadline {
             proofs[request] = nil
             step.reply(.proof(try outcome(of: proof, ledger: step.ledger)), to: request)
         }

@@ -18,7 +18,7 @@ extension Coordinator {
 
     /// The node on which the latest attempt failed, if the machine may have been the cause.
     private func blamedNode(_ record: Record) -> NodeID? {
-        guard let last = record.lastFailure, last.attempt == record.attempts, last.failure.code.mayBeOfMachine else {
+        guard let last = record.lastFailure, last.attempt == record.attempts, last.failure.code.mayBeMachineFault else {
             return nil
         }
         return record.runner

@@ -41,7 +41,7 @@ extension Coordinator {
         if own == nil, job?.isLost == true, isBroken(by: .dropLateResults) { return }
 
         switch outcome {
-        case .recognised(let result), .recognisedInPart(let result, _):
+        case .recognised(let result), .recognisedFirstPart(let result, _):
             if current.outcome == .done { counters.duplicates += 1 }
             circuitBreaker.noteSuccess()
             let before = current
@@ -109,7 +109,7 @@ extension Coordinator {
         let isLacking =
             failure.code == .languageUnavailable
             && (!configuration.abilities.canRead(current.specification.language, assignment.profile.models)
-                || !JobNeed.support(for: assignment.profile).allSatisfy(canMeet)
+                || !JobRequirement.support(for: assignment.profile).allSatisfy(canMeet)
                 || !(assignment.profile.reader.map(configuration.hasReader) ?? true)
                 || current.lastFailure?.failure.code != .languageUnavailable)
         let isCounted = failure.code != .sourceUnreachable && !isLacking
@@ -119,8 +119,8 @@ extension Coordinator {
             unusedMarks[record.key] = nil
         }
         let mayHelp = failure.code.isTransient || failure.code.maySucceedElsewhere
-        if failure.code.mayBeOfMachine { circuitBreaker.noteFailure(record.key, failure) }
-        let needsSecondNode = failure.code.mayBeOfMachine && record.failures <= 1 && hasOtherRunner
+        if failure.code.mayBeMachineFault { circuitBreaker.noteFailure(record.key, failure) }
+        let needsSecondNode = failure.code.mayBeMachineFault && record.failures <= 1 && hasOtherRunner
         guard needsSecondNode || mayHelp && record.failures < configuration.maximumFailures else {
             try giveUp(record, attempted, in: &step)
             leases[record.key] = nil

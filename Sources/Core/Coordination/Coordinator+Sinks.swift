@@ -22,7 +22,7 @@ extension Coordinator {
     /// to stubs. Skips records that have changed since. Returns the stamps that were newly marked.
     mutating func applyDelivered(_ stamps: [RecordStamp], ledger: some Ledger) throws(LedgerError) -> [RecordStamp] {
         var newlyDelivered: [RecordStamp] = []
-        for stamp in stamps.prefix(Limits.deliveredCount) {
+        for stamp in stamps.prefix(Limits.deliveryStatusChunkCount) {
             guard try ledger.isUndelivered(stamp.key), let record = try ledger.record(stamp.key), record.stamp == stamp
             else { continue }
             let result = record.outcome == .done ? try ledger.result(stamp.key) : nil
@@ -98,7 +98,7 @@ extension Coordinator {
         _ stamps: [RecordStamp], to peer: NodeID, in step: inout Step<some Ledger>
     ) throws(LedgerError) {
         var delivered: [RecordStamp] = []
-        for stamp in stamps.prefix(Limits.deliveredCount) {
+        for stamp in stamps.prefix(Limits.deliveryStatusChunkCount) {
             guard let record = try step.ledger.record(stamp.key), record.stamp == stamp, record.outcome != .pending,
                 try step.ledger.batch(record.specification.batch)?.sink != nil,
                 try !step.ledger.isUndelivered(stamp.key)
@@ -118,13 +118,14 @@ extension Coordinator {
             return
         }
         guard timers[.sinks] != nil else {
-            timers[.sinks] = step.now + jittered(timing.sinkQuestion)
+            timers[.sinks] = step.now + jittered(timing.deliveryStatusInterval)
             return
         }
         guard timers.isDue(.sinks, at: step.now) else { return }
-        let page = try step.ledger.undelivered(afterSequence: undelivered.afterSequence, limit: Limits.deliveredCount)
-        undelivered.afterSequence = page.count < Limits.deliveredCount ? 0 : page.last?.sequence ?? 0
-        timers[.sinks] = step.now + jittered(timing.sinkQuestion)
+        let page = try step.ledger.undelivered(
+            afterSequence: undelivered.afterSequence, limit: Limits.deliveryStatusChunkCount)
+        undelivered.afterSequence = page.count < Limits.deliveryStatusChunkCount ? 0 : page.last?.sequence ?? 0
+        timers[.sinks] = step.now + jittered(timing.deliveryStatusInterval)
         var asked: [NodeID: [RecordStamp]] = [:]
         for (_, key) in page {
             guard let primary = placement.primary(of: key), let record = try step.ledger.record(key) else { continue }

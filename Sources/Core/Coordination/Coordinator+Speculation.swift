@@ -61,7 +61,7 @@ extension Coordinator {
             thief: thief, epoch: record.epoch, attempt: record.attempts, batch: record.specification.batch,
             grantedAt: step.now, expiresAt: step.now + timing.lease)
         counters.speculativeRuns += 1
-        step.report(.backedUp(key, to: thief))
+        step.report(.speculated(key, to: thief))
         return GrantedJob(record: record, isSpeculative: true)
     }
 

@@ -72,7 +72,7 @@ extension Coordinator {
     mutating func holdBack(
         _ slot: SlotIndex, _ assignment: Assignment, _ outcome: WorkOutcome, in step: inout Step<some Ledger>
     ) throws(LedgerError) -> Bool {
-        guard case .recognisedInPart(let stored, let pageCount) = outcome, !configuration.isReadOnly,
+        guard case .recognisedFirstPart(let stored, let pageCount) = outcome, !configuration.isReadOnly,
             assignment.specification.pages == .all
         else {
             if case .recognised = outcome, !configuration.isReadOnly { splits.search(beyond: 0, of: assignment) }
@@ -126,8 +126,8 @@ extension Coordinator {
         for (_, split) in splits.byKey.inOrder {
             guard split.request == nil, let result = split.result else { continue }
             try endSplit(split.assignment, in: &step)
-            let outcome = WorkOutcome.recognisedInPart(result.stored, pageCount: split.pageCount)
-            if try holdForReader(result.slot, split.assignment, outcome, in: &step) { continue }
+            let outcome = WorkOutcome.recognisedFirstPart(result.stored, pageCount: split.pageCount)
+            if try holdForFallback(result.slot, split.assignment, outcome, in: &step) { continue }
             try finish(result.slot, split.assignment, .recognised(result.stored), in: &step)
         }
     }

@@ -224,7 +224,7 @@ package struct Coordinator: Sendable {
         case .finished(let slot, let assignment, let outcome):
             if try holdBack(slot, assignment, outcome, in: &step) { break }
             if try holdForFirst(slot, assignment, outcome, in: &step) { break }
-            if try holdForReader(slot, assignment, outcome, in: &step) { break }
+            if try holdForFallback(slot, assignment, outcome, in: &step) { break }
             try finish(slot, assignment, outcome, in: &step)
         case .fetched(let assignment, let failure):
             try handleFetched(assignment, failure, in: &step)
@@ -316,7 +316,7 @@ package struct Coordinator: Sendable {
         try continueSplits(in: &step)
         try advancePendingFallbacks(in: &step)
         try continueImprovements(in: &step)
-        try tendLanes(in: &step)
+        try updateLanes(in: &step)
         restIfFaulty(in: &step)
         if takesWork {
             endAbandoned(in: &step)
@@ -347,7 +347,7 @@ package struct Coordinator: Sendable {
         try settleAdmissions(in: &step)
         expireOperations(in: &step)
         try continueAudits(in: &step)
-        if drain != nil { try bequeathInventories(in: &step) }
+        if drain != nil { try handOverInventories(in: &step) }
         try continueAnnouncements(in: &step)
         try continueDrain(in: &step)
     }
@@ -381,7 +381,7 @@ package struct Coordinator: Sendable {
         var deadlines: [Instant?] = [
             timers.earliest(where: isWaited), takesWork ? deferred.nextDue : nil,
             takesWork ? fetches.nextChange(after: latest) : nil,
-            proofs.values.map(\.nextCheck).min(), unsuited.nextEnd, submissions.nextCheck, inventories.nextCheck,
+            proofs.values.map(\.deadline).min(), unsuited.nextEnd, submissions.nextCheck, inventories.nextCheck,
             operations.asked.values.map(\.deadline).min(),
             configuration.isReadOnly ? nil : improvements.nextCheck, links.nextRound,
         ]

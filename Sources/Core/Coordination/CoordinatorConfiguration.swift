@@ -14,7 +14,7 @@ package struct CoordinatorConfiguration: Sendable {
     /// Whether the node claims work before it has heard of members: one that is no part of a cluster.
     package var isAlone: Bool
     /// The ledger can be read and not written: the node takes nothing in, and hands over what it holds. Its transactions
-    /// are rolled back; of its effects only those count that `CoordinatorEffect.isWithoutCommit` allows.
+    /// are rolled back; of its effects only those count that `CoordinatorEffect.isSafeWithoutCommit` allows.
     package var isReadOnly = false
     /// Transient failures after which a job is failed; 1 or more.
     package var maximumFailures: UInt32

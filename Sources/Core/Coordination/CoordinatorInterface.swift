@@ -142,7 +142,7 @@ package enum CoordinatorInput: Hashable, Sendable {
     /// This node sees the folder of a watch of which it is the origin, or whose origin is away; with the watch as it was
     /// when that was found.
     case claimWatch(Watch, FolderIdentity?)
-    /// Reports that these records are durable in the sinks of their batches. At most `Limits.deliveredCount` stamps.
+    /// Reports that these records are durable in the sinks of their batches. At most `Limits.deliveryStatusChunkCount` stamps.
     case delivered(RequestID, [RecordStamp])
     /// Starts a drain, whose progress appears in the snapshot. A second directive changes only the deadline.
     case drain(DrainDirective)
@@ -209,7 +209,7 @@ extension CoordinationMessage {
 extension CoordinatorEffect {
     /// Whether the effect may be carried out although its transaction was rolled back: what says nothing but what the
     /// ledger held before, or offers a copy that the receiver commits by itself.
-    package var isWithoutCommit: Bool {
+    package var isSafeWithoutCommit: Bool {
         guard case .send(_, let message) = self else { return false }
         switch message {
         case .copies, .digests, .comparison, .keys, .keyAnswer, .renew, .giveBack, .catalogueDigest, .catalogue,
@@ -284,7 +284,7 @@ package enum CoordinatorEvent: Hashable, Sendable {
     /// Other nodes finish the jobs that fail here, so this node takes none for a while.
     case resting(Duration, Failure)
     /// A slow job was given to a second node for speculative execution.
-    case backedUp(JobKey, to: NodeID)
+    case speculated(JobKey, to: NodeID)
     /// A shard that is not this node's any more was given up: all its replicas have it.
     case shardDropped(ShardIndex)
     case drainPhase(DrainPhase)

@@ -53,7 +53,7 @@ package struct DrainProgress: Hashable, Sendable {
 
 /// Jobs that wait because a node lacks what they need.
 package struct WaitingJobs: Hashable, Sendable {
-    package var need: JobNeed
+    package var need: JobRequirement
     /// Those that are remembered; the ledger has more where `hasMore`.
     package var count: Int
     package var hasMore: Bool

@@ -42,7 +42,7 @@ package struct CoordinatorTiming: Hashable, Sendable {
     /// How long records of a shard that this node does not replicate wait for receipts before a hand-over begins.
     package var strayTimeout = Duration.seconds(10)
     /// How often a node asks its peers whether the records that it holds as undelivered have reached their sinks.
-    package var sinkQuestion = Duration.seconds(10)
+    package var deliveryStatusInterval = Duration.seconds(10)
     /// How long a drain waits for the sinks to take this node's results before it hands them over with their texts.
     package var sinkFlush = Duration.seconds(5)
     /// How long a draining node whose jobs have ended waits for more copies than the one that makes all of it safe.

@@ -31,7 +31,7 @@ package struct CopyProof: Sendable {
     var offered: [ShardIndex: RecordDigest] = [:]
     var answers: [NodeID: [ShardIndex: Answer]] = [:]
     /// When the proof ends at the latest. A peer that has not answered by then counts as absent.
-    let nextCheck: Instant
+    let deadline: Instant
 
     var isComplete: Bool { answers.count == asked.count }
 }

@@ -16,7 +16,7 @@ struct Drain: Sendable {
     var confirmedCatalogue: UInt64?
     /// The last round of requests before the drain is safe, which checks that the holders of the copies are still
     /// there.
-    var rollCall: FinalConfirmation?
+    var finalConfirmation: FinalConfirmation?
     /// Who did not answer it: what they hold proves nothing.
     var silent: Set<NodeID> = []
     var jobsLeft = 0

@@ -9,7 +9,7 @@ struct Improvement: Sendable {
     let assignment: Assignment
     let request: ImproveRequest
     /// When the job stops waiting for a decision and is deferred, so that its slot becomes free.
-    let timeout: Instant
+    let deadline: Instant
     /// When the request is next sent to the current primary of the first job.
     var nextCheck: Instant
     /// This node was the primary, and has decided.

@@ -16,8 +16,8 @@ struct SetAsideJobs: Sendable {
         let since: Instant
     }
 
-    private(set) var lanes: [JobNeed: Lane] = [:]
-    private var needs: [JobKey: JobNeed] = [:]
+    private(set) var lanes: [JobRequirement: Lane] = [:]
+    private var needs: [JobKey: JobRequirement] = [:]
 
     var isEmpty: Bool { lanes.isEmpty }
     /// Jobs that are remembered.
@@ -30,7 +30,7 @@ struct SetAsideJobs: Sendable {
     func contains(_ key: JobKey) -> Bool { needs[key] != nil }
 
     /// Returns false when there are too many lanes already.
-    mutating func insert(_ entry: QueueEntry, lacking need: JobNeed, at now: Instant) -> Bool {
+    mutating func insert(_ entry: QueueEntry, lacking need: JobRequirement, at now: Instant) -> Bool {
         guard needs[entry.key] == nil else { return true }
         guard lanes[need] != nil || lanes.count < Limits.laneCount else { return false }
         var lane = lanes[need] ?? Lane(since: now)
@@ -52,13 +52,13 @@ struct SetAsideJobs: Sendable {
         forgetIfEmpty(need)
     }
 
-    private mutating func forgetIfEmpty(_ need: JobNeed) {
+    private mutating func forgetIfEmpty(_ need: JobRequirement) {
         if let lane = lanes[need], lane.entries.isEmpty, lane.readTo == nil { lanes[need] = nil }
     }
 
     /// Takes the first suitable entry, lane after lane.
     mutating func take(
-        from isWanted: (JobNeed) -> Bool = { _ in true }, where isSuitable: (QueueEntry) -> Bool
+        from isWanted: (JobRequirement) -> Bool = { _ in true }, where isSuitable: (QueueEntry) -> Bool
     ) -> QueueEntry? {
         for need in lanes.keys.sorted() where isWanted(need) {
             guard let entry = lanes[need]?.entries.first(where: isSuitable) else { continue }
@@ -72,7 +72,7 @@ struct SetAsideJobs: Sendable {
     var hasSpentReader: Bool { lanes.contains { if case .reader = $0.key { $0.value.entries.isEmpty } else { false } } }
 
     /// Gives a lane up: its entries, and whether there are more of its kind in the ledger.
-    mutating func release(_ need: JobNeed) -> (entries: [QueueEntry], isCut: Bool) {
+    mutating func release(_ need: JobRequirement) -> (entries: [QueueEntry], isCut: Bool) {
         guard let lane = lanes.removeValue(forKey: need) else { return ([], false) }
         for entry in lane.entries { needs[entry.key] = nil }
         return (lane.entries, lane.readTo != nil)
@@ -84,7 +84,7 @@ struct SetAsideJobs: Sendable {
     }
 
     /// A lane that is running low and has more jobs in the ledger, with the queue position after which to read.
-    var wantsRefill: (need: JobNeed, after: QueuePosition)? {
+    var wantsRefill: (need: JobRequirement, after: QueuePosition)? {
         for need in lanes.keys.sorted() {
             if let lane = lanes[need], let readTo = lane.readTo, lane.entries.count < Limits.laneEntryCount / 4 {
                 return (need, readTo)
@@ -94,7 +94,7 @@ struct SetAsideJobs: Sendable {
     }
 
     /// Takes what was read for a lane: the entries of its kind among the records up to `last`; nil: there are no more.
-    mutating func refill(_ need: JobNeed, _ entries: [QueueEntry], last: QueuePosition?) {
+    mutating func refill(_ need: JobRequirement, _ entries: [QueueEntry], last: QueuePosition?) {
         guard lanes[need] != nil else { return }
         for entry in entries where needs[entry.key] == nil {
             lanes[need]?.entries.append(entry)

@@ -14,7 +14,7 @@ struct Split: Sendable {
 }
 
 /// The search for parts that a file does not have any more.
-struct BeyondSearch: Sendable {
+struct StalePartSearch: Sendable {
     let assignment: Assignment
     /// 0 for a file that is not split.
     let pageCount: Int
@@ -34,7 +34,7 @@ struct Splits: Sendable {
     private(set) var byKey: [JobKey: Split] = [:]
     /// Those of which some parts were not answered for in time.
     private var unanswered: Set<JobKey> = []
-    var searches: [JobKey: BeyondSearch] = [:]
+    var searches: [JobKey: StalePartSearch] = [:]
     /// Searches that are to ask for something.
     private var waitingSearches: Set<JobKey> = []
 
@@ -76,7 +76,7 @@ struct Splits: Sendable {
         guard assignment.epoch > 0, assignment.specification.pages == .all,
             assignment.specification.fingerprint != nil, searches.count < Self.searchCount
         else { return }
-        searches[assignment.key] = BeyondSearch(assignment: assignment, pageCount: pageCount)
+        searches[assignment.key] = StalePartSearch(assignment: assignment, pageCount: pageCount)
         waitingSearches.insert(assignment.key)
     }
 

@@ -16,7 +16,7 @@ struct Thief: Sendable {
     /// The node that granted the latest request, if any did.
     var lastVictim: NodeID?
     /// The job requirements that this node was found to lack. They are checked again at `lackedUntil`.
-    var lacked: Set<JobNeed> = []
+    var lacked: Set<JobRequirement> = []
     var lackedUntil = Instant.origin
     /// When anybody was last known to have work to do.
     var lastWork: Instant?

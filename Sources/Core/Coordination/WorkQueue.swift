@@ -14,8 +14,8 @@ struct QueueEntry: Hashable, Sendable {
     let origin: SourceOrigin?
     /// The fallback engine that runs the job; nil if it uses none.
     var reader: String?
-    /// See `JobNeed.support`.
-    var support: [JobNeed] = []
+    /// See `JobRequirement.support`.
+    var support: [JobRequirement] = []
     var source: SourceReference?
 }
 

@@ -50,7 +50,7 @@ extension Membership {
         case .suspect: heardSuspicion(update, of: member, at: now, into: &effects)
         case .dead:
             // Its own word that it ends for a restart: this process (boot and session) will not refute it.
-            if update.isOwnVerdict { return bury(member, update, at: now, into: &effects) }
+            if update.isRestartAnnouncement { return bury(member, update, at: now, into: &effects) }
             if isFullState {
                 // Gone on both sides, and so is the judge: no suspicion would ever bring the two views together.
                 if !member.status.isPresent, !isCredibleVerdict(update) {

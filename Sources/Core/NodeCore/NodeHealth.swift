@@ -15,7 +15,7 @@ package import Coordination
 package import Membership
 
 /// What the shell observes of its own node.
-package struct VitalSigns: Hashable, Sendable {
+package struct HealthObservations: Hashable, Sendable {
     /// Any number that identifies the step that the step loop is running; nil while it waits for inputs.
     package var runningStep: UInt64?
     /// From the coordinator's latest snapshot.
@@ -89,7 +89,7 @@ package struct NodeHealth: Sendable {
     ///
     /// - Parameter members: the membership view, this node included. It is not evaluated while the node is healthy.
     package mutating func review(
-        _ signs: VitalSigns, members: @autoclosure () -> [MemberView], at now: Instant
+        _ signs: HealthObservations, members: @autoclosure () -> [MemberView], at now: Instant
     ) -> HealthVerdict? {
         clock = clock + min(now - (lastReview ?? now), Self.longestGap)
         lastReview = now

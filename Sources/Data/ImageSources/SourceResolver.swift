@@ -117,7 +117,7 @@ package struct SourceResolver: Sendable {
     }
 
     /// The label of a node, for reasons.
-    package var neighbourhoodName: @Sendable (NodeID) -> String { neighbourhood.name }
+    package var nodeNameLookup: @Sendable (NodeID) -> String { neighbourhood.name }
 
     /// Gives the file of a job that has ended, for its delivery. Blocks.
     ///

@@ -115,7 +115,7 @@ package struct ExportRecord: Hashable, Sendable {
             damage: result.damage(firstPage: page ?? 1), isUnread: false,
             hasUnreadInk: result.pages.contains { $0.notes.hasUnreadInk },
             enhancement: result.pages.count == 1 ? result.pages[0].notes.enhancement : nil,
-            secondReading: result.pages.count == 1 ? result.pages[0].notes.secondReading : nil,
+            fallbackReading: result.pages.count == 1 ? result.pages[0].notes.fallbackReading : nil,
             otherReadings: result.pages.count == 1 ? result.pages[0].notes.otherReadings : [])
         for remark in result.pages.compactMap(\.notes.remark) { notes.add(remark: remark) }
         if result.pages.count == 1 {

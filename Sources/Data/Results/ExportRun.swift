@@ -104,7 +104,7 @@ package final class ExportRun {
     package func finish() throws(ExportError) {
         try failures.synchronise()
         let (plan, facts, tally, digest) = (plan, facts, tally, failures.digest)
-        let closing = ExportClosing(
+        let closing = ExportTrailer(
             manifest: { ManifestText.json(plan, facts, tally, $0, failures: digest) },
             failures: failures.partialPath)
         let files = try writer.finish(closing)

@@ -7,7 +7,7 @@ import SystemPackage
 import SystemSupport
 
 /// Why an export could not be written.
-package typealias ExportError = Complaint<ExportFormat>
+package typealias ExportError = HintedError<ExportFormat>
 
 extension ExportError {
     /// "cannot write PATH: no space left on device".
@@ -26,7 +26,7 @@ package protocol ExportWriter: AnyObject {
     func checkpoint(_ state: inout ExportState) throws(ExportError)
     func write(_ record: ExportRecord) throws(ExportError)
     /// Completes the export: afterwards it is there under its name, synced.
-    func finish(_ closing: ExportClosing) throws(ExportError) -> ExportFiles
+    func finish(_ closing: ExportTrailer) throws(ExportError) -> ExportFiles
     /// Removes what was begun.
     func abandon()
     /// Leaves what was begun, for an export that goes on.
@@ -42,7 +42,7 @@ package enum ExportFiles: Sendable {
 }
 
 /// What a writer is given at the end of an export.
-package struct ExportClosing {
+package struct ExportTrailer {
     /// manifest.json, given what the writer wrote.
     let manifest: (ExportFiles) -> [UInt8]
     /// The file that holds failures.jsonl.

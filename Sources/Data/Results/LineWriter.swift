@@ -67,7 +67,7 @@ final class LineWriter: ExportWriter {
         try output.write(format.head)
     }
 
-    func finish(_ closing: ExportClosing) throws(ExportError) -> ExportFiles {
+    func finish(_ closing: ExportTrailer) throws(ExportError) -> ExportFiles {
         try writeHead()
         try endSource()
         try output.finish()
@@ -232,7 +232,7 @@ package enum CSVText {
             if index > 0 { row.append(UInt8(ascii: ",")) }
             switch value {
             case .null: break
-            case .text(let text): row += field(isForExcel && looksLikeFormula(text) ? "'" + text : text)
+            case .text(let text): row += field(isForExcel && resemblesFormula(text) ? "'" + text : text)
             default: value.write(to: &row)
             }
         }
@@ -240,7 +240,7 @@ package enum CSVText {
     }
 
     /// Some spreadsheets drop leading spaces first.
-    private static func looksLikeFormula(_ text: String) -> Bool {
+    private static func resemblesFormula(_ text: String) -> Bool {
         text.utf8.first { $0 != UInt8(ascii: " ") }.map("=+-@\t\r".utf8.contains) ?? false
     }
 

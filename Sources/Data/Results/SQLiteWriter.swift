@@ -130,7 +130,7 @@ final class SQLiteWriter: ExportWriter {
         }
     }
 
-    func finish(_ closing: ExportClosing) throws(ExportError) -> ExportFiles {
+    func finish(_ closing: ExportTrailer) throws(ExportError) -> ExportFiles {
         try change { database in
             try database.execute(
                 """

@@ -85,7 +85,7 @@ final class TarWriter: ExportWriter {
         try body(target)
     }
 
-    func finish(_ closing: ExportClosing) throws(ExportError) -> ExportFiles {
+    func finish(_ closing: ExportTrailer) throws(ExportError) -> ExportFiles {
         try endSource()
         var digest = StreamDigest()
         try create(TreeName.index) { target throws(ExportError) in digest = try index.finish(dropping: 0, into: target)

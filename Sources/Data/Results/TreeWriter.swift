@@ -185,7 +185,7 @@ final class TreeWriter: ExportWriter {
 
     // MARK: The end
 
-    func finish(_ closing: ExportClosing) throws(ExportError) -> ExportFiles {
+    func finish(_ closing: ExportTrailer) throws(ExportError) -> ExportFiles {
         try endSource()
         if let cached { close(cached.descriptor) }
         cached = nil

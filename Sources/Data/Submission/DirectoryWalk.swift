@@ -96,7 +96,7 @@ package struct DirectoryWalk {
             code == ENOENT ? skip(FileSystem.reason(code)) : found(.unreadable(full, code))
         }
         guard full.count <= Self.pathByteLimit else { return fail("the path is too long") }
-        if SideFile.kind(RawPath.name(of: name)) != nil { return skip(LeftOut.sideFile) }
+        if SideFile.kind(RawPath.name(of: name)) != nil { return skip(SkipReason.sideFile) }
         guard let own = FileFacts.examine(at: name, in: directory, followLinks: false) else {
             return fail(code: errno)
         }
@@ -126,7 +126,7 @@ package struct DirectoryWalk {
                 return hasOtherExtension ? skip(FileSystem.reason(code)) : fail(code: code)
             }
             // Office documents and much else are ZIP files inside.
-            guard start.withUnsafeBytes(ImageFormat.sniff)?.isArchive == false else { return skip(LeftOut.noImage) }
+            guard start.withUnsafeBytes(ImageFormat.sniff)?.isArchive == false else { return skip(SkipReason.noImage) }
         }
         return found(.file(path: full, fingerprint: facts.fingerprint))
     }

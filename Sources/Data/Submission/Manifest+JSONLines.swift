@@ -64,7 +64,7 @@ extension Manifest {
                 try body(.broken(line: number, reason: reason))
             }
             guard let record else { return try skip("longer than \(lineByteLimit >> 10) KiB") }
-            if WrittenName.trimmed(record).isEmpty { return true }
+            if ListedName.trimmed(record).isEmpty { return true }
             let data = Data(LegacyText.text(record).utf8)
             guard
                 let line = (try? decoder.decode(Line.self, from: data)) ?? (try? lenient.decode(Line.self, from: data))

@@ -32,7 +32,7 @@ package struct Manifest {
 
     /// Chosen from the first bytes: a `{` begins JSON Lines.
     package static func format(firstBytes: [UInt8], name: String) throws(SubmissionError) -> Format {
-        if let kind = ForeignFile.kind(of: firstBytes) {
+        if let kind = UnsupportedListFormat.kind(of: firstBytes) {
             throw SubmissionError("the manifest \(name) is \(kind.name), not a list", hint: kind.fix)
         }
         let space: Set<UInt8> = [0x20, 0x09, 0x0A, 0x0D]
@@ -119,16 +119,16 @@ package struct Manifest {
                 return fields[index]
             }
             func text(_ column: ListColumn) -> String? {
-                let bytes = WrittenName.trimmed(value(column))
+                let bytes = ListedName.trimmed(value(column))
                 return bytes.isEmpty ? nil : LegacyText.text(bytes)
             }
             let source = value(.source)
-            if WrittenName.trimmed(source).isEmpty {
-                if fields.allSatisfy({ WrittenName.trimmed($0).isEmpty }) { return nil }
+            if ListedName.trimmed(source).isEmpty {
+                if fields.allSatisfy({ ListedName.trimmed($0).isEmpty }) { return nil }
                 return .broken(line: line, reason: "no source")
             }
             var entry = check(
-                source: WrittenName.url(source) ?? source, language: text(.language), priority: text(.priority),
+                source: ListedName.url(source) ?? source, language: text(.language), priority: text(.priority),
                 line: line)
             if dialect.columnCount == 1, fields.count > 1 {
                 entry.wholeLine = Array(fields.joined(separator: [dialect.separator]))

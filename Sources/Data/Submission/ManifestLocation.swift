@@ -56,7 +56,7 @@ struct ManifestLocation {
         let isURL: Bool = location.starts(with: "file:///".utf8)
         let named: [UInt8] = isURL ? SourceReference(text: String(decoding: location, as: UTF8.self)).bytes : location
         return !named.contains(0)
-            && ([named] + WrittenName.otherForms(of: named)).contains {
+            && ([named] + ListedName.otherForms(of: named)).contains {
                 let path: [UInt8] = RawPath.absolute($0, base: folder)
                 return path.count <= DirectoryWalk.pathByteLimit
                     && FileFacts.examine(at: path, followLinks: true) != nil

@@ -6,7 +6,7 @@ import SystemPackage
 internal import SystemSupport
 
 /// Why a list or a manifest cannot be read at all (nothing was submitted yet), or broke off.
-package typealias SubmissionError = Complaint<SourceFeed>
+package typealias SubmissionError = HintedError<SourceFeed>
 
 /// Reads a descriptor in pieces of at most 64 KiB.
 package struct ByteSource {

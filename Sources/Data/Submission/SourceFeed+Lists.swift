@@ -113,7 +113,7 @@ extension SourceFeed {
         // The piece may end inside a compressed block or a line, which is not an error.
         guard var source = try? ByteSource(bytes: piece).text(),
             let (beginning, _) = try? source.beginning(limit: Self.lineByteLimit, until: { $0.contains(0x0A) }),
-            beginning.contains(0x0A) || ForeignFile.kind(of: beginning) != nil
+            beginning.contains(0x0A) || UnsupportedListFormat.kind(of: beginning) != nil
         else { return }
         try requireNames(beginning)
     }
@@ -138,9 +138,9 @@ extension SourceFeed {
             if record.isEmpty { return true }
             if isNullSeparated { return give(record, base: base, body) }
             let listed = ListedSource(source: record, language: nil, priority: nil, line: number)
-            return give(WrittenName.url(record) ?? record, base: base, listed: listed) { item in
+            return give(ListedName.url(record) ?? record, base: base, listed: listed) { item in
                 // A line of blanks may be a file's name; mostly it is an empty line.
-                if case .failed = item, WrittenName.trimmed(record).isEmpty { return true }
+                if case .failed = item, ListedName.trimmed(record).isEmpty { return true }
                 return body(item)
             }
         }
@@ -157,7 +157,7 @@ extension SourceFeed {
     }
 
     private func requireNames(_ beginning: [UInt8]) throws(SubmissionError) {
-        if let kind = ForeignFile.kind(of: beginning) {
+        if let kind = UnsupportedListFormat.kind(of: beginning) {
             throw SubmissionError("standard input is \(kind.name), not a list of names", hint: kind.fix)
         }
         let firstLine = beginning.prefix { $0 != 0x0A && $0 != 0x0D }

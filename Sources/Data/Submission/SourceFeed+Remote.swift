@@ -110,10 +110,10 @@ extension SourceFeed {
             if SideFile.kind(inKey: bytes.dropFirst(prefix.bytes.count)) != nil
                 || SideFile.kind(RawPath.name(of: bytes)) != nil
             {
-                return .skipped(source: object.source, reason: LeftOut.sideFile)
+                return .skipped(source: object.source, reason: SkipReason.sideFile)
             }
             guard ImageFormat.hasExtension(RawPath.name(of: bytes)) || filter.names(object.source) else {
-                return .skipped(source: object.source, reason: LeftOut.noImageName)
+                return .skipped(source: object.source, reason: SkipReason.noImageName)
             }
         }
         let entry = SourceEntry(
@@ -142,7 +142,7 @@ extension SourceFeed {
                     return body(.failed(source: row, Failure(.sourceUnreadable, reason)))
                 case .object(let source, let fingerprint, let storageClass):
                     guard ImageFormat.hasExtension(RawPath.name(of: source.bytes)) || filter.names(source) else {
-                        return body(.skipped(source: source, reason: LeftOut.noImageName))
+                        return body(.skipped(source: source, reason: SkipReason.noImageName))
                     }
                     guard source.bytes.count <= Limits.sourceByteCount, !source.bytes.contains(0) else {
                         return body(.failed(source: source, Failure(.objectMissing, "not the name of an object")))

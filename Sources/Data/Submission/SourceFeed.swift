@@ -164,7 +164,7 @@ package struct SourceFeed: Sendable {
         var found = path.count > DirectoryWalk.pathByteLimit ? nil : FileFacts.examine(at: path, followLinks: true)
         let failure = path.count > DirectoryWalk.pathByteLimit ? ENAMETOOLONG : errno
         if found == nil, let listed {
-            for form in WrittenName.otherForms(of: named, wholeLine: listed.wholeLine) {
+            for form in ListedName.otherForms(of: named, wholeLine: listed.wholeLine) {
                 let other = RawPath.absolute(form, base: base)
                 guard other.count <= DirectoryWalk.pathByteLimit else { continue }
                 found = FileFacts.examine(at: other, followLinks: true)
@@ -174,7 +174,7 @@ package struct SourceFeed: Sendable {
             }
         }
         guard let facts = found else {
-            let explanation = listed.flatMap { _ in failure == ENOENT ? WrittenName.explanation(for: named) : nil }
+            let explanation = listed.flatMap { _ in failure == ENOENT ? ListedName.explanation(for: named) : nil }
             return fail(
                 path, [ENOENT, ENOTDIR].contains(failure) ? .sourceMissing : .sourceUnreadable,
                 FileSystem.reason(failure) + (explanation.map { " (\($0))" } ?? ""))

@@ -57,10 +57,10 @@ package struct SourceFilter: Sendable {
         case .entry(let entry):
             source = entry.source
             if !including.isEmpty, !names(source) {
-                return .skipped(source: source.withoutSecrets, reason: LeftOut.filtered)
+                return .skipped(source: source.withoutSecrets, reason: SkipReason.filtered)
             }
         }
         return excluding.contains { $0.matches(source) }
-            ? .skipped(source: source.withoutSecrets, reason: LeftOut.filtered) : item
+            ? .skipped(source: source.withoutSecrets, reason: SkipReason.filtered) : item
     }
 }

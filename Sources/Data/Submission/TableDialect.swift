@@ -67,7 +67,7 @@ struct TableDialect {
         var rows: [(line: Int, names: [String])] = []
         func take(_ row: CSVReader.Row, _ line: Int) -> Bool {
             if case .fields(let fields) = row {
-                let names = fields.map { LegacyText.text(WrittenName.trimmed($0)) }
+                let names = fields.map { LegacyText.text(ListedName.trimmed($0)) }
                 if names.contains(where: { !$0.isEmpty }) { rows.append((line, names)) }
             }
             return rows.count < headerRowCount

@@ -1,7 +1,7 @@
 // Text as programs of Windows and of Macs save it, as UTF-8; read as a stream.
 //
 // What marks itself is decoded: UTF-8 and UTF-16 with a byte-order mark, UTF-16 without one by its NUL bytes. Other bytes stay
-// as they are: names of files may be any, and only the disk tells which encoding was meant (`WrittenName`).
+// as they are: names of files may be any, and only the disk tells which encoding was meant (`ListedName`).
 
 internal import ClusterModel
 internal import FoundationEssentials

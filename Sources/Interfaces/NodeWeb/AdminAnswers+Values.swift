@@ -215,7 +215,7 @@ extension PageAnswer {
             words: Self.words(result, at: number - first) ?? Self.tableWords(result, page: number),
             damage: page.notes.damage, isElsewhere: !result.isWhole)
         pageCount = result.filePageCount ?? last
-        if let reading = page.notes.secondReading, reading.isKept { reader = reading.reader }
+        if let reading = page.notes.fallbackReading, reading.isKept { reader = reading.reader }
         hasUnreadInk = page.notes.hasUnreadInk
         tables = PageTable.all(in: page.text).map { TableLines(firstLine: $0.firstLine, rowCount: $0.rows.count) }
     }

@@ -25,8 +25,8 @@ struct AdminAnswers: Answers {
     /// This node alone, without its jobs in the ledger: asks nobody else.
     let own: @Sendable () async throws -> Ocr_V1_NodeStatus
     let downloads = Permits(4, of: "downloads")
-    private let failures = AnswerMemory<FailureSummary>(lasting: .seconds(300))
-    private let distributions = AnswerMemory<[UInt64]>(lasting: .seconds(60))
+    private let failures = AnswerCache<FailureSummary>(lasting: .seconds(300))
+    private let distributions = AnswerCache<[UInt64]>(lasting: .seconds(60))
     private let clusterMetrics = ClusterMetrics()
 
     /// Jobs that are listed to find the worst among them: those of one step of confidence may be many.

@@ -21,9 +21,9 @@ struct PictureSource: Sendable {
     /// Their own, so that no picture waits for a recognition.
     private let recognisers: VerifyWorkers
     /// About 15 kB each: the longest list of hits.
-    private let thumbnails = AnswerMemory<Picture>(lasting: memoryAge, capacity: 500)
+    private let thumbnails = AnswerCache<Picture>(lasting: memoryAge, capacity: 500)
     /// Up to a megabyte each.
-    private let readings = AnswerMemory<PageWords>(lasting: memoryAge, capacity: 20)
+    private let readings = AnswerCache<PageWords>(lasting: memoryAge, capacity: 20)
     /// The present batch of a name.
     let batch: @Sendable (String) async throws -> Batch
 
@@ -93,7 +93,7 @@ struct PictureSource: Sendable {
     }
 
     private static func remembered<Value>(
-        in memory: AnswerMemory<Value>, _ job: Ocr_V1_JobDetail, page: Int?, make: () async throws -> Value
+        in memory: AnswerCache<Value>, _ job: Ocr_V1_JobDetail, page: Int?, make: () async throws -> Value
     ) async rethrows -> Value {
         // A changed file or a better result has a higher epoch.
         let name: String = "\(job.line.job) \(job.line.epoch) \(page ?? 0)"
@@ -116,7 +116,7 @@ struct PictureSource: Sendable {
         let key = JobKeys.key(
             batch: specification.batch, source: specification.source, pages: specification.pages)
         switch try await workers.work(on: specification, as: key, profile: profile) {
-        case .recognised(let result), .recognisedInPart(let result, _): return result.body
+        case .recognised(let result), .recognisedFirstPart(let result, _): return result.body
         case .failed(let failure): throw OperationError("\(consequence): \(failure.text)", kind: .notFound)
         case .returned: throw OperationError("the node is stopping", kind: .unavailable)
         }

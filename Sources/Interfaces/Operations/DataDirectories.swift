@@ -11,7 +11,7 @@ import SystemSupport
 /// The usual data directories, and paths to others.
 package enum DataDirectories {
     /// Where a node keeps its data unless told otherwise.
-    package static let usualDirectory: String = "./node-data"
+    package static let defaultDataDirectory: String = "./node-data"
     /// That of the packaged service.
     package static let serviceDirectory: String = "/var/lib/ocr"
 
@@ -27,7 +27,8 @@ package enum DataDirectories {
         if let flag { return flag }
         if let variable, !variable.isEmpty { return variable }
         let directory: String = try configured()
-        let isService: Bool = directory == usualDirectory && !isFolder(usualDirectory) && isFolder(serviceDirectory)
+        let isService: Bool =
+            directory == defaultDataDirectory && !isFolder(defaultDataDirectory) && isFolder(serviceDirectory)
         return Array((isService ? serviceDirectory : directory).utf8)
     }
 

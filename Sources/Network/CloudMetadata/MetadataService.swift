@@ -51,12 +51,12 @@ package final class MetadataService: Sendable {
     private var now: Instant { Instant(nanoseconds: (ContinuousClock.now - epoch).nanoseconds) }
 
     /// Asks one thing. A status other than 200 is an answer, no error.
-    package func ask(_ question: MetadataQuestion) async throws(MetadataError) -> MetadataAnswer {
+    package func ask(_ question: MetadataRequest) async throws(MetadataError) -> MetadataResponse {
         try await get(question.path)
     }
 
     /// - Parameter path: with its slash, and a query if it has one.
-    package func get(_ path: String) async throws(MetadataError) -> MetadataAnswer {
+    package func get(_ path: String) async throws(MetadataError) -> MetadataResponse {
         let url = metadata.endpoint + path
         switch metadata.cloud {
         case .gcp: return try await exchange.send(.init(url, headers: [("Metadata-Flavor", "Google")]))

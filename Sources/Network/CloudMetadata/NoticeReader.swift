@@ -22,7 +22,7 @@ package struct ReadingTime: Hashable, Sendable {
 }
 
 /// The machine will be taken away.
-package struct EndNotice: Hashable, Sendable {
+package struct InterruptionNotice: Hashable, Sendable {
     /// For people: "EC2 spot interruption at 12:34:56".
     package let reason: String
     /// When the machine is gone.
@@ -32,7 +32,7 @@ package struct EndNotice: Hashable, Sendable {
 /// What is new after an answer.
 package enum NoticeChange: Hashable, Sendable {
     /// Leave before the deadline; a second one of a machine has an earlier deadline.
-    case ends(EndNotice)
+    case ends(InterruptionNotice)
     /// Take nothing from others any more; the text is for people.
     case caution(String)
     /// The caution holds no longer.
@@ -58,7 +58,7 @@ package struct NoticeReader: Sendable {
     private static let longestLead: Int64 = 3_600
 
     package let cloud: Cloud
-    private var end: EndNotice?
+    private var end: InterruptionNotice?
     private var caution: String?
     private var isAnswered = true
     private var ownName: String?
@@ -74,13 +74,13 @@ package struct NoticeReader: Sendable {
     }
 
     /// What to ask in the next round, in this order.
-    package var questions: [MetadataQuestion] {
-        MetadataQuestion.allCases.filter { $0.cloud == cloud && ($0 != .ownName || ownName == nil) }
+    package var questions: [MetadataRequest] {
+        MetadataRequest.allCases.filter { $0.cloud == cloud && ($0 != .ownName || ownName == nil) }
     }
 
     /// Takes the answers of one round; a failure is of the network or of the service. Returns what is new, in order.
     package mutating func take(
-        _ answers: [(question: MetadataQuestion, answer: Result<MetadataAnswer, MetadataError>)], at now: ReadingTime
+        _ answers: [(question: MetadataRequest, answer: Result<MetadataResponse, MetadataError>)], at now: ReadingTime
     ) -> [NoticeChange] {
         var found = Findings()
         for (question, answer) in answers where question.cloud == cloud {
@@ -109,11 +109,11 @@ package struct NoticeReader: Sendable {
     private static let earlier = Duration.seconds(2)
 
     private struct Findings {
-        var end: EndNotice?
+        var end: InterruptionNotice?
         var caution: String?
         var error: MetadataError?
 
-        mutating func add(_ notice: EndNotice) {
+        mutating func add(_ notice: InterruptionNotice) {
             if end.map({ notice.deadline < $0.deadline }) ?? true { end = notice }
         }
     }
@@ -127,7 +127,7 @@ package struct NoticeReader: Sendable {
     // MARK: Answers
 
     private mutating func read(
-        _ question: MetadataQuestion, _ answer: MetadataAnswer, at now: ReadingTime, into found: inout Findings
+        _ question: MetadataRequest, _ answer: MetadataResponse, at now: ReadingTime, into found: inout Findings
     ) throws(MetadataError) {
         // EC2 has no such page while there is nothing to say; the others always have theirs.
         if answer.status == 404, cloud == .ec2 { return }
@@ -165,7 +165,7 @@ package struct NoticeReader: Sendable {
     }
 
     private func readSpotAction(
-        _ answer: MetadataAnswer, at now: ReadingTime, into found: inout Findings
+        _ answer: MetadataResponse, at now: ReadingTime, into found: inout Findings
     ) throws(MetadataError) {
         let action: SpotAction = try Self.decode(answer, .spotAction)
         guard let time = WallTime(action.time) else {
@@ -190,7 +190,7 @@ package struct NoticeReader: Sendable {
         let noticeTime: String
     }
 
-    private func readRebalance(_ answer: MetadataAnswer, into found: inout Findings) throws(MetadataError) {
+    private func readRebalance(_ answer: MetadataResponse, into found: inout Findings) throws(MetadataError) {
         let recommendation: Rebalance = try Self.decode(answer, .rebalance)
         let since = WallTime(recommendation.noticeTime).map { " at \($0.clock)" } ?? ""
         found.caution = found.caution ?? "EC2 rebalance recommendation" + since
@@ -219,7 +219,7 @@ package struct NoticeReader: Sendable {
     }
 
     private func readEvents(
-        _ answer: MetadataAnswer, at now: ReadingTime, into found: inout Findings
+        _ answer: MetadataResponse, at now: ReadingTime, into found: inout Findings
     ) throws(MetadataError) {
         let document: Document = try Self.decode(answer, .scheduledEvents)
         // Of which machine an event speaks cannot be told without a name: none is taken for this one's.
@@ -243,28 +243,28 @@ package struct NoticeReader: Sendable {
         }
     }
 
-    private func azure(_ what: String, at time: WallTime?, lead: Int64, _ now: ReadingTime) -> EndNotice {
+    private func azure(_ what: String, at time: WallTime?, lead: Int64, _ now: ReadingTime) -> InterruptionNotice {
         time.map { notice(what, at: $0, lead: lead, now) } ?? notice(what, lead: lead, at: now)
     }
 
     // MARK: Deadlines
 
     /// A notice with the time of the end.
-    private func notice(_ what: String, at time: WallTime, lead: Int64, _ now: ReadingTime) -> EndNotice {
+    private func notice(_ what: String, at time: WallTime, lead: Int64, _ now: ReadingTime) -> InterruptionNotice {
         let (left, overflow) = time.seconds.subtractingReportingOverflow(now.wall.seconds)
         let reason = what + " at \(time.clock)"
         // A machine that reads this is not gone yet: its clock is wrong.
         guard !overflow, (1...Self.longestLead).contains(left) else {
-            return EndNotice(reason: reason, deadline: appearance(lead, now) + .seconds(lead))
+            return InterruptionNotice(reason: reason, deadline: appearance(lead, now) + .seconds(lead))
         }
-        return EndNotice(reason: reason, deadline: now.instant + .seconds(left))
+        return InterruptionNotice(reason: reason, deadline: now.instant + .seconds(left))
     }
 
     /// A notice that gives no time.
-    private func notice(_ what: String, lead: Int64, at now: ReadingTime) -> EndNotice {
+    private func notice(_ what: String, lead: Int64, at now: ReadingTime) -> InterruptionNotice {
         let deadline = appearance(lead, now) + .seconds(lead)
         let at = WallTime(seconds: now.wall.seconds + Int64(max(0, (deadline - now.instant).inSeconds)))
-        return EndNotice(reason: what + " at \(at.clock)", deadline: deadline)
+        return InterruptionNotice(reason: what + " at \(at.clock)", deadline: deadline)
     }
 
     /// When a notice that was just seen may have come: since the last poll, unless that is long ago.
@@ -274,7 +274,7 @@ package struct NoticeReader: Sendable {
     }
 
     private static func decode<Value: Decodable>(
-        _ answer: MetadataAnswer, _ question: MetadataQuestion
+        _ answer: MetadataResponse, _ question: MetadataRequest
     ) throws(MetadataError) -> Value {
         guard answer.body.count <= MetadataLimits.answerByteCount,
             let value = try? JSONDecoder().decode(Value.self, from: Data(answer.body))

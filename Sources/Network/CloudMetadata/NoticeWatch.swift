@@ -66,7 +66,7 @@ package struct NoticeWatch: Sendable {
     package static func round(
         _ reader: inout NoticeReader, _ service: MetadataService, _ now: @Sendable () -> ReadingTime
     ) async -> (changes: [NoticeChange], isFailure: Bool) {
-        var answers: [(question: MetadataQuestion, answer: Result<MetadataAnswer, MetadataError>)] = []
+        var answers: [(question: MetadataRequest, answer: Result<MetadataResponse, MetadataError>)] = []
         var isFailure = false
         for question in reader.questions where !isFailure {
             do throws(MetadataError) {

@@ -70,12 +70,12 @@ package final class SmallExchange: Sendable {
     deinit { client.shutdown { _ in } }
 
     /// Asks once. Throws `MetadataError` that names the address without its query, and no header.
-    package func send(_ request: Request) async throws(MetadataError) -> MetadataAnswer {
+    package func send(_ request: Request) async throws(MetadataError) -> MetadataResponse {
         let location = request.url.prefix { $0 != "?" }
         do {
-            let answer = try await WholeExchange.answer(
+            let answer = try await BufferedExchange.answer(
                 to: Self.message(request), by: client, within: timeout, byteLimit: MetadataLimits.answerByteCount)
-            return MetadataAnswer(status: Int(answer.head.status.code), body: answer.body)
+            return MetadataResponse(status: Int(answer.head.status.code), body: answer.body)
         } catch let error as HTTPClientError where error == .deadlineExceeded {
             throw MetadataError("\(location): no answer within \(timeout)")
         } catch is NIOTooManyBytesError {

@@ -16,7 +16,7 @@ internal import NIOSSL
 internal import Synchronization
 package import Wire
 
-/// Serves `PeerAnswers` at a TCP endpoint. Starts once and stops once.
+/// Serves `PeerHandlers` at a TCP endpoint. Starts once and stops once.
 package final class PeerServer: Sendable {
     private let endpoint: Endpoint
     private let node: NodeID
@@ -33,7 +33,7 @@ package final class PeerServer: Sendable {
     ///   - answers: what peers can ask.
     ///   - streamSilence: a streaming call ends when its caller says nothing, or takes nothing, for so long.
     package init(
-        endpoint: Endpoint, node: NodeID, keyring: Keyring, answers: PeerAnswers,
+        endpoint: Endpoint, node: NodeID, keyring: Keyring, answers: PeerHandlers,
         streamSilence: Duration = TransportLimits.streamSilence
     ) throws(TransportFailure) {
         self.endpoint = endpoint

@@ -236,7 +236,7 @@ extension CoordinationCodec {
     }
 
     static func decode(_ message: Ocr_V1_StampsMessage) throws(PacketError) -> [RecordStamp] {
-        let keys = try unpack(message.keys, limit: Limits.deliveredCount, "keys of records in sinks")
+        let keys = try unpack(message.keys, limit: Limits.deliveryStatusChunkCount, "keys of records in sinks")
         guard message.stamps.count == keys.count else { throw .malformed("stamps of records in sinks") }
         return zip(keys, message.stamps).map { RecordStamp(key: $0, value: $1) }
     }

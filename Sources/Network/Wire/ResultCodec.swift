@@ -153,7 +153,7 @@ package enum ResultCodec {
         guard result.isWhole else { return stored }
         for index in result.pages.indices {
             result.pages[index].text = ""
-            result.pages[index].notes.secondReading?.otherText = ""
+            result.pages[index].notes.fallbackReading?.otherText = ""
             for other in result.pages[index].notes.otherReadings.indices {
                 result.pages[index].notes.otherReadings[other].otherText = ""
             }
@@ -244,7 +244,7 @@ package enum ResultCodec {
                 message.notes.care.readings = UInt32(clamping: enhancement.readings)
                 message.notes.care.droppedLines = UInt32(clamping: enhancement.droppedLines)
             }
-            if let reading = page.notes.secondReading { message.notes.secondReading = encode(reading) }
+            if let reading = page.notes.fallbackReading { message.notes.secondReading = encode(reading) }
             message.notes.otherReadings = page.notes.otherReadings.prefix(Limits.pageReadingCount).map(encode)
             if let fallbackRequest = page.notes.fallbackRequest {
                 message.notes.doubt.certainWords = fallbackRequest.certainWords
@@ -266,7 +266,7 @@ package enum ResultCodec {
                 damage: message.notes.damage.isEmpty ? nil : message.notes.damage,
                 isUnread: message.notes.unread, hasUnreadInk: message.notes.unreadInk,
                 enhancement: message.notes.hasCare ? decode(message.notes.care) : nil,
-                secondReading: message.notes.hasSecondReading ? decode(message.notes.secondReading) : nil,
+                fallbackReading: message.notes.hasSecondReading ? decode(message.notes.secondReading) : nil,
                 otherReadings: message.notes.otherReadings.prefix(Limits.pageReadingCount).map(decode),
                 fallbackRequest: message.notes.hasDoubt
                     ? FallbackRequest(certainWords: message.notes.doubt.certainWords) : nil))

@@ -95,7 +95,7 @@ package final class AddressWatch: Sendable {
         let polling = Task {
             for count in 1... {
                 do { try await Task.sleep(for: Self.pollInterval) } catch { return }
-                await poll(parts.gossip, looksUp: count.isMultiple(of: Self.pollsPerLookup))
+                await poll(parts.gossip, resolvesName: count.isMultiple(of: Self.pollsPerLookup))
             }
         }
         state.withLock { $0.polling = polling }
@@ -159,7 +159,7 @@ package final class AddressWatch: Sendable {
 
     // MARK: Interfaces
 
-    private func poll(_ gossip: GossipLoop, looksUp: Bool) async {
+    private func poll(_ gossip: GossipLoop, resolvesName: Bool) async {
         let interfaces = Self.interfaces()
         let (needsReplacement, hasProblem) = state.withLock { state in
             var next = state.choice
@@ -174,7 +174,9 @@ package final class AddressWatch: Sendable {
             fallback = HostAddress.advertised(listen: listen, toward: []).endpoint
         }
         var resolved: Endpoint?
-        if let configured, hasProblem, looksUp { resolved = try? await Self.resolve(configured, port: listen.port) }
+        if let configured, hasProblem, resolvesName {
+            resolved = try? await Self.resolve(configured, port: listen.port)
+        }
         // In one change, so that an address that is replaced at once is not reported as a problem.
         change { choice, now in
             choice.note(interfaces: interfaces)

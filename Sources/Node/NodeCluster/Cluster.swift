@@ -21,7 +21,7 @@ package struct ClusterParts: Sendable {
     package let departure: Departure
     package let tell: @Sendable (CoordinatorInput) -> Void
     let onTurn: @Sendable (Membership, Instant) -> Void
-    package let answers: PeerAnswers
+    package let answers: PeerHandlers
     package let open: @Sendable (PeerAccess) -> Void
 
     /// - Parameters:
@@ -31,7 +31,7 @@ package struct ClusterParts: Sendable {
     ///   - open: called once, as soon as those handlers can work.
     package init(
         costs: CostTracker, departure: Departure, tell: @escaping @Sendable (CoordinatorInput) -> Void,
-        onTurn: @escaping @Sendable (Membership, Instant) -> Void, answers: PeerAnswers,
+        onTurn: @escaping @Sendable (Membership, Instant) -> Void, answers: PeerHandlers,
         open: @escaping @Sendable (PeerAccess) -> Void
     ) {
         self.costs = costs
@@ -125,7 +125,7 @@ package final class Cluster: Sendable {
         let joinState = JoinState(isJoining: options.isJoining, onFatal: onFatal)
         let calls = PeerCalls(
             clients: clients, cluster: clusterIdentity, directory: options.dataDirectory, logger: logger)
-        let posting = PostBox()
+        let posting = GossipLoopReference()
 
         let feed = MemberFeed(
             isAlone: options.seeds.isEmpty && remembered.isEmpty, costs: parts.costs,
@@ -375,7 +375,7 @@ extension ClusterSettings {
 }
 
 /// Lets the loop's own effects post back to it. That is a circle: the loop is made with what carries its effects out.
-private final class PostBox: Sendable {
+private final class GossipLoopReference: Sendable {
     private let box = Mutex<GossipLoop?>(nil)
     func set(_ loop: GossipLoop) { box.withLock { $0 = loop } }
     var loop: GossipLoop? { box.withLock { $0 } }

@@ -37,7 +37,7 @@ extension Logger {
                 metadata: ["job": "\(key)", "peer": "\(peer)"])
         case .resting(let time, let failure):
             warning("other nodes finish the jobs that fail here; taking none for \(time): \(failure.text)")
-        case .backedUp(let key, let peer):
+        case .speculated(let key, let peer):
             info(
                 "job \(key) is slow: running it speculatively on \(peer)",
                 metadata: ["job": "\(key)", "peer": "\(peer)"])

@@ -37,7 +37,7 @@ package final class LocalServiceState: Sendable {
             guard now >= state.nextReview, cluster.value != nil else { return }
             // Turns are irregular: half the interval keeps the average below it.
             state.nextReview = now + NodeHealth.reviewInterval / 2
-            let signs = VitalSigns(
+            let signs = HealthObservations(
                 runningStep: loop.runningStep, links: loop.snapshot?.links ?? LinkReport(), symptom: state.symptom,
                 isStarved: membership.isStarved)
             var health = state.health ?? NodeHealth(node: membership.identity.id)

@@ -22,7 +22,7 @@ package final class MachineFaults: Sendable {
     private struct Finding {
         let test: ModelTest
         /// The state of the file, and the time, when the test began.
-        let facts: ModelFacts?
+        let facts: ModelFileInfo?
         let began: ContinuousClock.Instant
         let failure: Failure?
     }
@@ -73,7 +73,7 @@ package final class MachineFaults: Sendable {
         let automatic = LanguageSpecification.automatic
         for model in broken {
             usable[model.set]?.remove(model.name)
-            if model == Model(name: JobNeed.orientationModel, set: .fast) {
+            if model == Model(name: JobRequirement.orientationModel, set: .fast) {
                 usable = usable.mapValues { $0.subtracting([automatic]) }
             }
             if models(of: automatic, model.set).contains(model) { abilities.lacked[model.set] = [automatic] }
@@ -100,7 +100,7 @@ package final class MachineFaults: Sendable {
     ///
     /// - Parameter failure: see `CoordinatorSnapshot.machineFault`. It adds an entry of kind "jobs".
     /// - Parameter needs: what jobs wait for. Unreadable files that no job needs are not reported.
-    package func status(failing failure: Failure?, needs: [JobNeed]) -> [Ocr_V1_WaitingStatus] {
+    package func status(failing failure: Failure?, needs: [JobRequirement]) -> [Ocr_V1_WaitingStatus] {
         func entry(_ kind: String, _ what: String, _ reason: String) -> Ocr_V1_WaitingStatus {
             var status = Ocr_V1_WaitingStatus()
             (status.kind, status.what, status.reason) = (kind, what, reason)
@@ -113,7 +113,7 @@ package final class MachineFaults: Sendable {
         for case .language(let language, let set) in needs {
             for name in LanguageSpecification.names(in: language) ?? [] {
                 let model = Model(
-                    name: name == LanguageSpecification.automatic ? JobNeed.orientationModel : name, set: set)
+                    name: name == LanguageSpecification.automatic ? JobRequirement.orientationModel : name, set: set)
                 if listings[set]?.unreadable.contains(model.name) == true {
                     reasons[path(of: model)] = "the file cannot be read"
                 }
@@ -176,7 +176,8 @@ package final class MachineFaults: Sendable {
     private var isStopped: Bool { state.withLock { $0.isStopped } }
 
     private func canRun(_ assignment: Assignment) -> Bool {
-        for case .language(let name, let set) in JobNeed.support(for: assignment.profile) where !canRead(name, set) {
+        for case .language(let name, let set) in JobRequirement.support(for: assignment.profile)
+        where !canRead(name, set) {
             return false
         }
         return canRead(assignment.specification.language, assignment.profile.models)
@@ -187,8 +188,9 @@ package final class MachineFaults: Sendable {
     private func examine(_ assignment: Assignment, failedAt: ContinuousClock.Instant, isFullSize: Bool) {
         let (language, set) = (assignment.specification.language, assignment.profile.models)
         var needed = models(of: language, set)
-        for case .language(JobNeed.orientationModel, let own) in JobNeed.support(for: assignment.profile) {
-            needed.append(Model(name: JobNeed.orientationModel, set: own))
+        for case .language(JobRequirement.orientationModel, let own) in JobRequirement.support(for: assignment.profile)
+        {
+            needed.append(Model(name: JobRequirement.orientationModel, set: own))
         }
         guard let first = needed.first else { return }
         if assignment.profile.needsLineModel { needed.append(.lines) }
@@ -198,7 +200,7 @@ package final class MachineFaults: Sendable {
                 if model != first && model != .lines || known.began >= failedAt { continue }
             }
             var profile = Profile(models: set)
-            let isDetector = model.name == JobNeed.orientationModel
+            let isDetector = model.name == JobRequirement.orientationModel
             if isDetector, model.set == .fast { profile.rotatesPages = true }
             if isDetector, model.set == .best { profile.pageSegmentationMode = 1 }
             if model == .lines { profile.quality = .best }
@@ -263,7 +265,7 @@ package final class MachineFaults: Sendable {
         return LanguageCandidates.names(language, in: directory(of: Model(name: language, set: set))).map {
             Model(name: $0, set: set)
         }
-            + [Model(name: JobNeed.orientationModel, set: .fast)]
+            + [Model(name: JobRequirement.orientationModel, set: .fast)]
     }
 
     private func directory(of model: Model) -> String {
@@ -275,5 +277,5 @@ package final class MachineFaults: Sendable {
         return "\(workers.lineModel()?.directory ?? LineModelFiles.name)/\(LineModelFiles.modelFile)"
     }
 
-    private func facts(of model: Model) -> ModelFacts? { ModelDirectory.facts(ofPath: path(of: model)) }
+    private func facts(of model: Model) -> ModelFileInfo? { ModelDirectory.facts(ofPath: path(of: model)) }
 }

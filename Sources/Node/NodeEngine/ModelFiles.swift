@@ -17,7 +17,7 @@ final class ModelFiles: Sendable {
         /// Models whose files exist but cannot be opened.
         var unreadable: Set<String> = []
         /// The folders that were listed, as they were then.
-        fileprivate var folders: [String: ModelFacts?] = [:]
+        fileprivate var folders: [String: ModelFileInfo?] = [:]
     }
 
     private struct State {
@@ -85,7 +85,7 @@ final class ModelFiles: Sendable {
                 }
             }
         }
-        if listing.readable.contains(JobNeed.orientationModel) {
+        if listing.readable.contains(JobRequirement.orientationModel) {
             listing.readable.insert(LanguageSpecification.automatic)
         }
         return listing

@@ -44,7 +44,7 @@ package struct ModelTest: Sendable {
             validate: { _ in true },
             onOutcome: { _, _, outcome, _ in
                 switch outcome {
-                case .recognised(let result), .recognisedInPart(let result, _): verdict.set(.passed(result))
+                case .recognised(let result), .recognisedFirstPart(let result, _): verdict.set(.passed(result))
                 case .failed(let failure): verdict.set(.failed(failure))
                 case .returned: verdict.set(.unknown)
                 }

@@ -28,11 +28,11 @@ package struct NodeEngineParts: Sendable {
     package let cluster: ClusterReference
     /// Told when writes to the ledger or the workers fail, and when they recover.
     package let serviceState: LocalServiceState
-    package let ending: NodeEnding
+    package let ending: FatalErrorHandler
 
     package init(
         options: NodeOptions, logger: Logger, makeExecutor: SlotExecutorFactory?, post: PeerSender,
-        cluster: ClusterReference, serviceState: LocalServiceState, ending: NodeEnding
+        cluster: ClusterReference, serviceState: LocalServiceState, ending: FatalErrorHandler
     ) {
         self.options = options
         self.logger = logger
@@ -90,7 +90,7 @@ package struct NodeEngine: Sendable {
                         configuration: configuration(
                             parts, ledger, boot, engine.fallbackEngines, isAlone: isAlone)),
                     executor: engine.executor, close: { () throws(LedgerError) in try ledger.close(unlocks: false) },
-                    hasRoom: { FreeSpacePolicy.isThere(in: options.dataDirectory) },
+                    hasRoom: { FreeSpaceProbe.hasRoom(in: options.dataDirectory) },
                     abilities: { parts.makeExecutor == nil ? engine.abilities : NodeAbilities() })
             }
         } catch {
@@ -202,7 +202,7 @@ package struct NodeEngine: Sendable {
     /// Nil for what is no result.
     private static func pageCount(of outcome: WorkOutcome) -> Int? {
         switch outcome {
-        case .recognised(let stored), .recognisedInPart(let stored, _):
+        case .recognised(let stored), .recognisedFirstPart(let stored, _):
             (try? ResultCodec.decode(stored.body, withOutputs: false))?.pages.count
         case .failed, .returned: nil
         }
@@ -214,7 +214,7 @@ package struct NodeEngine: Sendable {
     ) -> WorkerPool {
         var configuration = options.workers
         configuration.arguments = ["worker", node.description]
-        let cases = EngineCases(dataDirectory: options.dataDirectory)
+        let cases = EngineMismatchStore(dataDirectory: options.dataDirectory)
         configuration.fastEngineOff = configuration.fastEngineOff ?? cases.reason
         return WorkerPool(
             configuration,

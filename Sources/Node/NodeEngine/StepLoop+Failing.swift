@@ -87,7 +87,7 @@ extension StepLoop {
         }
         parts.ledger.rollback()
         publish(reader.snapshot)
-        sendMessages(of: effects.filter(\.isWithoutCommit))
+        sendMessages(of: effects.filter(\.isSafeWithoutCommit))
     }
 
     private func canWrite(_ ledger: any Ledger) throws(LedgerError) -> Bool {

@@ -92,7 +92,7 @@ final class ExitWatchdog: @unchecked Sendable {
         departure.abandon(failure)
         Task { [self] in
             await gossip.leave(comesBack: comesBack)
-            await departure.followersAreTold(within: Self.leaveTimeout)
+            await departure.waitForFollowers(within: Self.leaveTimeout)
             change { hasAnnouncedLeave = true }
         }
         condition.lock()

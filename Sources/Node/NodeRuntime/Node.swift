@@ -118,7 +118,7 @@ package struct Node: Sendable {
             // Those who follow the stop, here or at another node, hear of its end before anything closes.
             watchdog.settle(within: parts.drainControl.relayTime) { conclusion(verdict, parts) }
             departure.advance(to: .left)
-            await departure.followersAreTold(within: max(Self.streamTimeout, parts.drainControl.relayTime))
+            await departure.waitForFollowers(within: max(Self.streamTimeout, parts.drainControl.relayTime))
             await parts.site?.stop()
             await parts.cluster.close()
             server.beginGracefulShutdown()

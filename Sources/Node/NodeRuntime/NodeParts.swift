@@ -17,7 +17,7 @@ import WorkerPool
 
 /// A node that runs, taken apart by `services` and `Node`.
 struct NodeParts: Sendable {
-    let ending: NodeEnding
+    let ending: FatalErrorHandler
     let engine: NodeEngine
     let drainControl: DrainControl
     let notices: CloudNotices
@@ -37,7 +37,7 @@ struct NodeParts: Sendable {
         _ options: NodeOptions, socketPath: String, _ logger: Logger, _ makeExecutor: SlotExecutorFactory?,
         _ frontEnd: FrontEndFactory?
     ) async throws -> NodeParts {
-        let ending = NodeEnding(options, logger)
+        let ending = FatalErrorHandler(options, logger)
         let reference = ClusterReference()
         let serviceState = LocalServiceState(reference)
 
@@ -99,7 +99,7 @@ struct NodeParts: Sendable {
             admissions: Admissions(sinks: batchSinks), drainControl: drainControl, resolver: engine.sources.resolver)
 
         // Ports and certificates; from here on others reach this node. A port that is taken ends the start.
-        let reception = PeerReception()
+        let reception = PeerCallGate()
         var site: (any FrontEnd)?
         let cluster: Cluster
         do {

@@ -31,7 +31,7 @@ struct PeerService: Sendable {
 
 /// Lets the calls of others in once there is a service. That is a circle: the datagrams, which the service answers as well,
 /// have the port that the server was given when it began to listen.
-package final class PeerReception: Sendable {
+package final class PeerCallGate: Sendable {
     private let held = Mutex<PeerService?>(nil)
 
     package init() {}
@@ -60,8 +60,8 @@ package final class PeerReception: Sendable {
     private static let lineWindow = 64
 
     /// All handlers.
-    package var answers: PeerAnswers {
-        var answers = PeerAnswers()
+    package var answers: PeerHandlers {
+        var answers = PeerHandlers()
         addMembership(to: &answers)
         addWork(to: &answers)
         addQuestions(to: &answers)
@@ -70,7 +70,7 @@ package final class PeerReception: Sendable {
 
     // MARK: Membership and keys
 
-    private func addMembership(to answers: inout PeerAnswers) {
+    private func addMembership(to answers: inout PeerHandlers) {
         answers.answer(PeerMethod.Exchange.self) { [self] request, peer in
             guard let present else { return GossipCodec.encode(.refused(.unavailable)) }
             guard let state = try? GossipCodec.decode(request), state.sender.identity.id == peer else {
@@ -108,7 +108,7 @@ package final class PeerReception: Sendable {
 
     // MARK: Coordination and files
 
-    private func addWork(to answers: inout PeerAnswers) {
+    private func addWork(to answers: inout PeerHandlers) {
         var busy = Ocr_V1_DeliverResponse()
         busy.busy = true
         answers.answer(PeerMethod.Deliver.self, busy: busy) { [self, busy] request, peer in
@@ -151,7 +151,7 @@ package final class PeerReception: Sendable {
 
     // MARK: Questions about jobs, and commands
 
-    private func addQuestions(to answers: inout PeerAnswers) {
+    private func addQuestions(to answers: inout PeerHandlers) {
         answers.answer(PeerMethod.Report.self) { [self] request, _ in
             let own = try service.own
             let none = ShardSet(layout: own.facts.layout)
@@ -169,13 +169,13 @@ package final class PeerReception: Sendable {
         }
         answers.answer(PeerMethod.LookUp.self) { [self] request, _ in
             let service = try service
-            let keys = request.keys.prefix(Limits.lookUpCount + 1).compactMap { Bits128(bytes: $0).map(JobKey.init) }
+            let keys = request.keys.prefix(Limits.lookupCount + 1).compactMap { Bits128(bytes: $0).map(JobKey.init) }
             guard keys.count == request.keys.count else {
                 service.malformed.add(1)
                 throw OperationError.badUsage("invalid or too many job keys")
             }
             var response = Ocr_V1_PeerLookUpResponse()
-            response.jobs = try await service.own.lookUpHere(keys, withResult: request.withResult)
+            response.jobs = try await service.own.lookupHere(keys, withResult: request.withResult)
             return response
         }
         answers.answer(PeerMethod.SampleShards.self) { [self] request, _ in

@@ -120,7 +120,7 @@ package final class Departure: Sendable {
     // MARK: Drains
 
     /// The outcome of a request to begin a drain.
-    package struct Begun: Sendable {
+    package struct DrainStart: Sendable {
         /// False where a drain was under way: its deadline has changed.
         package let isNew: Bool
         package let number: Int
@@ -133,7 +133,7 @@ package final class Departure: Sendable {
     /// - Parameters:
     ///   - remaining: nodes that stay; with none the caller asks for the end.
     ///   - spools: whether files are handed over, too.
-    package func begin(_ requested: DrainParameters, remaining: Int, spools: Bool) -> Begun {
+    package func begin(_ requested: DrainParameters, remaining: Int, spools: Bool) -> DrainStart {
         state.withLock { state in
             let before = state.parameters
             var parameters = requested
@@ -164,7 +164,7 @@ package final class Departure: Sendable {
             } else if state.end == nil {
                 state.end = .stopped
             }
-            return Begun(isNew: before == nil, number: state.number, parameters: parameters)
+            return DrainStart(isNew: before == nil, number: state.number, parameters: parameters)
         }
     }
 
@@ -292,7 +292,7 @@ package final class Departure: Sendable {
     /// Returns when the end has been asked for.
     package func requested() async { await wait { $0.stage >= .finishing } }
 
-    /// Runs what tells somebody how it goes; `followersAreTold` waits for its end.
+    /// Runs what tells somebody how it goes; `waitForFollowers` waits for its end.
     package func following<Value>(_ body: () async throws -> Value) async rethrows -> Value {
         state.withLock { $0.followers += 1 }
         defer {
@@ -303,7 +303,7 @@ package final class Departure: Sendable {
     }
 
     /// Returns when everybody who follows has been told of the end, or after that time.
-    package func followersAreTold(within timeout: Duration) async {
+    package func waitForFollowers(within timeout: Duration) async {
         await wait(within: timeout) { $0.followers == 0 }
     }
 

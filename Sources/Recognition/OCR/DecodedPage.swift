@@ -70,7 +70,7 @@ struct DecodedPage: ~Copyable {
     ///
     /// - Parameter area: the image's box on that page, as fractions of the page's sides.
     /// - Throws: `outOfMemory`.
-    mutating func crop(in area: PageBox, quarterTurns: Int = 0) throws(Failure) {
+    mutating func setPlacement(in area: PageBox, quarterTurns: Int = 0) throws(Failure) {
         if quarterTurns % 4 != 0 { try replace { ocr_image_turned($0, Int32(quarterTurns % 4), false) } }
         inFile = ocr_placement(width: width, height: height, .identity)
         shown = PageMap.scale(area.width / Double(width), area.height / Double(height)).then(

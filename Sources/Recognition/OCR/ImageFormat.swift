@@ -23,7 +23,7 @@ extension ImageFormat {
         if view.starts(with: [0x97, 0x4A, 0x42, 0x32]) { return "JBIG2" }
         if view.starts(with: "P7") { return "a PAM image" }
         let head = view.part(0, 512)
-        guard looksLikeText(head) else {
+        guard resemblesText(head) else {
             let first = head.part(0, 8).bytes.map { HexText.text([$0]) }
             return "binary data of unknown kind (it begins with \(first.joined(separator: " ")))"
         }
@@ -38,7 +38,7 @@ extension ImageFormat {
         return "plain text"
     }
 
-    private static func looksLikeText(_ head: ByteView) -> Bool {
+    private static func resemblesText(_ head: ByteView) -> Bool {
         head.bytes.allSatisfy { byte in
             byte >= 0x80 || (byte >= 0x20 && byte != 0x7F) || (0x09...0x0D).contains(byte) || byte == 0x1B
         }

@@ -24,7 +24,7 @@ package struct LineModelFiles: Hashable, Sendable {
     package let path: String
     /// The same without symbolic links, so that a later installation does not change what it names.
     package let directory: String
-    private let facts: [ModelFacts?]
+    private let facts: [ModelFileInfo?]
 
     /// Nil unless the runtime and the model are there and readable.
     package init?(directory: String) {

@@ -11,7 +11,7 @@ import SystemSupport
 #endif
 
 /// A state of a model's file.
-package struct ModelFacts: Hashable, Sendable {
+package struct ModelFileInfo: Hashable, Sendable {
     let inode: UInt64
     let byteCount: Int64
     let modifiedSeconds: Int64
@@ -170,15 +170,15 @@ package enum ModelDirectory {
     }
 
     /// What tells one state of a model's file from another; nil when it is not there.
-    package static func facts(of language: String, in directory: String) -> ModelFacts? {
+    package static func facts(of language: String, in directory: String) -> ModelFileInfo? {
         facts(ofPath: path(of: language, in: directory))
     }
 
     /// The same of any file or folder.
-    package static func facts(ofPath path: String) -> ModelFacts? {
+    package static func facts(ofPath path: String) -> ModelFileInfo? {
         var facts = stat()
         guard stat(path, &facts) == 0 else { return nil }
-        return ModelFacts(
+        return ModelFileInfo(
             inode: UInt64(facts.st_ino), byteCount: Int64(facts.st_size), modifiedSeconds: Int64(facts.st_mtim.tv_sec),
             modifiedNanoseconds: Int64(facts.st_mtim.tv_nsec))
     }

@@ -40,7 +40,7 @@ final class OrientationDetector {
     ///
     /// - Parameter letterLimit: how many letters it classifies at most, each in four rotations.
     /// - Throws: `engineError`.
-    func detect(at image: OpaquePointer?, letterLimit: Int) throws(Failure) -> Detection? {
+    func detect(in image: OpaquePointer?, letterLimit: Int) throws(Failure) -> Detection? {
         var orientation = ocr_orientation()
         guard let image, ocr_detector_look(handle, image, Int32(letterLimit), &orientation) else {
             throw Failure(.engineError, "Tesseract could not detect the page's orientation")

@@ -37,7 +37,7 @@ extension PDFDocument {
             let area = PageBox(
                 left: pageInfo.image_left, top: pageInfo.image_top, right: pageInfo.image_right,
                 bottom: pageInfo.image_bottom)
-            try page.crop(in: area, quarterTurns: Int(pageInfo.quarter_turns))
+            try page.setPlacement(in: area, quarterTurns: Int(pageInfo.quarter_turns))
             return page
         } catch {
             // poppler scales down what is too large.

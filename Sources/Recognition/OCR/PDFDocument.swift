@@ -171,7 +171,7 @@ final class PDFDocument {
             image: try grey(rendering.region, ofPage: number, resolution: rendering.resolution), orientation: .upright)
         if resolution == nil { Self.enlargeFilm(&page, inches: max(rendering.inches.width, rendering.inches.height)) }
         // Its pixels were rounded up.
-        try page.crop(
+        try page.setPlacement(
             in: PageBox(
                 left: 0, top: 0, right: Double(rendering.width) / (rendering.inches.width * rendering.resolution),
                 bottom: Double(rendering.height) / (rendering.inches.height * rendering.resolution)))

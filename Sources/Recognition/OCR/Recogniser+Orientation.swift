@@ -224,7 +224,7 @@ extension Recogniser {
     {
         let detector = try orientationDetector()
         do {
-            return try detector.detect(at: image, letterLimit: letterLimit)
+            return try detector.detect(in: image, letterLimit: letterLimit)
         } catch {
             forgetDetector()
             throw error

@@ -267,7 +267,7 @@ final class EndpointReader: Sendable {
             request.body = .bytes(ByteBuffer(bytes: body))
         }
         do {
-            let answer = try await WholeExchange.answer(
+            let answer = try await BufferedExchange.answer(
                 to: request, by: http, within: limit, byteLimit: ReaderLimits.answerByteCount)
             return Reply(status: answer.head.status.code, headers: answer.head.headers, body: answer.body, key: key)
         } catch is CancellationError {

@@ -8,7 +8,7 @@ import SystemPackage
 internal import SystemSupport
 
 /// Why a reader was not installed.
-package typealias InstallationError = Complaint<PaddleInstallation>
+package typealias InstallationError = HintedError<PaddleInstallation>
 
 package struct PaddleInstallation: Sendable {
     package static let name = "paddle"

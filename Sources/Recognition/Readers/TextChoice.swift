@@ -4,7 +4,7 @@
 // not know the type or the script, has missed a part, or has made the text up: it is not kept, however good it looks.
 
 /// A word as Tesseract read it.
-package struct FirstWord: Hashable, Sendable {
+package struct FirstPassWord: Hashable, Sendable {
     package var text: String
     /// 0...100.
     package var confidence: Float
@@ -32,7 +32,7 @@ package enum TextChoice {
 
     /// Whether the mean character confidence of a page's words is below `lowConfidenceThreshold`, so that a fallback
     /// engine should reread it. Also true for a page without words.
-    package static func isLowConfidence(_ words: [FirstWord]) -> Bool {
+    package static func isLowConfidence(_ words: [FirstPassWord]) -> Bool {
         var (sum, count) = (0.0, 0)
         for word in words {
             let length = word.text.unicodeScalars.count
@@ -43,7 +43,7 @@ package enum TextChoice {
     }
 
     /// The words that a second text must have: small letters alone, as often as they are on the page.
-    package static func certain(_ words: [FirstWord]) -> [String] {
+    package static func certain(_ words: [FirstPassWord]) -> [String] {
         words.compactMap { word in
             guard word.confidence >= certainConfidence else { return nil }
             let letters = letters(of: word.text)

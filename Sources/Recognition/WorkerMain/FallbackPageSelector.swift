@@ -33,7 +33,7 @@ struct FallbackPageSelector {
         var lines = (output?.bytes ?? []).split(separator: UInt8(ascii: "\n"))[...]
         for index in recognition.pages.indices {
             let words = lines.popFirst().flatMap { try? JSONDecoder().decode([Word].self, from: Data($0)) } ?? []
-            let read = words.map { FirstWord(text: $0.text, confidence: $0.confidence) }
+            let read = words.map { FirstPassWord(text: $0.text, confidence: $0.confidence) }
             let page = recognition.pages[index]
             guard !page.isEmpty, !page.notes.isUnread, page.notes.textOrigin == nil,
                 page.notes.hasUnreadInk || TextChoice.isLowConfidence(read)

@@ -122,7 +122,7 @@ extension Slot {
             case .frame(.result(let result)):
                 guard callbacks.validate(result) else { return .died(nonsense(worker, "a malformed result"), page: 0) }
                 return .answered(
-                    pageCount.map { .recognisedInPart(result, pageCount: $0) } ?? .recognised(result))
+                    pageCount.map { .recognisedFirstPart(result, pageCount: $0) } ?? .recognised(result))
             case .frame(.failure(let failure)): return .answered(.failed(failure))
             case .frame(let frame): return .died(nonsense(worker, "an unexpected message (\(frame.kind))"), page: 0)
             case .broken(let error): return .died(nonsense(worker, error.text), page: 0)
@@ -161,7 +161,7 @@ extension Slot {
     /// page took its time and no other node will try it, or the job has failed before. False where the job is to fail.
     private func leaveOut(_ page: Int, of assignment: Assignment, because failure: Failure) -> Bool {
         guard page > 0, assignment.failures > 0 || !failure.code.isTransient else { return false }
-        guard !assignment.hasSecondChance || !failure.code.mayBeOfMachine else { return false }
+        guard !assignment.canRetryElsewhere || !failure.code.mayBeMachineFault else { return false }
         return shared.withLock { shared in
             let known = shared.lostPages?.job == assignment ? shared.lostPages?.pages ?? [] : []
             // A job has no more pages; a worker that dies of one which it was not to try does not tell the truth.

@@ -24,7 +24,7 @@ struct NearPatterns {
     let distances: ClosedRange<Int>
     private let hasVocabulary: Bool
 
-    init(_ query: NearQuery, _ questions: SearchQuestions) {
+    init(_ query: NearQuery, _ questions: SearchConnection) {
         (self.query, connection, hasVocabulary) = (query, questions.connection, questions.version == .current)
         gaps = query.gaps
         if !hasVocabulary, !query.words.isEmpty { gaps.append("~ was ignored, because the index is being rebuilt") }

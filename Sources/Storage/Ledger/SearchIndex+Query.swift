@@ -26,14 +26,14 @@ package struct SearchHit: Hashable, Sendable {
 }
 
 /// The answer of one index.
-package struct SearchFindings: Hashable, Sendable {
+package struct SearchResults: Hashable, Sendable {
     package var hits: [SearchHit] = []
     /// Why other pages may match too, a sentence for each reason.
     package var gaps: [String] = []
 }
 
 /// The connection of searches, with tables of its own for what is asked and what is shown.
-struct SearchQuestions {
+struct SearchConnection {
     let connection: SQLConnection
     let version: SearchFile.Version
 
@@ -83,11 +83,11 @@ extension SearchIndex {
     /// Throws `invalid` when that takes longer.
     package func search(
         _ query: String, batch: BatchID?, limit: Int, shards: ShardSet? = nil, timeout: Duration = longestSearch
-    ) throws(LedgerError) -> SearchFindings {
+    ) throws(LedgerError) -> SearchResults {
         let batches = try reader.liveBatchRows(batch)
         return try ask { questions throws(LedgerError) in
             let connection = questions.connection
-            guard let text = try Self.pattern(NearQuery(query).text, connection) else { return SearchFindings() }
+            guard let text = try Self.pattern(NearQuery(query).text, connection) else { return SearchResults() }
             let near = NearQuery(text)
             var patterns = NearPatterns(near, questions)
             var found = Collection()
@@ -113,7 +113,7 @@ extension SearchIndex {
                 timeLeft = deadline - .now
                 try collect(connection, pattern, candidates, limit, of: near, at: distance, into: &found)
             }
-            return SearchFindings(hits: Array(found.hits.prefix(limit)), gaps: patterns.gaps)
+            return SearchResults(hits: Array(found.hits.prefix(limit)), gaps: patterns.gaps)
         }
     }
 

@@ -37,7 +37,7 @@ package final class SearchIndex: Sendable {
     private let node: NodeID
     private let writing: Mutex<Files>
     /// Nil until the first search, and after another file has taken the place of the one that was open.
-    private let reading = Mutex<SearchQuestions?>(nil)
+    private let reading = Mutex<SearchConnection?>(nil)
 
     /// What is open for writing; all nil before the first use, and after another file has taken the place of the old one.
     private struct Files {
@@ -130,12 +130,12 @@ package final class SearchIndex: Sendable {
 
     /// Runs `body` with the connection for searches.
     func ask<Value: Sendable>(
-        _ body: @Sendable (SearchQuestions) throws(LedgerError) -> Value
+        _ body: @Sendable (SearchConnection) throws(LedgerError) -> Value
     ) throws(LedgerError) -> Value {
         let outcome = reading.withLock { questions in
             Result { () throws(LedgerError) in
                 if questions == nil {
-                    questions = try SearchQuestions(DataDirectory.searchPath(in: reader.directory))
+                    questions = try SearchConnection(DataDirectory.searchPath(in: reader.directory))
                 }
                 guard let questions else { throw LedgerError.invalid("the search index is closed") }
                 return try body(questions)

@@ -130,7 +130,7 @@ extension ClusterWorld {
         case .pending: complain("still pending")
         case .cancelled: if !job.mayBeCancelled { complain("nobody has cancelled it") }
         case .done:
-            if job.behaviour == .failsForGood || job.behaviour == .fails || job.behaviour == .killsNode {
+            if job.behaviour == .failsPermanently || job.behaviour == .fails || job.behaviour == .killsNode {
                 complain("it cannot succeed")
             }
             let keys = [record.key] + secondPasses(of: job).map(\.key)
@@ -139,9 +139,9 @@ extension ClusterWorld {
             }
             checkSecondPasses(of: job, record)
         case .failed:
-            guard !job.hasMetFailingMachine || !settings.hasPassingDegradation else { return }
+            guard !job.hasMetFailingMachine || !settings.hasTransientDegradation else { return }
             switch record.lastFailure?.failure.code {
-            case .undecodable: if job.behaviour != .failsForGood { complain("it is no bad file") }
+            case .undecodable: if job.behaviour != .failsPermanently { complain("it is no bad file") }
             case .workerKilled:
                 if job.transientFailures < Int(settings.maximumFailures) {
                     complain("it has failed \(job.transientFailures) times only")

@@ -26,7 +26,7 @@ package struct ClusterPlan: Sendable {
     /// The fleet grows and shrinks tenfold and loses any number of disks, and every answer is checked (FleetDriver).
     package var isFleet = false
     /// Whether degradations start and end among the other faults of `kinds`, instead of being a run's only fault.
-    private var hasPassingDegradation: Bool = false
+    private var hasTransientDegradation: Bool = false
     /// Phase two is over by then.
     package var healingBound = Duration.seconds(400)
 
@@ -38,7 +38,7 @@ package struct ClusterPlan: Sendable {
         guard seed % 20 != 1 else { return kinds = [.merge] }
         (writesToSinks, isFleet) = (true, seed % 10 == 0)
         guard !isFleet else { return }
-        (startsWatches, requestsSecondPasses, hasOperatorErrors, hasPassingDegradation) = (true, true, true, true)
+        (startsWatches, requestsSecondPasses, hasOperatorErrors, hasTransientDegradation) = (true, true, true, true)
         kinds = Fault.allCases.filter { $0 != .merge }
     }
 
@@ -64,8 +64,8 @@ package struct ClusterPlan: Sendable {
             .brokenMachine, .failingMachine, .overload, .merge,
         ]
         /// These need sinks.
-        package static let ofStores: [Fault] = [.storeDown, .refusedNode, .refusedPDFs, .lostSegment, .lostOriginal]
-        static let usual = allCases.filter { !(operatorErrors + degradations + ofStores).contains($0) }
+        package static let storeFaults: [Fault] = [.storeDown, .refusedNode, .refusedPDFs, .lostSegment, .lostOriginal]
+        static let usual = allCases.filter { !(operatorErrors + degradations + storeFaults).contains($0) }
     }
 
     package struct Outcome: Sendable {
@@ -144,7 +144,7 @@ package struct ClusterPlan: Sendable {
     /// Chooses the run's only fault; nil if this is not such a run. The kinds rotate with the seed, so that a seed
     /// gives the same run when its kind is named alone.
     private func drawDegradation() -> Fault? {
-        guard !hasPassingDegradation, let named = kinds?.filter(Fault.degradations.contains), !named.isEmpty else {
+        guard !hasTransientDegradation, let named = kinds?.filter(Fault.degradations.contains), !named.isEmpty else {
             return nil
         }
         return named[Int(seed % UInt64(named.count))]
@@ -164,7 +164,7 @@ package struct ClusterPlan: Sendable {
         settings.timing = CoordinatorTiming()
         settings.sabotage = sabotage
         settings.deliversInCalls = degradation != .merge
-        if degradation == .merge { settings.strangerCount = 1 + chance.number(below: settings.nodeCount - 1) }
+        if degradation == .merge { settings.foreignNodeCount = 1 + chance.number(below: settings.nodeCount - 1) }
         return settings
     }
 
@@ -185,10 +185,10 @@ package struct ClusterPlan: Sendable {
         settings.timing.replaceAfter = chance.uniform(.seconds(12), .seconds(60))
         settings.sabotage = sabotage
         settings.startsWatches = startsWatches
-        settings.writesToSinks = writesToSinks || kinds?.contains(where: Fault.ofStores.contains) == true
+        settings.writesToSinks = writesToSinks || kinds?.contains(where: Fault.storeFaults.contains) == true
         settings.deliversPDFs = settings.writesToSinks && seed % 3 != 0
-        (settings.hasPassingDegradation, settings.deliversInCalls) = (
-            hasPassingDegradation, hasPassingDegradation && seed % 2 == 0
+        (settings.hasTransientDegradation, settings.deliversInCalls) = (
+            hasTransientDegradation, hasTransientDegradation && seed % 2 == 0
         )
         settings.requestsSecondPasses = requestsSecondPasses
         settings.excusesMoves = excusesMoves

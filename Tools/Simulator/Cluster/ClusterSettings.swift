@@ -7,7 +7,7 @@ internal import Synchronization
 package struct ClusterSettings: Sendable {
     package var nodeCount = 3
     /// The last so many of the nodes start as a cluster of their own.
-    package var strangerCount: Int = 0
+    package var foreignNodeCount: Int = 0
     package var replicas = 3
     package var layout = ShardLayout(exponent: 4)
     package var slots: ClosedRange<Int> = 1...3
@@ -43,7 +43,7 @@ package struct ClusterSettings: Sendable {
     /// Messages travel in calls, which may hang (ClusterWorld+Deliveries), instead of one by one.
     package var deliversInCalls: Bool = false
     /// Whether degradations start and end among the other faults.
-    package var hasPassingDegradation: Bool = false
+    package var hasTransientDegradation: Bool = false
     package var sabotage: Set<Sabotage> = []
 
     package init() {

@@ -34,7 +34,7 @@ enum ClusterText {
         case .counted(let assignment, let pageCount): "\(text(assignment)) is the first of \(pageCount) pages"
         case .finished(let slot, let assignment, let outcome):
             switch outcome {
-            case .recognised, .recognisedInPart: "slot \(slot.rawValue): \(text(assignment)) recognised"
+            case .recognised, .recognisedFirstPart: "slot \(slot.rawValue): \(text(assignment)) recognised"
             case .failed(let failure): "slot \(slot.rawValue): \(text(assignment)) failed, \(failure.code)"
             case .returned: "slot \(slot.rawValue): \(text(assignment)) returned"
             }

@@ -35,7 +35,7 @@ extension ClusterWorld {
         after(arrives || isRefused ? .nanoseconds(world.latency()) : Self.deliveryTimeout) { world in
             if arrives, target.life == targetLife {
                 for message in messages { world.take(.message(message, from: node.id), by: target) }
-            } else if world.settings.hasPassingDegradation {
+            } else if world.settings.hasTransientDegradation {
                 // Those that have waited behind the call may come too late as well.
                 for message in messages + (node.outboxes[target.index]?.messages ?? []) { world.noteLost(message) }
             }

@@ -13,7 +13,7 @@ extension ClusterWorld {
     func reviewHealth(of node: ClusterNode, links: LinkReport) {
         guard !settings.sabotage.contains(.keepDegradedPrimaries) else { return }
         let isInStep = node.stalledStep != nil || node.busyUntil > now
-        var signs = VitalSigns(runningStep: isInStep ? node.stepNumber : nil, links: links)
+        var signs = HealthObservations(runningStep: isInStep ? node.stepNumber : nil, links: links)
         signs.isStarved = node.member.core.isStarved
         if !links.silent.isEmpty, settings.sabotage.contains(.blameOwnLinks) { signs.symptom = .brokenLinks }
         let member = node.member

@@ -31,7 +31,7 @@ extension ClusterWorld {
         return adoptions.map(\.first)
     }
 
-    /// Injects one of `Fault.ofStores`. Returns what was done; nil when nothing could be.
+    /// Injects one of `Fault.storeFaults`. Returns what was done; nil when nothing could be.
     func injectStoreFault(_ kind: ClusterPlan.Fault, at node: ClusterNode, for duration: Duration) -> String? {
         let forTime: String = "for \(duration.inSeconds.text(1)) s"
         switch kind {

@@ -42,7 +42,7 @@ extension ClusterWorld {
     private func undelivered(at node: ClusterNode) -> [UndeliveredRecord] {
         var found: [UndeliveredRecord] = []
         do throws(LedgerError) {
-            for (sequence, key) in try node.disk.undelivered(afterSequence: 0, limit: Limits.deliveredCount) {
+            for (sequence, key) in try node.disk.undelivered(afterSequence: 0, limit: Limits.deliveryStatusChunkCount) {
                 if let record = try node.disk.record(key) {
                     found.append((sequence, record, try node.disk.result(key)))
                 }

@@ -45,7 +45,7 @@ extension ClusterWorld {
         if node.lacked.contains(language) { return .failure(Failure(.languageUnavailable, language)) }
         if node.sourcesReturn > now { return .failure(Failure(.sourceUnreachable, "nobody has it")) }
         switch job.behaviour {
-        case .failsForGood: return .failure(Failure(.undecodable, "not an image"))
+        case .failsPermanently: return .failure(Failure(.undecodable, "not an image"))
         case .fails: return transient
         case .failsAtFirst(let count) where job.transientFailures < count: return transient
         case .killsNode: return .death

@@ -68,7 +68,7 @@ package final class ClusterWorld {
         }
         world.onBoot = { [unowned self] _, member in if member.index < nodes.count { boot(nodes[member.index]) } }
         for _ in 0..<settings.nodeCount { addNode() }
-        for node in nodes.suffix(settings.strangerCount) { node.side = 1 }
+        for node in nodes.suffix(settings.foreignNodeCount) { node.side = 1 }
         for node in nodes { start(node) }
     }
 
@@ -249,7 +249,7 @@ package final class ClusterWorld {
     private func hear(_ event: CoordinatorEvent, of node: ClusterNode) {
         switch event {
         case .drainPhase(.safe): end(node, drained: node.drain)
-        case .backedUp: checker.allowDuplicates(1)
+        case .speculated: checker.allowDuplicates(1)
         case .firstMissing(let key, _):
             let isHad = open.contains { isInReach($0, of: node) && record(key, on: $0)?.outcome == .done }
             if !isHad { jobs.edit(key) { $0.isFirstMissing = true } }

@@ -43,7 +43,7 @@ final class DegradationDriver {
         world.checker.allowDuplicates(world.pendingCount())
         let degradation = Degradation(kind, in: world, chance: &chance)
         note("\(kind.rawValue) \(degradation.text)")
-        var watch = PrimaryWatch(degradation, in: world)
+        var watch = PrimaryChecker(degradation, in: world)
         work(for: chance.uniform(.seconds(32), chance.happens(0.15) ? .seconds(150) : .seconds(45)), &watch)
         outcome.secondsToPassOver = watch.detection?.inSeconds
         if !wait(within: Self.progressBound, &watch, until: { _ in unfinished(degradation) == nil }) {
@@ -81,7 +81,7 @@ final class DegradationDriver {
     }
 
     /// Submits now and then, beginning at once.
-    private func work(for duration: Duration, _ watch: inout PrimaryWatch) {
+    private func work(for duration: Duration, _ watch: inout PrimaryChecker) {
         let end = world.now + duration
         while world.now < end, world.violations.isEmpty {
             submit()
@@ -89,11 +89,12 @@ final class DegradationDriver {
         }
     }
 
-    private func wait(within bound: Duration, _ watch: inout PrimaryWatch, until isOver: (PrimaryWatch) -> Bool) -> Bool
+    private func wait(within bound: Duration, _ watch: inout PrimaryChecker, until isOver: (PrimaryChecker) -> Bool)
+        -> Bool
     {
         let end = world.now + bound
         while world.now < end {
-            world.world.run(for: PrimaryWatch.interval)
+            world.world.run(for: PrimaryChecker.interval)
             watch.check()
             if isOver(watch) { return true }
         }

@@ -25,7 +25,7 @@ struct FaultDriver {
             var drawn: [ClusterPlan.Fault] = []
             let all =
                 ClusterPlan.Fault.usual + (hasOperatorErrors ? ClusterPlan.Fault.operatorErrors : [])
-                + (world.settings.writesToSinks ? ClusterPlan.Fault.ofStores : [])
+                + (world.settings.writesToSinks ? ClusterPlan.Fault.storeFaults : [])
             for kind in all where self.chance.happens(share) { drawn.append(kind) }
             self.kinds = drawn
         }
@@ -94,7 +94,7 @@ struct FaultDriver {
     private mutating func behaviour() -> Behaviour {
         guard chance.happens(0.1) else { return .succeeds }
         switch chance.number(below: 5) {
-        case 0: return .failsForGood
+        case 0: return .failsPermanently
         case 1: return .fails
         case 2: return kinds.contains(.crash) ? .killsNodeAtFirst(1 + chance.number(below: 2)) : .succeeds
         case 3: return kinds.contains(.crash) && chance.happens(0.1) ? .killsNode : .succeeds
@@ -214,7 +214,7 @@ struct FaultDriver {
             return forTime
         case .copiedDisk, .tightDisk, .silentHost, .farHost, .lackedLanguage, .proof:
             return injectOperatorError(kind, node, duration)
-        case _ where ClusterPlan.Fault.ofStores.contains(kind):
+        case _ where ClusterPlan.Fault.storeFaults.contains(kind):
             return world.injectStoreFault(kind, at: node, for: duration)
         case _ where ClusterPlan.Fault.degradations.contains(kind): return degrade(kind, for: duration)
         default: return change(kind)

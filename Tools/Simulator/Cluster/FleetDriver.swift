@@ -59,7 +59,7 @@ final class FleetDriver {
     // MARK: Faults
 
     private func inject() -> String {
-        if world.settings.writesToSinks, chance.happens(0.3), let kind = pick(ClusterPlan.Fault.ofStores),
+        if world.settings.writesToSinks, chance.happens(0.3), let kind = pick(ClusterPlan.Fault.storeFaults),
             let node = pick(world.running)
         {
             return

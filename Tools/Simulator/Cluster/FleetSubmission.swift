@@ -56,7 +56,7 @@ final class FleetSubmission {
 
     private func sendChunks(_ record: SubmissionRecord, through node: ClusterNode) {
         while inFlight < Self.windowCount, !unsent.isEmpty {
-            let found = unsent.prefix(Self.chunkCount).map { world.soundJob($0, in: batch) }
+            let found = unsent.prefix(Self.chunkCount).map { world.healthyJob($0, in: batch) }
             guard let entries = world.settings.writesToSinks ? world.adopt(found, through: node) : found else {
                 return interrupt()
             }

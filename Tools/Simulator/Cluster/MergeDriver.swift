@@ -96,7 +96,7 @@ final class MergeDriver {
         // The ranges overlap, so that both sides may have the same job.
         let first = chance.number(below: 30)
         let numbers = first..<first + 1 + chance.number(below: 15)
-        let entries = numbers.map { world.soundJob($0, in: batch.id) }
+        let entries = numbers.map { world.healthyJob($0, in: batch.id) }
         world.checker.noteSubmission(entries.count * 2)
         guard case .submitted(let admission) = ask(node, { .submit($0, entries) }), admission.unanswered == 0,
             admission.refusal == nil
@@ -196,7 +196,7 @@ final class MergeDriver {
 
 extension ClusterWorld {
     /// A short job that succeeds on any healthy machine, added to the `JobRegistry`.
-    func soundJob(_ number: Int, in batch: BatchID) -> Submission {
+    func healthyJob(_ number: Int, in batch: BatchID) -> Submission {
         let key = JobRegistry.key(batch, number)
         jobs.add(
             SimulatedJob(

@@ -5,7 +5,7 @@ internal import ClusterModel
 /// What happens when a worker runs a simulated job.
 enum Behaviour: Hashable {
     case succeeds
-    case failsForGood
+    case failsPermanently
     /// That many starts end in a transient failure.
     case failsAtFirst(Int)
     case fails

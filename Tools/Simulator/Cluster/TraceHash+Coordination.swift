@@ -46,7 +46,7 @@ extension TraceHash {
             add(assignment.key)
             switch outcome {
             case .recognised(let result): add(result.digest.low)
-            case .recognisedInPart(let result, let pageCount):
+            case .recognisedFirstPart(let result, let pageCount):
                 add(result.digest.low)
                 add(UInt64(clamping: pageCount))
             case .failed(let failure): add(UInt64(failure.code.rawValue))
@@ -92,7 +92,7 @@ extension TraceHash {
         case .event(let event):
             switch event {
             case .leaseExpired(let key, _): add(key)
-            case .backedUp(let key, _): add(key)
+            case .speculated(let key, _): add(key)
             default: add(126)
             }
         }

@@ -41,7 +41,7 @@ package struct ScaleMetrics: Sendable {
     package internal(set) var drains = Distribution()
     /// When everything was at rest: records that were not done, and copies that were missing or too many.
     package internal(set) var pendingLeft = 0
-    package internal(set) var copiesOff = 0
+    package internal(set) var misplacedCopyCount = 0
     /// Whether all ended before the run was given up.
     package internal(set) var hasEnded = false
 
@@ -81,7 +81,9 @@ package struct ScaleMetrics: Sendable {
     package var missed: [String] {
         var missed: [String] = []
         if !hasEnded { missed.append("did not end") }
-        if pendingLeft > 0 || copiesOff > 0 { missed.append("\(pendingLeft) pending, \(copiesOff) copies off at rest") }
+        if pendingLeft > 0 || misplacedCopyCount > 0 {
+            missed.append("\(pendingLeft) pending, \(misplacedCopyCount) copies off at rest")
+        }
         if busyShare < Self.busyTarget { missed.append("busy") }
         let isFast = plan.hasLongFiles ? makespan <= greedyBound : min(ratio, queueRatio) <= Self.ratioTarget
         if !isFast { missed.append("makespan") }

@@ -9,7 +9,7 @@ extension ScaleWorld {
     /// Runs a node's health core. Call once a second.
     func reviewHealth(of node: ScaleNode) {
         guard plan.passesOver else { return }
-        let signs = VitalSigns(
+        let signs = HealthObservations(
             runningStep: node.isStepping ? node.stepNumber : nil, links: node.withCoordinator { $0.snapshot.links })
         let wasPassedOver = node.health.verdict.isPassedOver
         let views = node.views

@@ -283,7 +283,7 @@ package final class ScaleWorld {
         metrics.runs += 1
         if done.insert(job).inserted, doneCount == metrics.jobCount / 100 * 99 { metrics.busyShare = busyShare }
         let result = StoredResult(digest: assignment.key.bits, body: [])
-        let outcome = mix.splitPageCount(job).map { WorkOutcome.recognisedInPart(result, pageCount: $0) }
+        let outcome = mix.splitPageCount(job).map { WorkOutcome.recognisedFirstPart(result, pageCount: $0) }
         try hand(.finished(SlotIndex(slot), assignment, outcome ?? .recognised(result)), to: node)
     }
 
@@ -333,6 +333,6 @@ package final class ScaleWorld {
             metrics.pendingLeft += counts.pending
             copies += counts.total
         }
-        metrics.copiesOff = abs(copies - metrics.jobCount * min(ScalePlan.replicas, plan.machines.count))
+        metrics.misplacedCopyCount = abs(copies - metrics.jobCount * min(ScalePlan.replicas, plan.machines.count))
     }
 }

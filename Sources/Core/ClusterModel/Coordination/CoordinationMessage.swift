@@ -46,7 +46,7 @@ package enum CoordinationMessage: Hashable, Sendable {
     case giveBack([HeldJob])
 
     // MARK: Sinks
-    /// Reports that these records have been delivered to the sinks of their batches. At most `Limits.deliveredCount`.
+    /// Reports that these records have been delivered to the sinks of their batches. At most `Limits.deliveryStatusChunkCount`.
     case delivered([RecordStamp])
     /// Asks which of these records have been delivered to their sinks. The receiver answers with `delivered`, if any
     /// have.

@@ -107,7 +107,7 @@ package struct MemberUpdate: Hashable, Sendable {
     }
 
     /// Whether the member itself says that its process ends and will come back: its own word needs no confirmation.
-    package var isOwnVerdict: Bool { status == .dead && accuser == identity.id }
+    package var isRestartAnnouncement: Bool { status == .dead && accuser == identity.id }
 
     /// Whether the fields agree with each other and with the limits; what came from outside is checked with this.
     package var isConsistent: Bool {

@@ -81,7 +81,7 @@ package struct PDFDeliveryTracker: Sendable {
 
     /// Notes that the sink has the lines of these records as `pdfPending`.
     package mutating func noteWritten(_ stamps: [RecordStamp]) {
-        written.formUnion(stamps.prefix(max(0, Limits.owedPDFCount - written.count)))
+        written.formUnion(stamps.prefix(max(0, Limits.trackedPDFCount - written.count)))
     }
 
     /// These records are delivered, or are no longer this node's to deliver.
@@ -96,7 +96,7 @@ package struct PDFDeliveryTracker: Sendable {
     /// Whether the record's PDF is to be made now.
     package mutating func isDue(_ stamp: RecordStamp, at now: Instant) -> Bool {
         guard !deliveredPDFs.contains(stamp),
-            deliveredPDFs.count + attempts.count < Limits.owedPDFCount || written.contains(stamp)
+            deliveredPDFs.count + attempts.count < Limits.trackedPDFCount || written.contains(stamp)
         else { return false }
         return attempts[stamp] == nil || retries.isTurn(stamp, at: now)
     }

@@ -36,7 +36,7 @@ struct ReadingFields: Decodable {
 
 extension PageNotes {
     mutating func take(_ readings: [FallbackReading]) {
-        secondReading = readings.first
+        fallbackReading = readings.first
         otherReadings = Array(readings.dropFirst())
     }
 }

@@ -19,7 +19,7 @@ extension OperationError {
         let hint: String?
     }
 
-    private struct Complaint: Encodable {
+    private struct ErrorBody: Encodable {
         let error: String
         let hint: String
     }
@@ -41,7 +41,7 @@ extension OperationError {
 
     /// The response of the dashboard's routes.
     func complaint(status: HTTPResponse.Status? = nil) -> Response {
-        let body: Data = (try? JSONText.data(Complaint(error: message, hint: hint))) ?? Data()
+        let body: Data = (try? JSONText.data(ErrorBody(error: message, hint: hint))) ?? Data()
         return Response(Array(body), type: "application/json", status: status ?? usualStatus)
     }
 

@@ -72,7 +72,7 @@ extension API {
         of file: IncomingFile, _ records: [ExportRecord], with workers: WorkerPoolConfiguration,
         until isCancelled: () -> Bool
     ) throws -> ([UInt8], [String]) {
-        let held = HeldRecords()
+        let held = RecordBuffer()
         for record in records { try held.add(record) }
         var bytes: [UInt8] = []
         do throws(Failure) {
@@ -120,7 +120,7 @@ extension API {
             language: language, attempts: 1)
         if case .pages(let first, let last) = pages { (record.page, record.lastPage) = (first, last) }
         switch try await meter.countingPart({ try await workers.work(on: job, as: key, profile: profile) }) {
-        case .recognised(let stored), .recognisedInPart(let stored, _):
+        case .recognised(let stored), .recognisedFirstPart(let stored, _):
             record.result = try ResultCodec.decode(stored.body)
             return record
         case .failed(let failure):

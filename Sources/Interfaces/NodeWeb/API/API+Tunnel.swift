@@ -42,7 +42,7 @@ extension API {
         let permit: Permits.Permit = try queries.take()
         let body = ResponseBody { writer in
             defer { withExtendedLifetime(permit) {} }
-            let frames = Conduit<ByteBuffer>(limit: 4)
+            let frames = BoundedChannel<ByteBuffer>(limit: 4)
             let progress = ReadProgress()
             let tasks = [
                 Task { await relay(method, call.request.body, progress, to: frames) }, Task { await frames.beat() },
@@ -64,7 +64,9 @@ extension API {
         return Response(status: .ok, headers: headers, body: body)
     }
 
-    private func relay(_ method: String, _ body: RequestBody, _ progress: ReadProgress, to frames: Conduit<ByteBuffer>)
+    private func relay(
+        _ method: String, _ body: RequestBody, _ progress: ReadProgress, to frames: BoundedChannel<ByteBuffer>
+    )
         async
     {
         let refusal = Mutex<OperationError?>(nil)

@@ -23,7 +23,7 @@ final class DocumentStage: @unchecked Sendable {
     private let context: OperationContext
     private var originals: Originals
     /// The documents whose rows may still come, outermost folder first.
-    private var open: [(name: SourceReference, rows: HeldRecords)] = []
+    private var open: [(name: SourceReference, rows: RecordBuffer)] = []
     /// The document that a manifest describes, and the positions of each source in it.
     private var listed: (name: SourceReference, positions: [SourceReference: [Int]])?
     /// Sources of the manifest that had a row in this pass.
@@ -88,7 +88,7 @@ final class DocumentStage: @unchecked Sendable {
         }
         let position: Int = open.lastIndex { $0.name == name } ?? open.count
         while open.count > position + 1 { try await close(open.removeLast(), forward) }
-        if position == open.count { open.append((name, HeldRecords())) }
+        if position == open.count { open.append((name, RecordBuffer())) }
         guard open[position].rows.summaries.count < Limits.filePageCount else { throw Self.tooLong(name) }
         try open[position].rows.add(row)
     }
@@ -128,7 +128,7 @@ final class DocumentStage: @unchecked Sendable {
         join == .folder ? source.bytes.starts(with: document.bytes + [UInt8(ascii: "/")]) : document == listed?.name
     }
 
-    private func close(_ document: (name: SourceReference, rows: HeldRecords), _ forward: Forward) async throws {
+    private func close(_ document: (name: SourceReference, rows: RecordBuffer), _ forward: Forward) async throws {
         let (name, rows) = document
         var sources: [HeldSource] = rows.sources
         let isJoined: Bool = sources.first?.source != name
@@ -173,7 +173,7 @@ final class DocumentStage: @unchecked Sendable {
     }
 
     /// The PDF of a document, and why sources are missing in it. No PDF is needed of one self-contained result.
-    private func assemble(_ name: SourceReference, _ rows: HeldRecords, _ sources: [HeldSource]) async throws
+    private func assemble(_ name: SourceReference, _ rows: RecordBuffer, _ sources: [HeldSource]) async throws
         -> (AssembledPDF?, [SourceReference: Failure])
     {
         var (recipe, hasLayer, hasAny) = (UInt64(0), false, false)

@@ -19,7 +19,7 @@ extension OperationContext {
         async throws -> ExportTally
     {
         func attempt(resuming state: ExportState?) async throws -> ExportTally {
-            try await ExportReception(request, self, resuming: state, output: output, afterRow: afterRow).receive()
+            try await ExportReceiver(request, self, resuming: state, output: output, afterRow: afterRow).receive()
         }
         var state: ExportState? = request.sink == nil ? ExportState.load(request.plan) : nil
         if let found = state, found.identity != ExportIdentity(request.plan, found.identity.facts) {
@@ -38,7 +38,7 @@ extension OperationContext {
 /// One attempt at an export.
 ///
 /// `@unchecked Sendable`: gRPC's response handler captures it, but `readRecords` awaits each call before the next.
-private final class ExportReception: RecordConsumer, @unchecked Sendable {
+private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
     private let request: ExportRequest
     private let context: OperationContext
     private var plan: ExportPlan

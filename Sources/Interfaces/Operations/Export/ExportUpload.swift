@@ -33,17 +33,17 @@ extension OperationContext {
             if request.plan.format == .sqlite {
                 request.plan.path = scratch.path + Array("/database".utf8)
                 tally = try await transfer(request)
-                try await send(file: request.plan.path ?? [], GrowingObject(stores.s3, location))
+                try await send(file: request.plan.path ?? [], StreamingUpload(stores.s3, location))
                 request.plan.manifestPath = scratch.path + Array("/database.manifest.json".utf8)
                 request.plan.failuresPath = scratch.path + Array("/database.failures.jsonl".utf8)
             } else {
-                tally = try await stream(request, GrowingObject(stores.s3, location))
+                tally = try await stream(request, StreamingUpload(stores.s3, location))
             }
             for (ending, path) in [
                 (".failures.jsonl", request.plan.failuresPath), (".manifest.json", request.plan.manifestPath),
             ] {
                 let beside = location.with(key: location.key + Array(ending.utf8))
-                try await send(file: path ?? [], GrowingObject(stores.s3, beside))
+                try await send(file: path ?? [], StreamingUpload(stores.s3, beside))
             }
         } catch let error as StoreError {
             throw OperationError(error.text, hint: "fix the problem and rerun the command; the export starts over")
@@ -52,7 +52,7 @@ extension OperationContext {
     }
 
     /// Sends the bytes as they come: a part of them, and a row, are in memory.
-    private func stream(_ request: ExportRequest, _ object: GrowingObject) async throws -> ExportTally {
+    private func stream(_ request: ExportRequest, _ object: StreamingUpload) async throws -> ExportTally {
         let buffer = BufferedOutput()
         do {
             let tally = try await transfer(request, output: buffer) {
@@ -68,7 +68,7 @@ extension OperationContext {
         }
     }
 
-    private func send(file path: [UInt8], _ object: GrowingObject) async throws {
+    private func send(file path: [UInt8], _ object: StreamingUpload) async throws {
         let file = try FileDescriptor.open(bytes: path)
         defer { file.release() }
         do {
@@ -84,7 +84,7 @@ extension OperationContext {
         }
     }
 
-    private func giveUp(_ object: GrowingObject) async {
+    private func giveUp(_ object: StreamingUpload) async {
         do throws(StoreError) {
             try await object.abandon()
         } catch {
@@ -129,7 +129,7 @@ extension OperationContext {
         try await send(file: folder + [UInt8(ascii: "/")] + manifest, Self.object(s3, location, manifest))
     }
 
-    private static func object(_ s3: S3Client, _ location: S3Location, _ name: [UInt8]) -> GrowingObject {
-        GrowingObject(s3, location.with(key: location.key + [UInt8(ascii: "/")] + name))
+    private static func object(_ s3: S3Client, _ location: S3Location, _ name: [UInt8]) -> StreamingUpload {
+        StreamingUpload(s3, location.with(key: location.key + [UInt8(ascii: "/")] + name))
     }
 }

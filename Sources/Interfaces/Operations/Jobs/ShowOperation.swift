@@ -94,7 +94,7 @@ extension OperationContext {
 
     /// Adds what an answer to `show` lacks: texts that are in the sink, and the last parts of a very long file.
     private func complete(_ file: inout ShownFile, in batch: String, _ admin: AdminClient) async throws {
-        guard file.records.contains(where: { $0.result?.isWhole == false }) || file.jobs.count >= Limits.lookUpCount
+        guard file.records.contains(where: { $0.result?.isWhole == false }) || file.jobs.count >= Limits.lookupCount
         else { return }
         var rows: [ExportRecord] = []
         try await readFile(file.jobs[0].record.source, in: batch, from: admin) { _ in

@@ -34,7 +34,7 @@ package struct PlanReadings: Hashable, Sendable {
 extension PlanReadings {
     /// - Parameter part: pages of the file for each of these, of which it has as many.
     init(_ pages: [PageResult], part: Double) {
-        for reading in pages.compactMap(\.notes.secondReading) {
+        for reading in pages.compactMap(\.notes.fallbackReading) {
             self.pages += part
             kept += reading.isKept ? part : 0
             seconds += Double(reading.milliseconds) / 1_000 * part

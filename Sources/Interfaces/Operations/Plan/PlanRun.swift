@@ -105,7 +105,7 @@ final class PlanRun: Sendable {
         var measurement: PlanMeasurement
         switch outcome {
         case .recognised(let stored): measurement = Self.measurement(stored, pageCount: nil, isFirst: isFirst)
-        case .recognisedInPart(let stored, let pageCount):
+        case .recognisedFirstPart(let stored, let pageCount):
             measurement = Self.measurement(stored, pageCount: pageCount, isFirst: isFirst)
         case .failed(let failure): measurement = PlanMeasurement(failure: failure, isFirst: isFirst)
         case .returned: measurement = PlanMeasurement(failure: Failure(.interrupted, "given back"), isFirst: isFirst)

@@ -59,7 +59,7 @@ extension OperationContext {
         // A pool keeps a job waiting for as long as its workers cannot start.
         let timeout: Duration = pool.startDeadline + pool.hardDeadline
         switch await BlockingQueue("reader-test").run({ workers.run(assignment, within: timeout) }) {
-        case .recognised(let image), .recognisedInPart(let image, _): return image.body
+        case .recognised(let image), .recognisedFirstPart(let image, _): return image.body
         case .failed(let failure):
             throw OperationError("cannot read \(source): \(failure.detail)", hint: "name one image or PDF file")
         case .returned:

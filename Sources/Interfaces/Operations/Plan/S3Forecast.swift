@@ -48,7 +48,7 @@ package struct S3Forecast: Hashable, Sendable {
 
     /// Dollars for one PUT, POST or LIST request.
     private static let writePrice: Double = 5e-6
-    /// A larger PDF is uploaded in parts of this size, as `GrowingObject` does.
+    /// A larger PDF is uploaded in parts of this size, as `StreamingUpload` does.
     private static let uploadPartByteCount: Int64 = 16 << 20
     /// Each node writes a segment every five minutes (docs/guides/sinks.md#when-results-are-written).
     private static let segmentsPerHour: Double = 12

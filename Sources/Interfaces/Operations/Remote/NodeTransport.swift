@@ -57,7 +57,7 @@ package enum NodeTransport: ClientTransport {
     }
 }
 
-extension Conduit<ByteBuffer> {
+extension BoundedChannel<ByteBuffer> {
     /// Sends heartbeat frames while nothing else is sent, until the task is cancelled.
     package func beat() async {
         while (try? await Task.sleep(for: TunnelFrame.heartbeatInterval)) != nil { offer(TunnelFrame.heartbeat.bytes) }
@@ -69,8 +69,8 @@ private final class TunnelCall: ClosableRPCWriterProtocol {
     typealias Element = RPCRequestPart<NodeTransport.Bytes>
 
     let server: RemoteServer
-    let sent = Conduit<ByteBuffer>(limit: 4)
-    let received = Conduit<RPCResponsePart<NodeTransport.Bytes>>(limit: 4)
+    let sent = BoundedChannel<ByteBuffer>(limit: 4)
+    let received = BoundedChannel<RPCResponsePart<NodeTransport.Bytes>>(limit: 4)
     private let isSent = Atomic<Bool>(false)
 
     init(server: RemoteServer) { self.server = server }
@@ -98,7 +98,7 @@ private final class TunnelCall: ClosableRPCWriterProtocol {
         // Any other request is one message, which a proxy may as well collect first.
         if method != Ocr_V1_Admin.Method.Submit.descriptor.method { reading.finish() }
         do {
-            let body = PacedBody(frames: sent.stream, receipts: receipts)
+            let body = FlowControlledBody(frames: sent.stream, receipts: receipts)
             let response = try await server.stream(
                 "/v1/rpc/\(method)", body: .stream(body, length: .unknown),
                 isSent: { self.isSent.load(ordering: .relaxed) })

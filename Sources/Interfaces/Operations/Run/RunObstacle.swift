@@ -54,7 +54,7 @@ enum RunAbortReason: Sendable {
 }
 
 /// Polls a batch while `node run` waits for it, to detect that it cannot finish.
-struct RunObstacles: Sendable {
+struct RunObstacleMonitor: Sendable {
     let batch: String
     /// How long the batch may be blocked without progress before the run is aborted.
     let timeout: Duration

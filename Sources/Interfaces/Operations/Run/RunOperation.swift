@@ -384,7 +384,7 @@ private final class RunOperation: Sendable {
     /// Waits for the end of the batch and writes results meanwhile. Returns why it does not come, where nobody should wait for it
     /// any longer.
     private func follow(_ batch: String, _ writer: RunWriter, _ admin: AdminClient) async throws -> RunAbortReason? {
-        let obstacles = RunObstacles(batch: batch, timeout: request.timeout, report: context.report)
+        let obstacles = RunObstacleMonitor(batch: batch, timeout: request.timeout, report: context.report)
         defer { context.report(.phaseEnded) }
         return try await withThrowingTaskGroup(of: RunAbortReason?.self) { group in
             group.addTask { [self] in

@@ -29,7 +29,7 @@ struct SkippedSources: Sendable {
     ///
     /// - Returns: what to say at once; nil for what `summary` says at the end.
     mutating func add(_ source: SourceReference, _ reason: String) -> String? {
-        guard let ending = LeftOut.ending(of: source.bytes, reason: reason) else { return Self.line(source, reason) }
+        guard let ending = SkipReason.ending(of: source.bytes, reason: reason) else { return Self.line(source, reason) }
         let index = groups.firstIndex { $0.reason == reason } ?? groups.count
         if index == groups.count { groups.append(Group(reason: reason)) }
         if groups[index].first.count <= Self.namedCount { groups[index].first.append(Self.line(source, reason)) }

@@ -265,7 +265,7 @@ final class SubmissionSession: Sendable {
         OSThread.start("submit") { [self] in
             var feed = self.feed
             if terms.listsPrefixes { feed.sources.removeAll { SourceReference(bytes: $0).isInBucket } }
-            let filling = FillingChunk { chunk in
+            let filling = ChunkBuffer { chunk in
                 self.free.wait()
                 input.yield(chunk)
             }
@@ -316,7 +316,7 @@ final class SubmissionSession: Sendable {
     }
 
     /// Sends what has gathered, twice a second.
-    private static func sending(_ filling: FillingChunk) -> any DispatchSourceTimer {
+    private static func sending(_ filling: ChunkBuffer) -> any DispatchSourceTimer {
         let timer = DispatchSource.makeTimerSource(queue: DispatchQueue(label: "live-submission"))
         timer.setEventHandler { filling.send() }
         timer.schedule(deadline: .now() + .milliseconds(500), repeating: .milliseconds(500))
@@ -385,7 +385,7 @@ final class SubmissionSession: Sendable {
 }
 
 /// A chunk that grows until it is full or is sent. Of two threads that send, one waits for the other.
-private final class FillingChunk: Sendable {
+private final class ChunkBuffer: Sendable {
     private struct State {
         var chunk = Ocr_V1_SubmitChunk()
         var byteCount = 0

@@ -37,7 +37,7 @@ package struct ContainerCredentials: CredentialSource {
         }
         var headers: [(name: String, value: String)] = [("Accept", "application/json")]
         if let token = try authorization() { headers.append(("Authorization", token)) }
-        let answer: MetadataAnswer
+        let answer: MetadataResponse
         do throws(MetadataError) {
             let exchange = SmallExchange { $0.trustAuthorities() }
             answer = try await exchange.send(.init(url, headers: headers))
@@ -102,8 +102,8 @@ package struct InstanceCredentials: CredentialSource {
 
     package func load() async throws(CredentialError) -> Credentials? {
         guard let service else { return nil }
-        let role: MetadataAnswer
-        let document: MetadataAnswer
+        let role: MetadataResponse
+        let document: MetadataResponse
         do throws(MetadataError) {
             role = try await service.get(Self.path)
             // An instance without a role.

@@ -27,7 +27,7 @@ package enum RegionSearch {
         if let configured = try configured(context) { return configured }
         guard let metadata = context.instance else { return nil }
         let source = "EC2 instance"
-        let answer: MetadataAnswer
+        let answer: MetadataResponse
         do throws(MetadataError) {
             answer = try await MetadataService(metadata).get("/latest/dynamic/instance-identity/document")
         } catch {

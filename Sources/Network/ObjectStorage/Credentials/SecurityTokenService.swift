@@ -38,7 +38,7 @@ struct SecurityTokenService: Sendable {
             ("RoleSessionName", session ?? "ocr-cluster"), ("WebIdentityToken", token),
         ]
         let body = form.map { "\($0)=\(PercentEncoding.encode($1.utf8, keepsSlash: false))" }.joined(separator: "&")
-        let answer: MetadataAnswer
+        let answer: MetadataResponse
         do throws(MetadataError) {
             let proxies = ProxySettings(environment: context.environment)
             let proxy = StoreURL(endpoint).flatMap { $0.scheme == .https ? proxies.server(for: $0)?.small : nil }

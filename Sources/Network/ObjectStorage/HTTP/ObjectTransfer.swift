@@ -14,7 +14,7 @@ internal import NIOCore
 internal import NIOHTTP1
 
 /// What is known of an object before its bytes.
-package struct ObjectFacts: Hashable, Sendable {
+package struct ObjectMetadata: Hashable, Sendable {
     /// Nil where the server does not say.
     package let byteCount: Int64?
     package let modifiedNanoseconds: Int64
@@ -51,7 +51,7 @@ package final class ObjectTransfer: @unchecked Sendable {
     }
 
     /// Asks for the object. Once, before `next`.
-    package func open() async throws(StoreError) -> ObjectFacts {
+    package func open() async throws(StoreError) -> ObjectMetadata {
         let headers = try await ask()
         let tag = headers.first(name: "ETag")
         if let said = total, let byteCount = expected?.byteCount, said != byteCount {
@@ -59,7 +59,7 @@ package final class ObjectTransfer: @unchecked Sendable {
         }
         if let tag, validator == nil { validator = tag }
         canResume = origin.canResume(validator: validator, headers: headers)
-        return ObjectFacts(
+        return ObjectMetadata(
             byteCount: total,
             modifiedNanoseconds: headers.first(name: "Last-Modified").flatMap { ServerTime.http($0) } ?? 0,
             tag: tag.map { Array($0.utf8) })

@@ -158,7 +158,7 @@ package final class EndpointGates: Sendable {
     }
 
     /// Waits for one's turn; nil when the task was cancelled meanwhile. The turn ends with the last reference.
-    package func enter(_ endpoint: String) async -> EndpointTurn? {
+    package func enter(_ endpoint: String) async -> EndpointPermit? {
         let id = state.withLock { state in
             state.waiterCount += 1
             return state.waiterCount
@@ -185,7 +185,7 @@ package final class EndpointGates: Sendable {
             }
             waiter?.resume(returning: false)
         }
-        return isIn ? EndpointTurn(self, endpoint) : nil
+        return isIn ? EndpointPermit(self, endpoint) : nil
     }
 
     fileprivate func leave(_ endpoint: String) {
@@ -203,7 +203,7 @@ package final class EndpointGates: Sendable {
 }
 
 /// One of the requests that an endpoint is sent at the same time.
-package final class EndpointTurn: Sendable {
+package final class EndpointPermit: Sendable {
     private let gates: EndpointGates
     private let endpoint: String
 

@@ -225,7 +225,7 @@ package final class StoreClient: Sendable {
         let response: HTTPClientResponse
         let endpoint: String
         /// Held until the body has ended.
-        let turn: EndpointTurn
+        let turn: EndpointPermit
 
         var contentLength: Int64? { response.headers.first(name: "Content-Length").flatMap { Int64($0) } }
     }

@@ -143,7 +143,7 @@ enum XMLFields {
 /// a part is one request.
 ///
 /// For one task at a time.
-package final class GrowingObject {
+package final class StreamingUpload {
     private let s3: S3Client
     private let location: S3Location
     private var upload: String?

@@ -84,8 +84,8 @@ package final class PeerSender: Sendable {
     private static func shorten(_ outbox: inout Outbox) -> Int {
         var count = 0
         var byteCount = outbox.byteCount
-        while outbox.queued.count - count > Limits.postMessageCount
-            || (byteCount > Limits.postByteCount && outbox.queued.count - count > 1)
+        while outbox.queued.count - count > Limits.sendQueueMessageCount
+            || (byteCount > Limits.sendQueueByteCount && outbox.queued.count - count > 1)
         {
             byteCount -= outbox.queued[count].byteCount
             count += 1

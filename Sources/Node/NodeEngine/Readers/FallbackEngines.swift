@@ -103,7 +103,7 @@ package final class FallbackEngines: Sendable {
         let (stored, pageCount): (StoredResult, Int?)
         switch outcome {
         case .recognised(let whole): (stored, pageCount) = (whole, nil)
-        case .recognisedInPart(let first, let count): (stored, pageCount) = (first, count)
+        case .recognisedFirstPart(let first, let count): (stored, pageCount) = (first, count)
         case .failed, .returned: return outcome
         }
         guard let name = assignment.profile.reader, var result = try? ResultCodec.decode(stored.body) else {
@@ -128,14 +128,14 @@ package final class FallbackEngines: Sendable {
                 if error.isOfReader {
                     return .failed(Failure(.languageUnavailable, "fallback engine \(name): \(error.text)"))
                 }
-                result.pages[index].notes.secondReading = FallbackReading(
+                result.pages[index].notes.fallbackReading = FallbackReading(
                     reader: name, problem: error.text, costMicros: error.costMicros,
                     milliseconds: error.milliseconds ?? 0)
             }
         }
         do throws(ResultCodecError) {
             let whole = try ResultCodec.encode(result)
-            return pageCount.map { .recognisedInPart(whole, pageCount: $0) } ?? .recognised(whole)
+            return pageCount.map { .recognisedFirstPart(whole, pageCount: $0) } ?? .recognised(whole)
         } catch {
             return .failed(Failure(.tooManyBytes, "the result cannot be stored: \(error.description)"))
         }
@@ -174,7 +174,7 @@ package final class FallbackEngines: Sendable {
         if isKept, isUnchecked, firstConfidence >= TextChoice.legibleConfidence {
             isKept = TextChoice.resembles(reading.text, first: page.text)
         }
-        page.notes.secondReading = FallbackReading(
+        page.notes.fallbackReading = FallbackReading(
             reader: reader, isKept: isKept, otherText: isKept ? page.text : reading.text,
             costMicros: reading.costMicros, milliseconds: reading.milliseconds)
         guard isKept else { return }

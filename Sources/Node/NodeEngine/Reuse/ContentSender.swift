@@ -63,8 +63,8 @@ final class ContentSender: Sendable {
         let starts = boxes.withLock { boxes in
             boxes[peer, default: Box()].notes.append(note)
             guard var box = boxes[peer] else { return false }
-            if box.notes.count > Limits.contentPostCount {
-                box.notes.removeFirst(box.notes.count - Limits.contentPostCount)
+            if box.notes.count > Limits.contentQueueCount {
+                box.notes.removeFirst(box.notes.count - Limits.contentQueueCount)
             }
             let starts = !box.isCalling && !box.isLingering
             if starts { box.isLingering = true }
@@ -83,7 +83,7 @@ final class ContentSender: Sendable {
         let isTaken = boxes.withLock { boxes in
             var box = boxes[peer] ?? Box()
             guard DispatchTime.now().uptimeNanoseconds >= box.quietUntil,
-                box.questions.count < Limits.contentPostCount
+                box.questions.count < Limits.contentQueueCount
             else { return false }
             box.questions.append(question)
             boxes[peer] = box

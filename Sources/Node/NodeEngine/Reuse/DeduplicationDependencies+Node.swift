@@ -64,7 +64,7 @@ struct DeduplicationParts: Sendable {
             $0 != node && placement.alive.contains($0)
         }
         for holder in holders.prefix(Self.holderCount) where !cancellation.isCancelled {
-            let details = peers.lookUp(
+            let details = peers.lookup(
                 [job], on: holder, withResult: true, timeout: Self.resultTimeout, cancellation: cancellation)
             if let detail = details?.first, let known = KnownResult(detail, job: job) { return known }
         }

@@ -127,7 +127,7 @@ package final class Deduplicator: @unchecked Sendable {
             profileDigest: ProfileDigest.digest(of: assignment.profile, language: specification.language),
             engine: EngineName(libraries: dependencies.engine, quality: assignment.profile.quality).recogniser,
             models: models)
-        lookUp(for: content, assignment, cancellation: cancellation)
+        lookup(for: content, assignment, cancellation: cancellation)
     }
 
     var preparation: SourcePrefetcher.Preparation {
@@ -135,7 +135,7 @@ package final class Deduplicator: @unchecked Sendable {
     }
 
     /// The second half of `prepare`.
-    package func lookUp(for content: ContentKey, _ assignment: Assignment, cancellation: SourceCancellation) {
+    package func lookup(for content: ContentKey, _ assignment: Assignment, cancellation: SourceCancellation) {
         let known = locked { recent.result(content) != nil || underWay.contains(content) }
         // What is here, or will be when the slot comes, is not asked for elsewhere.
         let found = known ? nil : find(content, for: assignment.key, cancellation)

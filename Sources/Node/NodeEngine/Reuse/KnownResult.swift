@@ -33,8 +33,8 @@ struct KnownResult: Hashable, Sendable {
         (result.milliseconds, result.pdfFailure) = (0, nil)
         for index in result.pages.indices {
             // Paid for once, and not by this job.
-            result.pages[index].notes.secondReading?.costMicros = 0
-            result.pages[index].notes.secondReading?.milliseconds = 0
+            result.pages[index].notes.fallbackReading?.costMicros = 0
+            result.pages[index].notes.fallbackReading?.milliseconds = 0
             result.pages[index].notes.otherReadings = []
         }
         return try? ResultCodec.encode(result)

@@ -8,7 +8,7 @@ import WorkerPool
 /// What results of this node will say about their models. Digests are computed once for each state of a model's file.
 package final class ModelNames: Sendable {
     private struct Computed {
-        let facts: ModelFacts
+        let facts: ModelFileInfo
         let digest: String
     }
 

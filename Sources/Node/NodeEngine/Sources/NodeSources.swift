@@ -110,7 +110,7 @@ package struct NodeSources: Sendable {
         NodeSpooling(
             reader: reader, node: node, spool: spool, uploads: uploads,
             peers: peers, targets: targets,
-            sender: SpoolSender(resolver, peers: peers, targets: targets, name: resolver.neighbourhoodName))
+            sender: SpoolSender(resolver, peers: peers, targets: targets, name: resolver.nodeNameLookup))
     }
 
     /// What removes copies that nobody needs any more.
@@ -119,7 +119,7 @@ package struct NodeSources: Sendable {
             record: { [reader] in try reader.record($0)?.record },
             isCurrent: { [layout, loop] in loop.snapshot?.syncedShards.contains(layout.shard(of: $0)) ?? false },
             holders: targets,
-            lookUp: { [peers] in peers.lookUp($0, on: $1, cancellation: SourceCancellation()) })
+            lookup: { [peers] in peers.lookup($0, on: $1, cancellation: SourceCancellation()) })
         return SpoolSweeper(spool: spool, needs: needs, uploads: uploads, logger: logger)
     }
 
@@ -166,11 +166,11 @@ struct ReferencedSourcePeers: SourcePeers, SpoolPeers {
     }
 
     /// What a node knows of some jobs, blocking; nil when it does not answer.
-    func lookUp(
+    func lookup(
         _ keys: [JobKey], on node: NodeID, withResult: Bool = false, timeout: Duration = SourcePeerCalls.silence,
         cancellation: SourceCancellation
     ) -> [Ocr_V1_JobDetail]? {
-        calls?.lookUp(keys, on: node, withResult: withResult, timeout: timeout, cancellation: cancellation)
+        calls?.lookup(keys, on: node, withResult: withResult, timeout: timeout, cancellation: cancellation)
     }
 }
 
@@ -205,7 +205,7 @@ private struct NodeSpooling: DrainSpooling {
         let sender = sender
         let pages = SpoolCandidates(
             reader: reader, node: node, spool: spool, targets: targets,
-            lookUp: { [peers] in peers.lookUp($0, on: $1, cancellation: cancellation) },
+            lookup: { [peers] in peers.lookup($0, on: $1, cancellation: cancellation) },
             pendingUpload: { [uploads] in try uploads.pending($0) })
         DispatchQueue.global().asyncAfter(deadline: end) { cancellation.cancel() }
         return try await queue.run {

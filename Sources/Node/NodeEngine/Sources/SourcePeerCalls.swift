@@ -45,7 +45,7 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
                 case .bytes(let bytes): isWanted = bytes.withUnsafeBytes { consumer.take($0) }
                 case nil: throw InvalidMessage()
                 }
-                guard isWanted else { throw NoMoreWanted() }
+                guard isWanted else { throw StreamAbandoned() }
             }
         }
         switch result {
@@ -127,7 +127,7 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
                     defer { hasBegun = true }
                     return hasBegun
                 }
-                if isAgain { throw NoMoreWanted() }
+                if isAgain { throw StreamAbandoned() }
                 try await send(first)
                 while true {
                     switch await disk.run(next) {
@@ -159,8 +159,8 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
 
     // MARK: Jobs
 
-    /// What a node knows of at most `Limits.lookUpCount` jobs; nil when it does not answer.
-    func lookUp(
+    /// What a node knows of at most `Limits.lookupCount` jobs; nil when it does not answer.
+    func lookup(
         _ keys: [JobKey], on node: NodeID, withResult: Bool, timeout: Duration, cancellation: SourceCancellation
     ) -> [Ocr_V1_JobDetail]? {
         guard case .at(let endpoint) = location(node) else { return nil }
@@ -176,7 +176,7 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
 }
 
 /// The consumer, or the sender, wants no more of a stream.
-private struct NoMoreWanted: Error {}
+private struct StreamAbandoned: Error {}
 /// A peer sent a stream message that is empty or has an invalid header.
 private struct InvalidMessage: Error {}
 

@@ -11,13 +11,13 @@ import Wire
 /// `@unchecked Sendable`: used by one block of one queue.
 final class SpoolCandidates: @unchecked Sendable {
     /// What a node knows of some jobs, blocking; nil when it does not answer.
-    typealias LookUp = (_ keys: [JobKey], _ node: NodeID) -> [Ocr_V1_JobDetail]?
+    typealias Lookup = (_ keys: [JobKey], _ node: NodeID) -> [Ocr_V1_JobDetail]?
 
     private let reader: LedgerReader
     private let node: NodeID
     private let spool: Spool
     private let targets: SpoolSender.Targets
-    private let lookUp: LookUp
+    private let lookup: Lookup
     private let pendingUpload: (SpooledCopy) throws -> SpoolCandidate?
     private var after: Int64 = 0
     private var hasListed = false
@@ -32,14 +32,14 @@ final class SpoolCandidates: @unchecked Sendable {
     ///   - pendingUpload: see `Uploads.pending`.
     init(
         reader: LedgerReader, node: NodeID, spool: Spool, targets: @escaping SpoolSender.Targets,
-        lookUp: @escaping LookUp, pendingUpload: @escaping (SpooledCopy) throws -> SpoolCandidate? = { _ in nil }
+        lookup: @escaping Lookup, pendingUpload: @escaping (SpooledCopy) throws -> SpoolCandidate? = { _ in nil }
     ) {
         self.pendingUpload = pendingUpload
         self.reader = reader
         self.node = node
         self.spool = spool
         self.targets = targets
-        self.lookUp = lookUp
+        self.lookup = lookup
     }
 
     /// Empty after the last.
@@ -53,7 +53,7 @@ final class SpoolCandidates: @unchecked Sendable {
             hasListed = true
         }
         while !hasAsked {
-            let page = try reader.origins(after: afterNoted, limit: Limits.lookUpCount)
+            let page = try reader.origins(after: afterNoted, limit: Limits.lookupCount)
             guard let last = page.last else {
                 hasAsked = true
                 break
@@ -80,7 +80,7 @@ final class SpoolCandidates: @unchecked Sendable {
             var known: Set<JobKey> = []
             var silent: Set<NodeID> = []
             for target in byTarget.keys.sorted() {
-                guard let details = lookUp(byTarget[target] ?? [], target) else {
+                guard let details = lookup(byTarget[target] ?? [], target) else {
                     silent.insert(target)
                     continue
                 }

@@ -19,7 +19,7 @@ struct SpoolNeeds: Sendable {
     /// Nodes that should hold the record, without this one.
     let holders: @Sendable (JobKey) -> [NodeID]
     /// What a node knows of some jobs; nil when it does not answer.
-    let lookUp: @Sendable (_ keys: [JobKey], _ node: NodeID) -> [Ocr_V1_JobDetail]?
+    let lookup: @Sendable (_ keys: [JobKey], _ node: NodeID) -> [Ocr_V1_JobDetail]?
 
     func need(_ key: JobKey, _ fingerprint: SourceFingerprint?) throws -> Spool.Need {
         if let record = try record(key) {
@@ -30,7 +30,7 @@ struct SpoolNeeds: Sendable {
         }
         let holders = holders(key)
         for holder in holders {
-            guard let details = lookUp([key], holder) else { return .unknown }
+            guard let details = lookup([key], holder) else { return .unknown }
             if let found = details.first(where: { $0.line.job == key.description }) {
                 return found.line.outcome == Outcome.pending.name ? .unknown : .ended
             }

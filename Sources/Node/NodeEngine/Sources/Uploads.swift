@@ -139,7 +139,7 @@ package struct Uploads: Sendable {
         }
         var isAnswered: Bool = isCurrent
         for replica in snapshot.placement.replicas(of: shard) where replica != resolver.node {
-            guard let details = peers.lookUp([key], on: replica, withResult: true, cancellation: SourceCancellation())
+            guard let details = peers.lookup([key], on: replica, withResult: true, cancellation: SourceCancellation())
             else { continue }
             isAnswered = true
             guard let detail = details.first else { continue }

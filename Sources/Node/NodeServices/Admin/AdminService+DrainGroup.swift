@@ -13,7 +13,7 @@ import Wire
 
 /// The nodes that a drain request is sent to.
 struct DrainTargets: Sendable {
-    var others: [OtherNode]
+    var others: [RemoteNode]
     var includesSelf: Bool
 
     var count: Int { others.count + (includesSelf ? 1 : 0) }

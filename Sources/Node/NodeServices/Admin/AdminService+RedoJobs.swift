@@ -13,8 +13,8 @@ extension AdminService {
         _ jobs: [String], _ parameters: RedoParameters, _ isDryRun: Bool,
         _ response: GRPCCore.RPCWriter<Ocr_V1_RedoProgress>
     ) async throws {
-        guard jobs.count <= Limits.lookUpCount else {
-            throw OperationError.badUsage("at most \(Limits.lookUpCount) jobs can be specified at once")
+        guard jobs.count <= Limits.lookupCount else {
+            throw OperationError.badUsage("at most \(Limits.lookupCount) jobs can be specified at once")
         }
         var byBatch: [String: [Ocr_V1_JobDetail]] = [:]
         for job in jobs {

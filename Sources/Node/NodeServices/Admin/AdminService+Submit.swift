@@ -203,7 +203,7 @@ extension AdminService {
 
 /// What the tasks of one Submit call share.
 private final class SubmitCall: Sendable {
-    let answers: Conduit<SubmissionAnswer> = Conduit(limit: Limits.submissionFlightCount)
+    let answers: BoundedChannel<SubmissionAnswer> = BoundedChannel(limit: Limits.submissionFlightCount)
     let backpressure: SubmissionBackpressure
     private let state: Mutex<(intake: SubmissionIntake?, isComplete: Bool)> = Mutex((nil, false))
 

@@ -27,7 +27,7 @@ extension NodeAnswers {
             ? [try await batchID(request.batch, request.hasGeneration ? request.generation : nil)]
             : try await batches(named: nil).map(\.id)
         if let form = JobFormatter.Form(request.form) {
-            return try await printHere(wanted, outcome, shards, request, form, write)
+            return try await listFormattedJobs(wanted, outcome, shards, request, form, write)
         }
         let origins = failingOrigins
         var sent: UInt64 = 0
@@ -84,7 +84,7 @@ extension NodeAnswers {
     }
 
     /// Streams jobs as formatted lines, many in each message.
-    private func printHere(
+    private func listFormattedJobs(
         _ batches: [BatchID], _ outcome: Outcome?, _ shards: ShardSet, _ request: Ocr_V1_PeerListRequest,
         _ form: JobFormatter.Form, _ write: @Sendable (Ocr_V1_JobLine) async throws -> Void
     ) async throws {
@@ -99,7 +99,7 @@ extension NodeAnswers {
             return try await reads.run {
                 try reader.records(
                     batch: batch, outcome: outcome, afterSequence: sequence,
-                    limit: min(count, Limits.printedPageCount), shards: shards)
+                    limit: min(count, Limits.formattedPageCount), shards: shards)
             }
         }
         let origins = failingOrigins
@@ -146,9 +146,9 @@ extension NodeAnswers {
     }
 
     /// This node's copies of some jobs.
-    func lookUpHere(_ keys: [JobKey], withResult: Bool) async throws -> [Ocr_V1_JobDetail] {
-        guard keys.count <= Limits.lookUpCount else {
-            throw OperationError.badUsage("at most \(Limits.lookUpCount) jobs can be looked up at once")
+    func lookupHere(_ keys: [JobKey], withResult: Bool) async throws -> [Ocr_V1_JobDetail] {
+        guard keys.count <= Limits.lookupCount else {
+            throw OperationError.badUsage("at most \(Limits.lookupCount) jobs can be looked up at once")
         }
         let (reader, origins) = (reader, failingOrigins)
         let entries = try await reads.run { try reader.records(keys) }
@@ -202,7 +202,7 @@ extension JobFormatter {
         for (index, record) in records.enumerated() {
             print(record, to: &text)
             count += 1
-            guard text.count >= Limits.printedByteCount || index == records.count - 1 else { continue }
+            guard text.count >= Limits.formattedByteCount || index == records.count - 1 else { continue }
             var message = Ocr_V1_JobLine()
             message.printed.text = Data(text)
             message.printed.count = count

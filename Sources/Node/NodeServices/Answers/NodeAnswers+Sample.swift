@@ -37,7 +37,7 @@ extension NodeAnswers {
     /// Recognises a job once more with this node's workers.
     func recogniseHere(_ question: RecogniseQuestion) async throws -> RecogniseReply {
         switch try await verifyWorkers.recognise(question) {
-        case .recognised(let result), .recognisedInPart(let result, _):
+        case .recognised(let result), .recognisedFirstPart(let result, _):
             result.digest == question.knownDigest ? .equal : .other(result)
         case .failed(let failure): .failed(failure)
         case .returned: .failed(Failure(.interrupted, "it was given back"))
@@ -86,7 +86,7 @@ extension LedgerReader {
                 }
                 let result = try ResultCodec.decode(stored.body, withOutputs: false)
                 // What another engine has read is no work of Tesseract's that could be repeated.
-                guard result.reused == nil, result.pages.allSatisfy({ $0.notes.secondReading == nil }) else {
+                guard result.reused == nil, result.pages.allSatisfy({ $0.notes.fallbackReading == nil }) else {
                     page.reusedAfter += 1
                     continue
                 }

@@ -43,7 +43,7 @@ extension NodeAnswers {
         let query: String = request.hasNearQuery ? request.nearQuery : request.query
         let timeout: Duration = request.forSuggestions ? Self.suggestionTimeout : SearchIndex.longestSearch
         let search = indexes.search
-        let findings: SearchFindings
+        let findings: SearchResults
         do {
             findings = try await searches.run {
                 try search.search(query, batch: batch, limit: limit, shards: shards, timeout: timeout)

@@ -16,11 +16,11 @@ package struct PDFAssembly {
         package var lost: [SourceReference: Failure] = [:]
     }
 
-    private let records: HeldRecords
+    private let records: RecordBuffer
     private let sources: [HeldSource]
 
     /// - Parameter sources: those of `records`, in the order of their pages.
-    package init(_ records: HeldRecords, sources: [HeldSource]) { (self.records, self.sources) = (records, sources) }
+    package init(_ records: RecordBuffer, sources: [HeldSource]) { (self.records, self.sources) = (records, sources) }
 
     /// Writes the document. Blocks.
     ///

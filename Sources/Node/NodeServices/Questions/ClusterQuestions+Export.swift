@@ -107,7 +107,7 @@ extension ClusterQuestions {
     /// Writes the rows of all nodes in their common order.
     /// - Parameter request: of each node, without its shards.
     func merged(
-        _ request: Ocr_V1_PeerExportRequest, _ nodes: [(node: OtherNode?, shards: ShardSet)],
+        _ request: Ocr_V1_PeerExportRequest, _ nodes: [(node: RemoteNode?, shards: ShardSet)],
         _ write: (Ocr_V1_ExportRow) async throws -> Void
     ) async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
@@ -118,7 +118,7 @@ extension ClusterQuestions {
                 var part = request
                 part.shards = shards.words
                 let stream = ExportStream(
-                    name: node?.name ?? facts.name, rows: Conduit(limit: Self.exportAheadCount))
+                    name: node?.name ?? facts.name, rows: BoundedChannel(limit: Self.exportAheadCount))
                 streams.append(stream)
                 group.addTask { [part] in
                     do {

@@ -87,8 +87,8 @@ extension ClusterQuestions {
         }
         let keys = Array(Set(firsts.values.joined()))
         var parts: [JobKey: FilePart] = [:]
-        for start in stride(from: 0, to: keys.count, by: Limits.lookUpCount) {
-            let found = try await details(of: Array(keys[start...].prefix(Limits.lookUpCount))).found
+        for start in stride(from: 0, to: keys.count, by: Limits.lookupCount) {
+            let found = try await details(of: Array(keys[start...].prefix(Limits.lookupCount))).found
             parts.merge(found.mapValues(\.line.part)) { first, _ in first }
         }
         let superseded = Set(

@@ -159,7 +159,7 @@ extension ClusterQuestions {
             let source = SourceReference(bytes: Array(request.source))
             let batches = try await own.batches(named: name).filter { name != nil || $0.improves == nil }
             let keys = try await keys(of: source, in: batches.map(\.id))
-            jobs = try await show(Array(keys.prefix(Limits.lookUpCount)), withResult: request.withResult)
+            jobs = try await show(Array(keys.prefix(Limits.lookupCount)), withResult: request.withResult)
         }
         guard !jobs.isEmpty else {
             let wanted =
@@ -174,15 +174,15 @@ extension ClusterQuestions {
     /// Asks every node for its copy of each job.
     private func show(_ keys: [JobKey], withResult: Bool) async throws -> [Ocr_V1_JobDetail] {
         let others = await otherNodes()
-        var copies: [(node: OtherNode?, details: [Ocr_V1_JobDetail])] = [
-            (nil, try await own.lookUpHere(keys, withResult: false))
+        var copies: [(node: RemoteNode?, details: [Ocr_V1_JobDetail])] = [
+            (nil, try await own.lookupHere(keys, withResult: false))
         ]
-        copies += await withTaskGroup(of: (OtherNode, [Ocr_V1_JobDetail]).self) { group in
+        copies += await withTaskGroup(of: (RemoteNode, [Ocr_V1_JobDetail]).self) { group in
             for other in others {
                 // One that does not answer is not named among the copies: what it has is not known.
-                group.addTask { (other, (try? await other.lookUp(keys, withResult: false)) ?? []) }
+                group.addTask { (other, (try? await other.lookup(keys, withResult: false)) ?? []) }
             }
-            var answers: [(OtherNode?, [Ocr_V1_JobDetail])] = []
+            var answers: [(RemoteNode?, [Ocr_V1_JobDetail])] = []
             for await (node, details) in group { answers.append((node, details)) }
             return answers
         }
@@ -199,9 +199,9 @@ extension ClusterQuestions {
             if withResult, best.1.line.outcome == Outcome.done.name {
                 best.1 =
                     if let node = best.0 {
-                        try await node.lookUp([key], withResult: true).first ?? best.1
+                        try await node.lookup([key], withResult: true).first ?? best.1
                     } else {
-                        try await own.lookUpHere([key], withResult: true).first ?? best.1
+                        try await own.lookupHere([key], withResult: true).first ?? best.1
                     }
             }
             var detail = best.1

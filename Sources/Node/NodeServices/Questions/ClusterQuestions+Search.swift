@@ -84,7 +84,7 @@ extension ClusterQuestions {
         }.sorted { $0.sortKey < $1.sortKey }.map(\.hit)
     }
 
-    private static func requireAllNearMatches(_ parts: [SearchPart], from nodes: [OtherNode?]) throws(OperationError) {
+    private static func requireAllNearMatches(_ parts: [SearchPart], from nodes: [RemoteNode?]) throws(OperationError) {
         let older: [String] = zip(nodes, parts).compactMap { $1.summary == nil ? $0?.name : nil }
         var gaps: [String] = Set(parts.flatMap { $0.summary?.gaps ?? [] }).sorted()
         if !older.isEmpty {
@@ -99,7 +99,7 @@ extension ClusterQuestions {
 
     /// What the same search finds with a `~` behind its words. Being from hits, no suggestion is a word of another batch or
     /// of a removed one.
-    private func suggestions(for query: String, in batch: BatchID?, _ nodes: [(node: OtherNode?, shards: ShardSet)])
+    private func suggestions(for query: String, in batch: BatchID?, _ nodes: [(node: RemoteNode?, shards: ShardSet)])
         async -> Ocr_V1_SearchSummary
     {
         var summary = Ocr_V1_SearchSummary()
@@ -143,7 +143,7 @@ extension ClusterQuestions {
     ///   - request: of each node, without its shards.
     ///   - tell: takes how many results all nodes together still have to index; about once a second.
     private func found(
-        _ request: Ocr_V1_PeerSearchRequest, _ nodes: [(node: OtherNode?, shards: ShardSet)],
+        _ request: Ocr_V1_PeerSearchRequest, _ nodes: [(node: RemoteNode?, shards: ShardSet)],
         tell: (UInt64) async throws -> Void
     ) async throws -> [SearchPart] {
         var lists: [SearchPart] = Array(repeating: SearchPart(), count: nodes.count)

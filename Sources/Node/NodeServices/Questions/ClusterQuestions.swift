@@ -30,7 +30,7 @@ package struct ClusterQuestions: Sendable {
 
 extension ClusterQuestions {
     /// The node that a command names; nil when it is this one, or none is named.
-    func otherNode(_ text: String?) async throws -> OtherNode? {
+    func otherNode(_ text: String?) async throws -> RemoteNode? {
         guard let text else { return nil }
         let members = await cluster.value?.loop.inspect { core, _ in core.members } ?? []
         let own = NamedNode(name: facts.name, id: facts.id.description)
@@ -43,7 +43,7 @@ extension ClusterQuestions {
             throw OperationError(
                 try await absence(of: member), hint: "see `node status`", code: "node-unreachable")
         }
-        return OtherNode(member: member, clients: clients)
+        return RemoteNode(member: member, clients: clients)
     }
 
     /// What of a node that cannot be asked is known elsewhere: whether its machine may go.
@@ -68,24 +68,24 @@ extension ClusterQuestions {
     }
 
     /// Every other node that is there.
-    func otherNodes() async -> [OtherNode] {
+    func otherNodes() async -> [RemoteNode] {
         guard let cluster = cluster.value else { return [] }
         let members = await cluster.loop.inspect { core, _ in core.members } ?? []
         return members.filter { $0.status.isPresent && !$0.isSelf }
-            .map { OtherNode(member: $0, clients: cluster.clients) }
+            .map { RemoteNode(member: $0, clients: cluster.clients) }
     }
 
     /// Of a survey: those that answer for shards, this node (nil) first, the others by name.
-    func chosenNodes(_ survey: ClusterSurvey) -> [(node: OtherNode?, shards: ShardSet)] {
-        var own: [(OtherNode?, ShardSet)] = []
-        var others: [(OtherNode, ShardSet)] = []
+    func chosenNodes(_ survey: ClusterSurvey) -> [(node: RemoteNode?, shards: ShardSet)] {
+        var own: [(RemoteNode?, ShardSet)] = []
+        var others: [(RemoteNode, ShardSet)] = []
         for (id, shards) in survey.choice.byNode {
             if id == facts.id {
                 own.append((nil, shards))
             } else if let member = survey.members.first(where: { $0.identity.id == id }),
                 let clients = cluster.value?.clients
             {
-                others.append((OtherNode(member: member, clients: clients), shards))
+                others.append((RemoteNode(member: member, clients: clients), shards))
             }
         }
         return own
@@ -115,9 +115,9 @@ extension ClusterQuestions {
         for (id, wanted) in byNode.sorted(by: { $0.key < $1.key }) {
             let details: [Ocr_V1_JobDetail]
             if id == facts.id {
-                details = try await own.lookUpHere(wanted, withResult: withResult)
+                details = try await own.lookupHere(wanted, withResult: withResult)
             } else if let other = others.first(where: { $0.member.identity.id == id }),
-                let answer = try? await other.lookUp(wanted, withResult: withResult)
+                let answer = try? await other.lookup(wanted, withResult: withResult)
             {
                 details = answer
             } else {
@@ -173,8 +173,8 @@ extension ClusterQuestions {
     private func known(_ keys: [JobKey]) async throws -> (found: Set<JobKey>, missing: ShardSet) {
         var found: Set<JobKey> = []
         var missing = ShardSet(layout: facts.layout)
-        for start in stride(from: 0, to: keys.count, by: Limits.lookUpCount) {
-            let answer = try await details(of: Array(keys[start..<min(keys.count, start + Limits.lookUpCount)]))
+        for start in stride(from: 0, to: keys.count, by: Limits.lookupCount) {
+            let answer = try await details(of: Array(keys[start..<min(keys.count, start + Limits.lookupCount)]))
             found.formUnion(answer.found.keys)
             for shard in answer.missing.shards { missing.insert(shard) }
         }

@@ -7,7 +7,7 @@ import Wire
 /// The rows of one node on their way.
 struct ExportStream: Sendable {
     let name: String
-    let rows: Conduit<Ocr_V1_ExportRow>
+    let rows: BoundedChannel<Ocr_V1_ExportRow>
 }
 
 /// The first row of each stream, in order.

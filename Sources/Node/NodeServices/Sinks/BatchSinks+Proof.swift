@@ -123,13 +123,15 @@ extension BatchSinks {
     /// - Parameters:
     ///   - name: nil for all.
     ///   - withWatched: whether those with a running watch count.
-    func unclosedSinks(named name: String? = nil, withWatched: Bool = false) async throws -> [SinkKeeper.Unclosed] {
+    func unclosedSinks(named name: String? = nil, withWatched: Bool = false) async throws -> [SinkKeeper
+        .ClosingCandidate]
+    {
         let wanted = name == nil ? nil : try await own.batches(named: name).map(\.id)
         let (reader, running) = (own.reader, own.watchCounts)
         return try await own.reads.run { try reader.sinkBatches() }.compactMap { found in
             let id = found.batch.id
             guard wanted?.contains(id) ?? true, withWatched || running[id, default: 0] == 0 else { return nil }
-            let entry = SinkKeeper.Unclosed(found: found, watches: watches(of: id))
+            let entry = SinkKeeper.ClosingCandidate(found: found, watches: watches(of: id))
             return keeper.isClosed(entry) ? nil : entry
         }
     }
@@ -149,13 +151,13 @@ extension BatchSinks {
     }
 
     /// The same for some batches. A sink that fails does not keep the others open.
-    func closeSinks(_ entries: [SinkKeeper.Unclosed]) async throws -> String? {
+    func closeSinks(_ entries: [SinkKeeper.ClosingCandidate]) async throws -> String? {
         var obstacle: String?
-        func note(_ error: any Error, _ entry: SinkKeeper.Unclosed) {
+        func note(_ error: any Error, _ entry: SinkKeeper.ClosingCandidate) {
             let reason = (error as? OperationError)?.message ?? "\(error)"
             obstacle = "the sink of batch \(entry.found.batch.id.name) cannot be marked complete: \(reason)"
         }
-        var read: [(entry: SinkKeeper.Unclosed, state: SinkState)] = []
+        var read: [(entry: SinkKeeper.ClosingCandidate, state: SinkState)] = []
         for entry in entries {
             do {
                 if let state = try await state(of: entry) { read.append((entry, state)) }
@@ -187,7 +189,7 @@ extension BatchSinks {
     }
 
     /// Nil where there is nothing to close: the sink is gone, or only earlier releases have submitted to it.
-    private func state(of entry: SinkKeeper.Unclosed) async throws -> SinkState? {
+    private func state(of entry: SinkKeeper.ClosingCandidate) async throws -> SinkState? {
         let batch: Batch = entry.found.batch
         guard let sink = batch.sink else { return nil }
         // Such a sink may have become unreadable long ago, which must not keep `wait` from returning.
@@ -201,7 +203,8 @@ extension BatchSinks {
     }
 
     /// Returns why the sink stays open.
-    private func closeSink(of entry: SinkKeeper.Unclosed, _ state: SinkState, _ survey: ClusterSurvey) async throws
+    private func closeSink(of entry: SinkKeeper.ClosingCandidate, _ state: SinkState, _ survey: ClusterSurvey)
+        async throws
         -> String?
     {
         let batch: Batch = entry.found.batch

@@ -99,7 +99,7 @@ extension BatchSinks {
         var last: SourceReference?
         while true {
             let page = try await indexes.queue.run { [last] in
-                try index.sources(after: last, limit: Limits.lookUpCount)
+                try index.sources(after: last, limit: Limits.lookupCount)
             }
             guard let end = page.last else { return }
             last = end.source
@@ -160,8 +160,8 @@ extension BatchSinks {
         let batches: [Batch] = try await own.batches(named: nil).filter { $0.sink != nil }
         var named: [JobKey: Ocr_V1_JobDetail] = [:]
         if case .jobs(let keys) = selection, !batches.isEmpty {
-            for start in stride(from: 0, to: keys.count, by: Limits.lookUpCount) {
-                let found = try await questions.details(of: Array(keys[start...].prefix(Limits.lookUpCount))).found
+            for start in stride(from: 0, to: keys.count, by: Limits.lookupCount) {
+                let found = try await questions.details(of: Array(keys[start...].prefix(Limits.lookupCount))).found
                 named.merge(found) { first, _ in first }
             }
         }
@@ -239,8 +239,8 @@ extension ClusterQuestions {
     /// Those of the keys that have no job. Throws if a shard does not answer.
     func absent(_ keys: [JobKey]) async throws -> Set<JobKey> {
         var absent: Set<JobKey> = []
-        for start in stride(from: 0, to: keys.count, by: Limits.lookUpCount) {
-            let chunk = Array(keys[start...].prefix(Limits.lookUpCount))
+        for start in stride(from: 0, to: keys.count, by: Limits.lookupCount) {
+            let chunk = Array(keys[start...].prefix(Limits.lookupCount))
             let (found, missing) = try await details(of: chunk)
             guard missing.isEmpty else {
                 throw OperationError("\(missing.count) shards did not answer", code: "incomplete")

@@ -20,7 +20,7 @@ package final class SinkKeeper: Sendable {
     }
 
     /// A batch whose sink may be open. While this value stays the same, a closed sink stays closed.
-    struct Unclosed: Hashable, Sendable {
+    struct ClosingCandidate: Hashable, Sendable {
         let found: SinkBatch
         let watches: [Watch]
 
@@ -28,7 +28,7 @@ package final class SinkKeeper: Sendable {
     }
 
     private struct State {
-        /// Hashes of `Reasons` and `Unclosed`.
+        /// Hashes of `Reasons` and `ClosingCandidate`.
         var opened: [BatchID: Int] = [:]
         var closed: [BatchID: Int] = [:]
         var reconciler = SinkReconciler()
@@ -49,9 +49,11 @@ package final class SinkKeeper: Sendable {
 
     func forget(_ id: BatchID) { state.withLock { ($0.opened[id], $0.closed[id]) = (nil, nil) } }
 
-    func isClosed(_ entry: Unclosed) -> Bool { state.withLock { $0.closed[entry.found.batch.id] } == entry.hashValue }
+    func isClosed(_ entry: ClosingCandidate) -> Bool {
+        state.withLock { $0.closed[entry.found.batch.id] } == entry.hashValue
+    }
 
-    func noteClosed(_ entry: Unclosed) {
+    func noteClosed(_ entry: ClosingCandidate) {
         state.withLock { state in
             state.closed[entry.found.batch.id] = entry.hashValue
             if !entry.isWatched { state.opened[entry.found.batch.id] = nil }
@@ -68,7 +70,7 @@ package final class SinkKeeper: Sendable {
     /// Runs until its group stops it.
     package func run(_ sinks: BatchSinks, _ logger: Logger) async {
         await runUntilShutdown { [self] in
-            var duties = Duties<Unclosed>(.sink)
+            var duties = Duties<ClosingCandidate>(.sink)
             while (try? await Task.sleep(for: Self.interval)) != nil {
                 await sinks.indexes.removeUnused()
                 guard let alive = sinks.loop.snapshot?.placement.alive,
@@ -77,7 +79,7 @@ package final class SinkKeeper: Sendable {
                     let open = try? await sinks.unclosedSinks().filter({ !$0.found.hasPending })
                 else { continue }
                 duties.keep(where: Set(open).contains)
-                let due: [Unclosed] = open.filter { duties.isTurn($0, rank: rank, at: sinks.loop.now) }
+                let due: [ClosingCandidate] = open.filter { duties.isTurn($0, rank: rank, at: sinks.loop.now) }
                 guard !due.isEmpty else { continue }
                 if let obstacle = try? await sinks.closeSinks(due) { logger.debug("\(obstacle)") }
                 for entry in due where !isClosed(entry) { duties.fail(entry, at: sinks.loop.now) }

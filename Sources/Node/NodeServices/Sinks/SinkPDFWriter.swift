@@ -158,7 +158,7 @@ package struct SinkPDFWriter: Sendable {
     )
         throws -> (OpenFile, [String])
     {
-        let held = HeldRecords()
+        let held = RecordBuffer()
         for row in rows { try held.add(row) }
         let original: ResolvedSource = try resolver.original(
             of: key, job, recogniser: rows.first?.result?.node, cancellation: cancellation

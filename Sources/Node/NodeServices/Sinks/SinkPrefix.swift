@@ -104,7 +104,7 @@ struct SinkPrefix: SinkStorage {
             throw Failure(
                 .unsupportedFormat, "its name in the sink would be longer than \(S3Location.keyByteCount) bytes")
         }
-        let object = GrowingObject(s3, location.with(key: key))
+        let object = StreamingUpload(s3, location.with(key: key))
         let (disk, size) = (BlockingQueue("sink-file"), object.partByteCount)
         do {
             while true {

@@ -7,7 +7,7 @@ import ObjectStorage
 import Results
 
 /// Why a sink does not take or give something.
-package typealias SinkError = Complaint<Sink>
+package typealias SinkError = HintedError<Sink>
 
 /// A sink's root, or one batch's folder or prefix in it. Calls suspend; none blocks the cooperative pool.
 package protocol SinkStorage: Sendable {

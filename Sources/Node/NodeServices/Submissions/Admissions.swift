@@ -13,7 +13,7 @@ import Wire
 /// Admits jobs through this node.
 package struct Admissions: ClusterUser {
     package let sinks: BatchSinks
-    let foreignLanguages = ForeignLanguages()
+    let foreignLanguages = PeerLanguageCache()
 
     package init(sinks: BatchSinks) { self.sinks = sinks }
 

@@ -54,7 +54,7 @@ struct RecordedSource: Sendable {
         _ body: ([LostJobs.Candidate]) async throws -> Void
     ) async throws -> Bool {
         let failures = Tally()
-        let chunks = Conduit<[LostJobs.Candidate]>(limit: 2)
+        let chunks = BoundedChannel<[LostJobs.Candidate]>(limit: 2)
         defer { chunks.close() }
         OSThread.start("repair") {
             do throws(SubmissionError) {
@@ -100,7 +100,7 @@ struct RecordedSource: Sendable {
             }
             if case .failed = item { failures.add(1) }
             visited += 1
-            guard chunk.count >= Limits.lookUpCount || visited % Self.visitLimit == 0 else { return true }
+            guard chunk.count >= Limits.lookupCount || visited % Self.visitLimit == 0 else { return true }
             defer { chunk = [] }
             return send(chunk)
         }

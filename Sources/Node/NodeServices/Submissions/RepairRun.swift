@@ -266,8 +266,8 @@ struct RepairRun: Sendable {
     }
 
     private mutating func submit(_ parts: [Submission]) async throws {
-        for start in stride(from: 0, to: parts.count, by: Limits.lookUpCount) {
-            let chunk = parts[start...].prefix(Limits.lookUpCount)
+        for start in stride(from: 0, to: parts.count, by: Limits.lookupCount) {
+            let chunk = parts[start...].prefix(Limits.lookupCount)
             let keys = try await admissions.questions.absent(chunk.map(\.key))
             try await admissions.changes.admitAll(chunk.filter { keys.contains($0.key) })
             count(keys.count)

@@ -31,7 +31,7 @@ package struct StoreListing: RemoteListing {
         }
         // The listings run side by side, and are asked for a page in turn.
         var waiting = locations.indices[...]
-        var running: [(index: Int, pages: Conduit<ListedPage>)] = []
+        var running: [(index: Int, pages: BoundedChannel<ListedPage>)] = []
         defer { for listing in running { listing.pages.close() } }
         while true {
             while running.count < Self.width, let index = waiting.popFirst() {
@@ -52,8 +52,8 @@ package struct StoreListing: RemoteListing {
     }
 
     /// Starts a listing, which ends when its conduit is closed.
-    private func pages(of location: S3Location) -> Conduit<ListedPage> {
-        let pages = Conduit<ListedPage>(limit: Self.aheadPageCount)
+    private func pages(of location: S3Location) -> BoundedChannel<ListedPage> {
+        let pages = BoundedChannel<ListedPage>(limit: Self.aheadPageCount)
         Task {
             do {
                 for try await page in S3Listing(stores.s3, location) { try await pages.send(page) }
@@ -65,7 +65,7 @@ package struct StoreListing: RemoteListing {
         return pages
     }
 
-    private static func next(of pages: Conduit<ListedPage>) throws(SubmissionError) -> ListedPage? {
+    private static func next(of pages: BoundedChannel<ListedPage>) throws(SubmissionError) -> ListedPage? {
         do {
             return try BlockingCall.wait { await Result<ListedPage?, any Error>.catching { try await pages.next() } }
                 .get()

@@ -8,7 +8,7 @@ import Wire
 struct Verifier: Sendable {
     let id: NodeID
     /// Nil for this node.
-    let other: OtherNode?
+    let other: RemoteNode?
     let report: Ocr_V1_NodeStatus
 
     var name: String { report.name }

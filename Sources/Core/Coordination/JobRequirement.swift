@@ -4,7 +4,7 @@
 import ClusterModel
 
 /// Something that a node may lack while others have it: it leaves such jobs to them.
-package enum JobNeed: Hashable, Comparable, Sendable {
+package enum JobRequirement: Hashable, Comparable, Sendable {
     /// Models of a language as it is specified ("deu+eng"), of one of the two sets; or `orientationModel`.
     case language(String, Profile.ModelSet)
     /// A fallback engine, by name.
@@ -17,8 +17,8 @@ package enum JobNeed: Hashable, Comparable, Sendable {
     package static let orientationModel: String = "osd"
 
     /// The files and options that jobs of a profile need besides the models of their language.
-    package static func support(for profile: Profile) -> [JobNeed] {
-        var needs: [JobNeed] = profile.laterPairs.map { .option($0) }
+    package static func support(for profile: Profile) -> [JobRequirement] {
+        var needs: [JobRequirement] = profile.laterPairs.map { .option($0) }
         if profile.needsDetector { needs.append(.language(orientationModel, .fast)) }
         if profile.pageSegmentationMode == 1 || profile.pageSegmentationMode == 12 {
             needs.append(.language(orientationModel, profile.models))
@@ -49,18 +49,18 @@ package enum JobNeed: Hashable, Comparable, Sendable {
         }
     }
 
-    package static func < (left: JobNeed, right: JobNeed) -> Bool { left.sortKey < right.sortKey }
+    package static func < (left: JobRequirement, right: JobRequirement) -> Bool { left.sortKey < right.sortKey }
 }
 
 extension QueueEntry {
-    var needs: [JobNeed] {
-        var needs: [JobNeed] = [.language(language, models)] + support
+    var needs: [JobRequirement] {
+        var needs: [JobRequirement] = [.language(language, models)] + support
         if let origin { needs.append(.origin(origin)) }
         if let reader { needs.append(.reader(reader)) }
         return needs
     }
 
-    func has(_ need: JobNeed) -> Bool {
+    func has(_ need: JobRequirement) -> Bool {
         if case .origin(let origin) = need, origin.isFolder(of: source) { return true }
         return needs.contains(need)
     }
@@ -69,7 +69,7 @@ extension QueueEntry {
     func suits(lacking needs: Set<String>) -> Bool {
         guard !needs.isEmpty else { return true }
         if self.needs.contains(where: { needs.contains($0.text) }) { return false }
-        let prefix = JobNeed.origin(.host("")).text
+        let prefix = JobRequirement.origin(.host("")).text
         return !needs.contains { text in
             text.hasPrefix(prefix) && SourceOrigin.host(String(text.dropFirst(prefix.count))).isFolder(of: source)
         }

@@ -3,7 +3,7 @@
 internal import ClusterModel
 
 /// Why files below a folder or prefix are passed over that nobody misses: reasons that are counted rather than listed.
-package enum LeftOut {
+package enum SkipReason {
     package static let sideFile = "a macOS, Windows or NAS metadata file"
     package static let noImage = "not an image"
     package static let noImageName = "not named like an image"

@@ -6,7 +6,7 @@
 import NIOCore
 
 /// The frames of a request, held back until the node has read what came before.
-struct PacedBody: AsyncSequence, Sendable {
+struct FlowControlledBody: AsyncSequence, Sendable {
     /// Below the smallest send buffer of a Linux connection, 45 KiB.
     static let windowByteCount: Int = 32 << 10
 

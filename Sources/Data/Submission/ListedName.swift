@@ -5,7 +5,7 @@
 internal import ClusterModel
 internal import SystemSupport
 
-enum WrittenName {
+enum ListedName {
     /// Other forms that a name may have on the disk: without blanks, a CR or quotes around it, with `/` for `\`, from another
     /// code page, with letters and accents joined or apart.
     ///

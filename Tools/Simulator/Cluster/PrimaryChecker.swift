@@ -4,7 +4,7 @@
 internal import ClusterModel
 internal import Coordination
 
-struct PrimaryWatch {
+struct PrimaryChecker {
     /// How often `check` is to be called.
     static let interval: Duration = .milliseconds(500)
     private static let detectionBound: Duration = .seconds(30)

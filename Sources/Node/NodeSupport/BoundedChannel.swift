@@ -6,7 +6,7 @@ import Synchronization
 ///
 /// `send` and `next` are inlinable so that other modules specialise them: an export passes every row through them.
 @usableFromInline
-package final class Conduit<Element: Sendable>: Sendable {
+package final class BoundedChannel<Element: Sendable>: Sendable {
     @usableFromInline
     struct State {
         @usableFromInline var values: [Element] = []

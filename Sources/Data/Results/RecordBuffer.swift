@@ -6,7 +6,7 @@ import SystemSupport
 internal import Wire
 
 /// Results beyond the first megabytes wait in a temporary file.
-package final class HeldRecords {
+package final class RecordBuffer {
     private static let memoryByteLimit: Int = 16 << 20
 
     /// The rows that were added, without their texts and outputs. `record(_:)` returns a whole row.
@@ -73,7 +73,7 @@ package final class HeldRecords {
     }
 }
 
-/// The rows of one file among `HeldRecords`.
+/// The rows of one file among `RecordBuffer`.
 package struct HeldSource: Sendable {
     package let source: SourceReference
     package private(set) var rows: Range<Int>

@@ -10,7 +10,7 @@ import Transport
 import Wire
 
 /// Another node that a command is passed on to.
-struct OtherNode: Sendable {
+struct RemoteNode: Sendable {
     let member: MemberView
     let clients: PeerClients
 
@@ -40,7 +40,7 @@ struct OtherNode: Sendable {
                 receive: receive))
     }
 
-    func lookUp(_ keys: [JobKey], withResult: Bool) async throws -> [Ocr_V1_JobDetail] {
+    func lookup(_ keys: [JobKey], withResult: Bool) async throws -> [Ocr_V1_JobDetail] {
         var request = Ocr_V1_PeerLookUpRequest()
         request.keys = keys.map { Data($0.bits.bytes) }
         request.withResult = withResult

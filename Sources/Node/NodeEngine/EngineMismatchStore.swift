@@ -6,7 +6,7 @@ import FoundationEssentials
 import SystemSupport
 
 /// The folder `engine-cases` of a data directory. Holds for each case the image, and a text that says what it is.
-struct EngineCases: Sendable {
+struct EngineMismatchStore: Sendable {
     private let folder: URL
 
     init(dataDirectory: String) {

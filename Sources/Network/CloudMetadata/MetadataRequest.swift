@@ -1,7 +1,7 @@
 // What is asked of each cloud's metadata service, and what may come back.
 
 /// One thing to ask.
-package enum MetadataQuestion: Hashable, CaseIterable, Sendable {
+package enum MetadataRequest: Hashable, CaseIterable, Sendable {
     /// EC2: whether the spot instance is taken back, and when. 404: it is not.
     case spotAction
     /// EC2: whether the instance is at an elevated risk of being taken back. 404: it is not.
@@ -39,7 +39,7 @@ package enum MetadataQuestion: Hashable, CaseIterable, Sendable {
 }
 
 /// What the service said.
-package struct MetadataAnswer: Hashable, Sendable {
+package struct MetadataResponse: Hashable, Sendable {
     package let status: Int
     package let body: [UInt8]
 

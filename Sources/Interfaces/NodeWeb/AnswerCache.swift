@@ -4,7 +4,7 @@ import ClusterModel
 import Synchronization
 
 /// A cache of answers about batches or pages. Each is stored with a count that reveals whether its subject has changed.
-final class AnswerMemory<Value: Sendable>: Sendable {
+final class AnswerCache<Value: Sendable>: Sendable {
     private struct Entry {
         let count: UInt64
         let at: ContinuousClock.Instant

@@ -4,7 +4,7 @@ package import AsyncHTTPClient
 internal import ClusterModel
 import NIOCore
 
-package enum WholeExchange {
+package enum BufferedExchange {
     /// Sends a request and takes the whole answer.
     ///
     /// Throws `HTTPClientError.deadlineExceeded` when the time is over, `NIOTooManyBytesError` for a longer body, and what the

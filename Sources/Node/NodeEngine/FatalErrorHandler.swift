@@ -8,7 +8,7 @@ import NodeSupport
 import Synchronization
 
 /// Records a node's fatal errors, requests its shutdown, and reports the cause when it exits.
-package final class NodeEnding: Sendable {
+package final class FatalErrorHandler: Sendable {
     private struct State {
         var ledger: LedgerError?
         var cluster: OperationError?

@@ -2,7 +2,7 @@
 
 /// Why something was refused or broke off. Callers treat errors of one `Topic` unlike those of another, by exit code for
 /// example: each has a name of its own (`SubmissionError`, `ExportError`, `SinkError`), and all are this type.
-package struct Complaint<Topic>: Error, Hashable, CustomStringConvertible {
+package struct HintedError<Topic>: Error, Hashable, CustomStringConvertible {
     package let message: String
     /// Empty if there is nothing to say.
     package let hint: String

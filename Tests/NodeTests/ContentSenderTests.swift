@@ -10,7 +10,7 @@ import TestHarness
 import Testing
 import Wire
 
-@Suite(.waits) struct ContentPostTests {
+@Suite(.waits) struct ContentSenderTests {
     private static let peer = NodeID(Bits128(high: 0xA, low: 2))
 
     private static func content(_ number: UInt64) -> ContentKey { ContentKey(Bits128(high: 0xC, low: number)) }

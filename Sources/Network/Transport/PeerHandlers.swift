@@ -12,7 +12,7 @@ package import Wire
 /// caller's, from its verified certificate. An `OperationError` that is thrown reaches the caller as it is
 /// (`PeerFailure.answer`), any other error as text. A call without a handler is answered as one that this version does not
 /// know.
-package struct PeerAnswers: Sendable {
+package struct PeerHandlers: Sendable {
     /// Waits until the connection takes a message. Throws, and the handler's task is cancelled, when the caller is gone or
     /// takes nothing for `TransportLimits.streamSilence`.
     package typealias Send<Message> = @Sendable (Message) async throws -> Void
@@ -110,7 +110,7 @@ package struct PeerStream<Element: Sendable>: AsyncSequence, Sendable {
 
 /// The handlers as a gRPC service.
 struct PeerService: RegistrableRPCService {
-    let answers: PeerAnswers
+    let answers: PeerHandlers
     let path: AnswerPath
 
     func registerMethods<Transport: ServerTransport>(with router: inout RPCRouter<Transport>) {
@@ -167,7 +167,7 @@ struct AnswerPath: Sendable {
 
     func stream<Message: Sendable>(
         _ response: RPCWriter<Message>, _ context: ServerContext, window: Int,
-        _ body: @escaping @Sendable (NodeID, @escaping PeerAnswers.Send<Message>) async throws -> Void
+        _ body: @escaping @Sendable (NodeID, @escaping PeerHandlers.Send<Message>) async throws -> Void
     ) async throws {
         let watch = SilenceWatch(limit: streamSilence)
         let pacer = Pacer(registry.eventLoop(ofConnection: context.remotePeer, context.localPeer), every: window)

@@ -5,10 +5,10 @@ import ClusterModel
 import Glibc
 
 /// Tests a directory's file system for free space by allocating a temporary file.
-enum FreeSpacePolicy {
-    /// Whether `Limits.ledgerRoomByteCount` bytes can be allocated in `directory`, which also accounts for quotas.
+enum FreeSpaceProbe {
+    /// Whether `Limits.ledgerFreeSpaceByteCount` bytes can be allocated in `directory`, which also accounts for quotas.
     /// Frees them again. Blocks briefly.
-    static func isThere(in directory: String) -> Bool {
+    static func hasRoom(in directory: String) -> Bool {
         let path = directory + "/room-probe"
         let file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
         guard file >= 0 else { return false }
@@ -16,6 +16,6 @@ enum FreeSpacePolicy {
             close(file)
             unlink(path)
         }
-        return posix_fallocate(file, 0, off_t(Limits.ledgerRoomByteCount)) == 0
+        return posix_fallocate(file, 0, off_t(Limits.ledgerFreeSpaceByteCount)) == 0
     }
 }

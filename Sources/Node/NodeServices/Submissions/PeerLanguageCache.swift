@@ -8,7 +8,7 @@ import Synchronization
 import Wire
 
 /// Remembers for a while who can read what: a submission of many chunks asks the others once.
-final class ForeignLanguages: Sendable {
+final class PeerLanguageCache: Sendable {
     private static let lifetime = Duration.seconds(30)
     private static let count = 1_024
 

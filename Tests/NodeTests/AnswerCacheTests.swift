@@ -4,11 +4,11 @@
 import TestHarness
 import Testing
 
-@Suite(.computes) struct AnswerMemoryTests {
+@Suite(.computes) struct AnswerCacheTests {
     private let start = ContinuousClock.now
 
     @Test func `an answer lasts while its count stays, and for a moment when it moves`() {
-        let memory = AnswerMemory<String>(lasting: .seconds(300))
+        let memory = AnswerCache<String>(lasting: .seconds(300))
         memory.keep("old", of: "b", with: 5, at: start)
         #expect(memory.value(of: "b", with: 5, at: start + .seconds(299)) == "old")
         #expect(memory.value(of: "b", with: 5, at: start + .seconds(300)) == nil)

@@ -2,7 +2,7 @@
 
 internal import ClusterModel
 
-enum ForeignFile {
+enum UnsupportedListFormat {
     /// The name of a file format, and the fix that tells the user what to pass instead.
     struct Kind: Hashable {
         let name: String
