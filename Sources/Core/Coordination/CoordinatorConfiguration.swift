@@ -158,7 +158,7 @@ package enum Sabotage: String, CaseIterable, Hashable, Sendable {
     /// All clusters have one lineage, so the later pause or resume wins when they merge.
     case shareLineage
     /// A degraded node stays primary for as long as it gossips. The simulator's shell injects this fault.
-    case keepDegradedPrimaries
+    case keepDegradedPrimaries = "keepSickPrimaries"
     /// A node steps aside whenever a peer is silent. Carried out by the shell of the simulator.
     case blameOwnLinks
     /// A node advertises the address with which it started. Carried out by the shell of the simulator.
