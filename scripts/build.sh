@@ -51,9 +51,9 @@ flags+=(--build-system native -Xswiftc -Xfrontend -Xswiftc -disable-llvm-verify 
 condense() {
     local line due=$interval_seconds erase=''
     local progress='^(\[[0-9]+/[0-9]+\] |Fetch(ing|ed) |Comput(ing|ed) |Updat(ing|ed) |Creating working copy|Working copy of|Building for )'
-    # SwiftPM always asks for incremental compilation, and one dependency does not declare its CMake files.
-    local harmless="^remark: Incremental compilation has been disabled|^warning: 'swift-distributed-tracing': found .* unhandled"
-    harmless+='|^ .*/swift-distributed-tracing/.*/CMakeLists.txt$'
+    # SwiftPM always asks for incremental compilation, and some dependencies do not declare their CMake files or documents.
+    local harmless="^remark: Incremental compilation has been disabled|^warning: 'swift-[a-z-]+': found .* unhandled"
+    harmless+='|^ .*/checkouts/.*(/CMakeLists.txt|\.md)$'
     if [ -n "${VERBOSE:-}" ]; then exec cat; fi
     if [ -t 1 ]; then erase=$'\r\e[K'; fi
     while IFS= read -r line || [ -n "$line" ]; do
