@@ -10,7 +10,7 @@ import Testing
         ("try!", "handle the error"),
         ("as!", "use as? and handle nil"),
         ("TODO", "do it, or open an issue"),
-        ("FIXME", "mend it, or open an issue"),
+        ("FIXME", "fix it, or open an issue"),
         ("Task.sleep", "wait for the event itself"),
         ("usleep", "wait for the event itself"),
         ("Date(timeIntervalSinceNow", "the wall clock can be set back; use ContinuousClock and MonotonicCondition"),
