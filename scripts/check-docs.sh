@@ -68,9 +68,11 @@ while IFS= read -r line; do
     complain "$line: a section of what? Name a page and its heading: docs/operating/security.md#the-sandbox"
 done < <(grep -noE '(^|[^A-Za-z0-9])[A-Z][A-Za-z]+ §' "${others[@]}" | grep -vE '(SWIM|Lifeguard) §' || true)
 
+json_sources=$(cat Sources/Interfaces/node/{,Commands/}*.swift Sources/Interfaces/Operations/{Submit,Wait,Run}/*.swift \
+    Sources/Data/Reports/{StatusReport,StatusProblems}.swift Sources/Data/Results/ExportRecord.swift) ||
+    complain "scripts/check-docs.sh: a source of JSON keys has moved: correct its path"
 while IFS= read -r key; do
     grep -qE "\`$key\`|\"$key\"" docs/reference/json.md || complain "docs/reference/json.md: the JSON key $key is not there"
-done < <(cat Sources/Interfaces/node/{,Commands/}*.swift Sources/Interfaces/Operations/{Submit,Wait,Run}/*.swift \
-    Sources/Data/Reports/{StatusReport,StatusTroubles}.swift Sources/Data/Results/ExportRecord.swift |
-    tr '\n' ' ' | grep -oE '[^A-Za-z]\( *"[a-z_0-9]+", *(\.|JSONValue|JobText|number|json\(|[a-z]+\.has)' | cut -d'"' -f2 | sort -u)
+done < <(tr '\n' ' ' <<<"$json_sources" |
+    grep -oE '[^A-Za-z]\( *"[a-z_0-9]+", *(\.|JSONValue|JobText|number|json\(|[a-z]+\.has)' | cut -d'"' -f2 | sort -u)
 exit $status
