@@ -149,7 +149,7 @@ extension Failure.Code {
         case .cpuLimit: "raise [worker] cpu_seconds_per_page"
         case .outOfMemory: "raise [worker] memory, or use fewer --workers"
         case .workerKilled: "use fewer --workers: the machine may be out of memory"
-        case .workerCrashed, .workerProtocol: "this is a bug: please report it with the file"
+        case .workerCrashed, .workerProtocol: "run `node doctor`; if only this file fails, convert it"
         case .engineError: "check --psm, --dpi and the language models"
         case .interrupted: "rerun the command, and check what is killing the node"
         }

@@ -51,7 +51,7 @@ struct TLSIdentity: Sendable {
         } catch {
             throw TransportFailure(
                 .security, "no certificate could be made from the cluster key: \(error)",
-                hint: "this is a bug in the program or its TLS library; please report it")
+                hint: "this is a bug in the program or its TLS library; try a new key from `node keygen`")
         }
     }
 
