@@ -237,7 +237,8 @@ import Wire
         #expect(json.contains(#""readers":[{"reader":"qwen",\#(metrics)}]"#), "\(json)")
         response.nodes.append(Self.node(2))
         response.nodes[1].readers = [reader]
-        #expect(StatusReport(response).screen(width: 200).contains("\nreader qwen: 2,408 pages, $0.5000 spent\n"))
+        #expect(
+            StatusReport(response).screen(width: 200).contains("\nfallback engine qwen: 2,408 pages, $0.5000 spent\n"))
     }
 
     @Test func `JSON has what is known, and null for the rest`() {
