@@ -35,11 +35,7 @@ enum ExternalSuite {
         process.standardInput = FileHandle.nullDevice
         process.standardOutput = file
         process.standardError = file
-        // `waitUntilExit` sometimes spins on an empty run loop, which takes a core for as long as the suite runs.
-        let exited = DispatchSemaphore(value: 0)
-        process.terminationHandler = { _ in exited.signal() }
-        try process.run()
-        exited.wait()
+        try process.runUntilExit()
         let output = String(decoding: try Data(contentsOf: log), as: UTF8.self)
         if process.terminationStatus == 0 {
             TestLog.write(output)

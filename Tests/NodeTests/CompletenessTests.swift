@@ -28,8 +28,7 @@ struct CompletenessTests {
         let sqlite = Process()
         sqlite.executableURL = URL(fileURLWithPath: "/usr/bin/sqlite3")
         sqlite.arguments = [node.dataDirectory + "/ledger.sqlite", "DELETE FROM records WHERE sequence <= \(count)"]
-        try sqlite.run()
-        sqlite.waitUntilExit()
+        try sqlite.runUntilExit()
         try #require(sqlite.terminationStatus == 0)
         try node.start()
     }

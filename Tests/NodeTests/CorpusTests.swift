@@ -49,8 +49,7 @@ struct CorpusTests {
             toFile: input, atomically: true, encoding: .utf8)
         loop.standardInput = FileHandle(forReadingAtPath: input)
         loop.standardOutput = FileHandle.nullDevice
-        try loop.run()
-        loop.waitUntilExit()
+        try loop.runUntilExit()
         try #require(loop.terminationStatus == 0)
         return try Dictionary(
             uniqueKeysWithValues: pages.enumerated().map { index, page in

@@ -42,8 +42,7 @@ struct ExportTests {
             ]
             shell.environment = ["OUT": node.directory + "/out"]
             shell.standardError = FileHandle.nullDevice
-            try shell.run()
-            shell.waitUntilExit()
+            try shell.runUntilExit()
             #expect(shell.terminationStatus == 2)
             #expect(bytes("out") != nil && bytes("out") == bytes(name), "\(format)")
         }

@@ -43,8 +43,7 @@ final class RunningCluster {
         process.executableURL = URL(fileURLWithPath: TestPaths.binary)
         process.arguments = ["keygen", directory + "/" + name]
         process.standardOutput = FileHandle.nullDevice
-        try process.run()
-        process.waitUntilExit()
+        try process.runUntilExit()
         try #require(process.terminationStatus == 0)
         return directory + "/" + name
     }

@@ -234,8 +234,7 @@ struct NodeTests {
             process.arguments = ["keygen", path]
             process.standardOutput = FileHandle.nullDevice
             process.standardError = FileHandle.nullDevice
-            try process.run()
-            process.waitUntilExit()
+            try process.runUntilExit()
             return process.terminationStatus
         }
         #expect(try keygen() == 0)

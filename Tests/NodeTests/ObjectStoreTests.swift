@@ -167,8 +167,7 @@ struct ObjectStoreTests {
         let gzip = Process()
         gzip.executableURL = URL(fileURLWithPath: "/usr/bin/env")
         gzip.arguments = ["gzip", data]
-        try gzip.run()
-        gzip.waitUntilExit()
+        try gzip.runUntilExit()
         try moto.put(data + ".gz", "scans/inventory/data/1.csv.gz")
         let manifest = node.directory + "/manifest.json"
         try """

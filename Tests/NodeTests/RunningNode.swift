@@ -39,8 +39,7 @@ struct CommandResult {
         process.standardInput = FileHandle(forReadingAtPath: name + ".in")
         process.standardOutput = FileHandle(forWritingAtPath: name + ".out")
         process.standardError = FileHandle(forWritingAtPath: name + ".err")
-        do { try process.run() } catch { return CommandResult(exitCode: -1, output: "", errors: "\(error)") }
-        process.waitUntilExit()
+        do { try process.runUntilExit() } catch { return CommandResult(exitCode: -1, output: "", errors: "\(error)") }
         func text(_ suffix: String) -> String {
             String(decoding: FileManager.default.contents(atPath: name + suffix) ?? Data(), as: UTF8.self)
         }

@@ -18,8 +18,7 @@ enum BareLoop {
         process.standardInput = try FileHandle(forReadingFrom: list)
         process.standardOutput = FileHandle.nullDevice
         process.standardError = FileHandle.nullDevice
-        try process.run()
-        process.waitUntilExit()
+        try process.runUntilExit()
         try #require(process.terminationStatus == 0, "bare-loop failed")
         return jobs.indices.map { try? Data(contentsOf: output.appendingPathComponent("\($0).txt")) }
     }

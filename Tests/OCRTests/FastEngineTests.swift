@@ -28,8 +28,7 @@ import Testing
         process.standardInput = try FileHandle(forReadingFrom: list)
         process.standardOutput = try FileHandle(forWritingTo: output)
         process.standardError = FileHandle.nullDevice
-        try process.run()
-        process.waitUntilExit()
+        try process.runUntilExit()
         return (process.terminationStatus, try Data(contentsOf: output))
     }
 

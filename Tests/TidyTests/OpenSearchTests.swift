@@ -61,8 +61,7 @@ import Testing
         program.standardInput = FileHandle.nullDevice
         program.standardError = try FileHandle(forWritingTo: said)
         program.standardOutput = program.standardError
-        try program.run()
-        program.waitUntilExit()
+        try program.runUntilExit()
         return (program.terminationStatus, String(decoding: try Data(contentsOf: said), as: UTF8.self))
     }
 
