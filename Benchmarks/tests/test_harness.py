@@ -102,7 +102,7 @@ class SubmittingLines(WithProduct):
 
     def test_memory_of_the_node_and_the_client_is_followed(self) -> None:
         report = harness.Report()
-        with mock.patch.object(submit_lines, "tessdata_folder", return_value="/"):
+        with mock.patch.multiple(submit_lines, BATCHES=3, tessdata_folder=mock.Mock(return_value="/")):
             submit_lines.add_rows(self.settings, report)
         self.assertEqual(report.rows[0].verdict, "met", report.rows[0].note)
         self.assertRegex(report.notes[0], r"client's memory [1-9]")

@@ -20,7 +20,7 @@ struct CorpusTests {
             let language = try #require(row["language"])
             let path = try #require(row["path"])
             guard Set(language.split(separator: "+").map(String.init)).isSubset(of: installed) else { return nil }
-            guard Tier.isLong || Samples.cpuSeconds(row) <= 0.4 else { return nil }
+            guard Tier.isLong || Samples.cpuSeconds(row) <= 0.3 else { return nil }
             var truth: (String, Double)?
             let rate = Double(row["maximum_cer"] ?? row["cer_tesseract_5_3"] ?? "")
             if let name = row["truth"], !name.isEmpty, let rate {

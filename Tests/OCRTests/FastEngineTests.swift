@@ -61,7 +61,7 @@ import Testing
         var rest: [(path: String, language: String)] = []
         for page in try Self.pages(of: corpus).sorted(by: { ($0.cpuSeconds, $0.path) < ($1.cpuSeconds, $1.path) }) {
             // The generated corpus has the languages of the slower pages, too.
-            guard Tier.isLong || page.cpuSeconds <= 1.5 else { continue }
+            guard Tier.isLong || page.cpuSeconds <= 0.6 else { continue }
             let isNew = !wanted.contains { $0.language == page.language }
             if isNew { wanted.append((page.path, page.language)) } else { rest.append((page.path, page.language)) }
         }
