@@ -11,7 +11,7 @@ import tempfile
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from fleet.checks import PATIENCE_SECONDS, Row, check, until
+from fleet.checks import PATIENCE_SECONDS, CheckFailed, Row, check, say, until
 
 
 @dataclass
@@ -132,7 +132,13 @@ class Fleet:
                 and status["work"]["complete"]
             )
 
-        until(f"{len(self.processes)} nodes have settled", is_settled, seconds)
+        try:
+            until(f"{len(self.processes)} nodes have settled", is_settled, seconds)
+        except CheckFailed:
+            for name, process in self.processes.items():
+                log = (self.folder / f"{name}.log").read_text(errors="replace")
+                say(f"{name}: exit status {process.poll()}; its log ends with:\n{log[-2000:]}")
+            raise
 
     def exported(self, *flags: str, batch: str = "b") -> Export:
         """Exports a batch as JSON Lines."""
