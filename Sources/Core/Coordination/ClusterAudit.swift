@@ -54,10 +54,8 @@ package struct ClusterAudit: Sendable {
     ///   - unfinished: the batch's unfinished submissions at the asking node.
     ///   - boots: the boot of each live member.
     ///   - membership: whether the asking node belongs to its cluster.
-    ///   - intake: the part of the evidence that a submission counts for.
     package func evidence(
-        of batch: BatchID, isIdle: Bool, unfinished: [SubmissionRecord], boots: [NodeID: Boot], membership: Finding,
-        intake: (SubmissionRecord) -> WritableKeyPath<Completeness.Evidence, Completeness.Intake>
+        of batch: BatchID, isIdle: Bool, unfinished: [SubmissionRecord], boots: [NodeID: Boot], membership: Finding
     ) -> Completeness.Evidence {
         var evidence = Completeness.Evidence(
             membership: membership, unknownShards: choice.unknown.count, isCurrent: false)
@@ -73,10 +71,12 @@ package struct ClusterAudit: Sendable {
         evidence.isCurrent =
             dissenters(on: batch, exactly: isIdle).isEmpty && (!canWeigh || known >= weights[batch] ?? 0)
         for record in unfinished {
+            let intake: WritableKeyPath<Completeness.Evidence, Completeness.Intake> =
+                record.isWatch ? \.watches : record.isUpload ? \.uploads : \.submissions
             if record.isActive(ownerBoot: boots[record.owner]) {
-                evidence[keyPath: intake(record)].activeCount += 1
+                evidence[keyPath: intake].activeCount += 1
             } else {
-                evidence[keyPath: intake(record)].interruptedCount += 1
+                evidence[keyPath: intake].interruptedCount += 1
             }
         }
         return evidence

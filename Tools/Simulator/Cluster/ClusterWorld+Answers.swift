@@ -74,8 +74,7 @@ extension ClusterWorld {
         let unfinished = try requester.disk.inventory(of: batch).orderedSubmissions.filter(\.isUnfinished)
         let evidence: Completeness.Evidence = audit.evidence(
             of: batch, isIdle: !records.contains { $0.outcome == .pending }, unfinished: unfinished, boots: boots,
-            membership: .proved("simulated")
-        ) { $0.isWatch ? \.watches : \.submissions }
+            membership: .proved("simulated"))
         return SimulatedAnswer(
             evidence: evidence, waivers: audit.waivers(of: batch), choice: choice, heardSubmissions: heard,
             records: records, undeliveredCount: undeliveredCount, owedCount: owedCount)

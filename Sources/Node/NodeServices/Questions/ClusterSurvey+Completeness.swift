@@ -155,8 +155,7 @@ extension ClusterQuestions {
             let evidence = audit.evidence(
                 of: batch, isIdle: survey.counts[batch]?.pending ?? 0 == 0,
                 unfinished: survey.submissions[batch, default: []].filter(\.isUnfinished), boots: survey.boots,
-                membership: ClusterSurvey.ownBatch
-            ) { $0.isWatch ? \.watches : $0.isUpload ? \.uploads : \.submissions }
+                membership: ClusterSurvey.ownBatch)
             survey.evidence[batch] = evidence
             if case .short = Completeness(evidence) { survey.waivers[batch] = audit.waivers(of: batch) }
         }
