@@ -140,7 +140,7 @@ package struct PDFDeliveryTracker: Sendable {
     /// Has the record's PDF tried again later, without counting a failure.
     package mutating func postpone(_ stamp: RecordStamp, at now: Instant) {
         retries.fail(stamp, at: now)
-        attempts[stamp, default: 0] += 0
+        if attempts[stamp] == nil { attempts[stamp] = 0 }
     }
 
     /// Whether some PDF is waiting for another attempt.

@@ -95,8 +95,7 @@ extension SinkLifecycle {
         if earlier != nil { survey = try ask(SinkRequest.survey) }
         guard survey.hasFinished else { return Self.unfinished(state) }
         let totals: SinkTotals = try ask { .index(label, $0) }
-        let round = Round(check: check, token: token)
-        if let difference = try reconcile(state, label, survey, totals, round, ask) { return difference }
+        if let difference = try reconcile(state, label, survey, totals, check, token: token, ask) { return difference }
         // A cluster that has resumed the sink cannot know the later lines that it lacks.
         if let closed = header.proof.inventory, closed.jobs <= survey.counts.total, let epochs = closed.epochs,
             totals.epochs < epochs, check != .accept
@@ -131,18 +130,11 @@ extension SinkLifecycle {
 
     // MARK: Reconciling
 
-    /// The circumstances of one reconciliation.
-    private struct Round {
-        let check: SinkCheck
-        let token: String
-    }
-
     /// Makes a finished batch and its sink agree, as far as the check allows. Returns nil if they do.
     private func reconcile(
-        _ state: SinkBatchState, _ label: SinkLabel, _ survey: SinkSurvey, _ totals: SinkTotals, _ round: Round,
-        _ ask: SinkSteps
+        _ state: SinkBatchState, _ label: SinkLabel, _ survey: SinkSurvey, _ totals: SinkTotals, _ check: SinkCheck,
+        token: String, _ ask: SinkSteps
     ) throws -> Finding? {
-        let check: SinkCheck = round.check
         let agrees: Bool = totals.counts.agrees(withJobCount: survey.counts.total)
         // Counts cannot tell an older line of a job from its newest.
         let mayHaveChanged: Bool = totals.epochs > 0 || state.hasSecondPasses || survey.reopening != nil
@@ -169,15 +161,14 @@ extension SinkLifecycle {
             let lost: [Record] = try ask { .stillLost(differences.lost, $0) }
             guard !lost.isEmpty else { return Self.unfinished(state) }
             let isAll: Bool = differences.lost.count < SinkDifferences.lostLimit
-            return try repeatLost(lost, isAll: isAll, state, round, ask)
+            return try repeatLost(lost, isAll: isAll, state, check, token: token, ask)
         }
         return !check.repairs && (!agrees || differences.behindCount > 0) ? restoring : nil
     }
 
     private func repeatLost(
-        _ lost: [Record], isAll: Bool, _ state: SinkBatchState, _ round: Round, _ ask: SinkSteps
+        _ lost: [Record], isAll: Bool, _ state: SinkBatchState, _ check: SinkCheck, token: String, _ ask: SinkSteps
     ) throws -> Finding {
-        let (check, token) = (round.check, round.token)
         let loss: String = "\(location) has lost results (\(lost.count)\(isAll ? "" : " or more"))"
         guard check.repairs else { return .refuted("\(loss); `node wait` has them recognised again") }
         // A sink that keeps losing results, or lists them late, must not keep the cluster busy for ever.

@@ -18,9 +18,6 @@ struct SinkContents: Sendable {
     /// The names of the damaged segments and journal files, whose jobs the index lacks, and of the lost or damaged
     /// summaries, whose jobs it has from their segments unless they may owe a PDF. Such files stay in the sink.
     var damaged: [String] = []
-
-    /// The number of segments whose jobs the index has.
-    var segmentCount: Int { Set(listing.segments.map(\.name)).subtracting(damaged).count }
 }
 
 /// Makes, updates and removes the indexes of one node.
