@@ -39,7 +39,7 @@ extension ClusterQuestions {
             let survey = try await survey()
             let batches: [Batch] = try await batchesWithPasses(named: name)
             var claim: BatchClaim = survey.claim(about: batches, isAll: name == nil)
-            var progress = progress(of: batches, isAll: name == nil, survey)
+            var progress = progress(of: batches, isAll: name == nil, survey, claim)
             let isShared = survey.members.count { $0.status != .left } > 1
             // A job that ended between two answers of one survey may be done at its primary and still owed by the node
             // that ran it, which was asked earlier. The second survey sees it.
@@ -67,7 +67,9 @@ extension ClusterQuestions {
                 lastWrite = .now
             }
             if hasEnded { return }
+            // A check costs requests to the store, so it is repeated less often than a survey.
             if checksSinks { try await Task.sleep(for: Self.longestPollInterval) }
+            // Peers report their progress only when they are asked.
             let pause = WaitInterval.pause(
                 nodeCount: survey.members.count { $0.status != .left }, waited: .now - begin,
                 remaining: progress.hasEtaSeconds ? .seconds(min(progress.etaSeconds, 86_400)) : nil)
@@ -99,8 +101,10 @@ extension ClusterQuestions {
         return name == nil ? named : named + (try await own.secondPasses(of: named.map(\.id)))
     }
 
-    /// Everything but the verdict.
-    private func progress(of batches: [Batch], isAll: Bool, _ survey: ClusterSurvey) -> Ocr_V1_WaitProgress {
+    /// Everything but the verdict. `claim` is the survey's about these batches.
+    private func progress(of batches: [Batch], isAll: Bool, _ survey: ClusterSurvey, _ claim: BatchClaim)
+        -> Ocr_V1_WaitProgress
+    {
         promptRepairs(survey)
         // What becomes of the jobs of a second pass does not count, for each has a result already.
         let passes: [Batch] = isAll ? batches.filter { $0.improves != nil } : Array(batches.dropFirst())
@@ -135,8 +139,7 @@ extension ClusterQuestions {
         progress.nodeProblems = Self.nodeProblems(survey)
         progress.completeness = survey.completenessStatus(of: isAll ? nil : batches.map(\.id))
         let completeness = progress.completeness
-        let isIdle: Bool = Verdict(survey.claim(about: batches, isAll: isAll))
-            .isProved(apartFrom: .shards, .submissions, .watches, .uploads, .sink)
+        let isIdle: Bool = Verdict(claim).isProved(apartFrom: .shards, .submissions, .watches, .uploads, .sink)
         progress.stalled =
             isIdle && completeness.isIncomplete && completeness.value?.isFinal == true
             && !completeness.unfinished.contains(where: \.active) && !completeness.isRepairing
@@ -151,8 +154,9 @@ extension ClusterQuestions {
         var stalls: [(batch: Batch, reason: String)] = []
         for batch in try await own.batches(named: nil) where batch.improves == nil {
             let batches: [Batch] = try await batchesWithPasses(named: batch.id.selector)
-            guard !Verdict(survey.claim(about: batches)).isProved(apartFrom: .sink) else { continue }
-            var progress = progress(of: batches, isAll: false, survey)
+            let claim: BatchClaim = survey.claim(about: batches)
+            guard !Verdict(claim).isProved(apartFrom: .sink) else { continue }
+            var progress = progress(of: batches, isAll: false, survey, claim)
             if progress.obstacle.isEmpty {
                 let needs = Set(survey.nodes.values.flatMap(\.node.waits).map { "\($0.kind) \($0.what)" })
                 progress.obstacle = needs.min().map { "waiting for \($0)" } ?? ""
