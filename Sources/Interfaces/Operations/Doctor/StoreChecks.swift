@@ -66,7 +66,7 @@ enum StoreChecks {
         }
     }
 
-    /// Lists one key, or opens one file.
+    /// Lists a prefix and opens its first object that is not empty, or opens one file.
     private static func read(_ text: String, _ stores: RemoteStores) async -> DoctorFinding {
         let source = SourceReference(path: text)
         let text: String = source.withoutSecrets.text

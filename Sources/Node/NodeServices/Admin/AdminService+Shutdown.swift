@@ -20,7 +20,7 @@ struct FleetSurvey: Sendable {
 }
 
 extension AdminService {
-    /// Between two checks while the last results are on their way to a sink.
+    /// Between two surveys while the last results are on their way to a sink. Peers report that only when asked.
     private static let flushPause = Duration.milliseconds(500)
 
     /// Stops every node where it is. With `restart` the verdict is only about the stop, otherwise about the disks.

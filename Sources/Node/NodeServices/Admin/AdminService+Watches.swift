@@ -117,6 +117,7 @@ extension AdminService {
     }
 
     /// How long `watch stop` lets a watch that is working submit the files that it has found, and how often it checks.
+    /// The watch may run on another node, which reports only when asked.
     private static let stopTimeout: Duration = .seconds(3)
     private static let stopPollInterval: Duration = .milliseconds(100)
 

@@ -197,7 +197,8 @@ package struct BatchSinks: ClusterUser {
         return keeper.memory(of: id).unrecoverableCount
     }
 
-    /// Checks the sinks of some batches. A sink that fails does not keep the others open.
+    /// Checks the sinks of some batches. A sink that fails does not keep the others open. Does not use `concurrentMap`,
+    /// because that throws and a verdict needs a finding for every sink.
     func check(_ check: SinkCheck, of batches: [Batch], after survey: ClusterSurvey) async -> SinkFindings {
         await withTaskGroup(of: (Batch, Finding).self) { group in
             var findings = SinkFindings()

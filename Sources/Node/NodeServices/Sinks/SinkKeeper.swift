@@ -24,6 +24,7 @@ package final class SinkKeeper: Sendable {
         case inspect(BatchID)
     }
 
+    /// Between two rounds. Duties become due with time and with the work of peers, which no local event reports.
     private static let interval = Duration.seconds(2)
     /// The time between two repeated checks of a sink is at least this long, and this many times as long as a check.
     private static let recheckInterval: Duration = .seconds(20)
