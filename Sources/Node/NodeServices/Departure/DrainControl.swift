@@ -24,7 +24,8 @@ package struct DeparturePurpose: Hashable, Sendable {
 
 /// Begins drains of one node and calls them off.
 package final class DrainControl: Sendable {
-    /// Files that nobody took are offered again after this, for at least so long. A peer tells whether it has room only when asked.
+    /// Files that nobody took are offered again after this, for at least so long. A peer tells whether it has room
+    /// only when asked.
     private static let spoolPause = Duration.seconds(1)
     private static let spoolWindow = Duration.seconds(10)
 
