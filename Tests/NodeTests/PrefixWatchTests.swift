@@ -420,6 +420,26 @@ private final class ScriptedQueue: EventQueue {
         pauses.end()
     }
 
+    @Test func `a watch is not caught up while it handles a message`() async throws {
+        let (prefix, pauses, submissions) = (ScriptedPrefix(["in/1.png"]), Pauses(), Pauses())
+        prefix.state.withLock { $0.isListed = false }
+        let runner = try PrefixRunner(
+            watch(), lister: prefix, queue: ScriptedQueue([Self.record("in/1.png")]),
+            submit: { _ in
+                try? await submissions.sleep()
+                return WatchSubmission()
+            }, sleep: { _ in try await pauses.sleep() })
+        runner.start()
+        await pauses.next()
+        await submissions.next()
+        #expect(!runner.metrics.message(watch().id).isCaughtUp)
+        submissions.wake()
+        try await Self.wait { runner.metrics.messages >= 1 }
+        #expect(runner.metrics.message(watch().id).isCaughtUp)
+        runner.stop()
+        pauses.end()
+    }
+
     @Test func `the answer of a queue is read, entities and all`() throws {
         let xml = """
             <?xml version="1.0"?><ReceiveMessageResponse><ReceiveMessageResult>\

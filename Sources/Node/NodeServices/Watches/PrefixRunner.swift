@@ -69,9 +69,8 @@ struct ScanScheduler: Sendable {
 final class PrefixRunner: WatchRunner {
     private struct State {
         var metrics = WatchMetrics()
-        /// Whether the present scan, and the handling of the present messages, has begun to submit objects.
+        /// Whether the present scan has begun to submit objects.
         var isScanBusy: Bool = false
-        var isQueueBusy: Bool = false
         /// Chunks that could not be submitted. A full scan during which this stays the same has submitted them all.
         var failureCount: Int = 0
         /// The pause before the next scan.
@@ -121,7 +120,7 @@ final class PrefixRunner: WatchRunner {
     var metrics: WatchMetrics {
         state.withLock { state in
             var metrics: WatchMetrics = state.metrics
-            metrics.isBusy = state.isScanBusy || state.isQueueBusy
+            metrics.isBusy = state.isScanBusy || metrics.unsettled > 0
             return metrics
         }
     }
@@ -321,8 +320,8 @@ final class PrefixRunner: WatchRunner {
             keys.formUnion(own.map(\.key).filter { isImage($0) })
         }
         var rest = keys.sorted { $0.lexicographicallyPrecedes($1) }[...]
-        state.withLock { [isBusy = !keys.isEmpty] in $0.isQueueBusy = isBusy }
-        defer { state.withLock { $0.isQueueBusy = false } }
+        state.withLock { [count = keys.count] in $0.metrics.unsettled = count }
+        defer { state.withLock { $0.metrics.unsettled = 0 } }
         while !rest.isEmpty {
             let entries: [KnownBlocks.Entry]
             do throws(StoreError) {
