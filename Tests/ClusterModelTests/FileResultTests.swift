@@ -58,7 +58,7 @@ import Testing
                 }) {
                     .lacksPages
                 } else if covering.contains(where: { $0?.damage?.hasPrefix(PageNotes.noPDFMark) == true }) {
-                    .lacksPDF
+                    .lacksOutput
                 } else {
                     covering.contains { $0?.damage != nil } ? .damaged : .whole
                 }

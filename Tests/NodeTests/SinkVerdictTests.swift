@@ -75,6 +75,49 @@ import Testing
         #expect(wait(node) == 1, "\(node.log)")
     }
 
+    @Test func `a relabel that fails keeps the text, in a sink, in the cluster and in a backup`() throws {
+        let (node, restored, backup) = (try finished(), try RunningNode(), site.directory + "/local.backup")
+        #expect(node.command("submit", site.sources, "--batch", "local").exitCode == 0 && wait(node) == 0)
+        try FileManager.default.removeItem(atPath: site.sources + "/a.pbm")
+        #expect(node.command("pause").exitCode == 0)
+        #expect(node.command("relabel", "--match", "*a.pbm", "--language", "deu", "--redo").exitCode == 0)
+        #expect(node.command("backup", backup, "--batch", "local").exitCode == 0)
+        #expect(node.command("resume").exitCode == 0 && restored.command("restore", backup).exitCode == 0)
+        for (node, batch) in [(node, "b"), (node, "local"), (restored, "local")] {
+            let waited = node.command("wait", "--batch", batch)
+            #expect(waited.exitCode == 1 && (waited.output + waited.errors).contains("1 job not relabelled"))
+            let rows = node.command("export", "--batch", batch).lines
+            #expect(rows.map { "\($0["outcome"] ?? "") \($0["language"] ?? "")" } == ["done eng", "done eng"])
+            #expect(!waited.errors.contains("other nodes finish"))
+        }
+    }
+
+    @Test(arguments: [[], ["--watch"]])
+    func `new jobs do not make up for those that a sink has lost with their journal`(flags: [String]) throws {
+        let first = try RunningNode()
+        #expect(first.command(site.submit + flags).exitCode == 0 && wait(first) == 0)
+        first.kill(SIGKILL)
+        try remove(SegmentWriter.nameEnding, ".journal")
+        for name in ["a", "b"] { try FileManager.default.removeItem(atPath: "\(site.sources)/\(name).pbm") }
+        for name in ["a", "c", "d"] { try site.add(name) }
+        let node = try RunningNode()
+        #expect(node.command(site.submit + flags).exitCode == 0 && wait(node) == 2 && site.export().exitCode == 2)
+        #expect(node.command("export", "--batch", "b").exitCode == 2)
+        try site.add("b")
+        #expect(node.command(site.submit).exitCode == 0 && wait(node) == 0, "\(node.log)")
+        #expect(node.command("export", "--batch", "b").lines.count == 4)
+    }
+
+    @Test func `the backup of a cluster that resumed a removed batch keeps the text of both`() throws {
+        let (first, backup) = (try finished(), site.directory + "/b.backup")
+        #expect(first.command("batch", "rm", "b", "--yes").exitCode == 0)
+        try site.add("c")
+        #expect(try finished().command("backup", backup).exitCode == 0)
+        try FileManager.default.removeItem(atPath: site.sources)
+        #expect(first.command("restore", backup, "--batch", "b").exitCode == 0 && wait(first) == 0, "\(first.log)")
+        #expect(site.export().lines.map { $0["outcome"] as? String } == ["done", "done", "done"])
+    }
+
     @Test func `a removed batch that is restored keeps the text of its sink`() throws {
         let (node, backup) = (try finished(), site.directory + "/b.backup")
         #expect(node.command("backup", backup).exitCode == 0 && node.command("batch", "rm", "b", "--yes").exitCode == 0)

@@ -26,6 +26,7 @@ package final class InMemoryLedger: Ledger {
     private var origins: [JobKey: BatchEntry] = [:]
     /// The records that their batch's sink has not received yet, in order of arrival.
     private var undelivered = SortedList<Arrival>()
+    private var earlierResults: [JobKey: EarlierResult] = [:]
     private var settings: [String: String] = [:]
     private var tally = Tally()
 
@@ -52,6 +53,7 @@ package final class InMemoryLedger: Ledger {
         let copy = InMemoryLedger(layout: layout, node: newNode ?? node)
         copy.tally = tally
         copy.settings = settings
+        copy.earlierResults = earlierResults
         copy.batchEntries = batchEntries.map { BatchEntry($0.batch) }
         for (batchEntry, original) in zip(copy.batchEntries, batchEntries) { batchEntry.inventory = original.inventory }
         copy.batchEntryIndex = batchEntryIndex
@@ -100,6 +102,7 @@ package final class InMemoryLedger: Ledger {
                     batchEntries.removeLast()
                 }
             case .origin(let key, let batchEntry, let wasNoted): apply(key, originOf: batchEntry, isNoted: wasNoted)
+            case .earlierResult(let key, let old): earlierResults[key] = old
             case .setting(let name, let old): settings[name] = old
             case .inventory(let batchEntry, let old): batchEntry.inventory = old
             }
@@ -207,6 +210,15 @@ package final class InMemoryLedger: Ledger {
 
     package func record(_ key: JobKey) throws(LedgerError) -> Record? { entries[key]?.record }
     package func result(_ key: JobKey) throws(LedgerError) -> StoredResult? { entries[key]?.result }
+
+    package func earlierResult(_ key: JobKey) throws(LedgerError) -> EarlierResult? { earlierResults[key] }
+
+    package func setEarlierResult(_ earlier: EarlierResult?, of key: JobKey) throws(LedgerError) {
+        try requireTransaction()
+        guard entries[key] != nil else { throw .invalid("job \(key) is not here") }
+        journal.append(.earlierResult(key, earlierResults[key]))
+        earlierResults[key] = earlier
+    }
 
     package func merge(_ incoming: Record, result: StoredResult?) throws(LedgerError) -> MergeEffect {
         try requireTransaction()
@@ -324,6 +336,7 @@ package final class InMemoryLedger: Ledger {
 
     private func remove(_ key: JobKey) {
         if entries[key]?.isDivergent == true { tally.divergentCount -= 1 }
+        if let earlier = earlierResults.removeValue(forKey: key) { journal.append(.earlierResult(key, earlier)) }
         set(key, nil)
     }
 
@@ -489,106 +502,4 @@ package final class InMemoryLedger: Ledger {
         journal.append(.setting(name, settings[name]))
         settings[name] = nil
     }
-}
-
-/// A record as it is stored. Never changed, so that the journal keeps the old one by reference.
-private final class Entry {
-    let sequence: Int64
-    let record: Record
-    let result: StoredResult?
-    let isDivergent: Bool
-    let isUndelivered: Bool
-    let stamp: RecordStamp
-    let batchEntry: BatchEntry
-
-    init(
-        sequence: Int64, record: Record, result: StoredResult?, isDivergent: Bool, isUndelivered: Bool,
-        batchEntry: BatchEntry
-    ) {
-        self.sequence = sequence
-        self.record = record
-        self.result = result
-        self.isDivergent = isDivergent
-        self.isUndelivered = isUndelivered
-        self.batchEntry = batchEntry
-        stamp = record.stamp
-    }
-
-    /// A copy of this entry with the given delivery state. If `stub` is given, it replaces the result.
-    func with(isUndelivered: Bool, stub: StoredResult? = nil) -> Entry {
-        Entry(
-            sequence: sequence, record: record, result: stub ?? result, isDivergent: isDivergent,
-            isUndelivered: isUndelivered, batchEntry: batchEntry)
-    }
-
-    /// The job's position in the queue, nil unless pending.
-    var queued: QueuedKey? {
-        guard record.outcome == .pending else { return nil }
-        return QueuedKey(
-            position: QueuePosition(priority: record.specification.priority, sequence: sequence), key: record.key)
-    }
-}
-
-/// A batch, with the counters and indexes that are derived from its records.
-private final class BatchEntry {
-    var batch: Batch
-    var counts = OutcomeCounts()
-    var owed = 0
-    var arrivals = SortedList<Arrival>()
-    var origins = SortedList<JobKey>()
-    var holdings = Holdings()
-    var inventory = Inventory()
-
-    init(_ batch: Batch) { self.batch = batch }
-}
-
-/// The counters, digests and sorted keys that are derived from the records of one shard.
-private final class ShardEntry {
-    static let emptyDigests = Array(repeating: RecordDigest(), count: ShardLayout.bucketCount)
-
-    var counts = OutcomeCounts()
-    var digests = ShardEntry.emptyDigests
-    var keys = SortedList<JobKey>()
-}
-
-/// Numbers that `begin` copies.
-private struct Tally {
-    var nextRecord: Int64 = 1
-    var nextOwed: Int64 = 1
-    var divergentCount = 0
-
-    package init() {}
-}
-
-/// What undoes one step; nil is "it was not there".
-private enum Inverse {
-    case entry(JobKey, Entry?)
-    case debt(JobKey, NodeID, Int64?)
-    case batch(BatchEntry, Batch?)
-    case origin(JobKey, BatchEntry, wasNoted: Bool)
-    case setting(String, String?)
-    case inventory(BatchEntry, Inventory)
-}
-
-private struct Debt {
-    let target: NodeID
-    let sequence: Int64
-}
-
-private struct Arrival: Comparable {
-    let sequence: Int64
-    let key: JobKey
-    static func < (left: Arrival, right: Arrival) -> Bool { left.sequence < right.sequence }
-}
-
-private struct QueuedKey: Comparable {
-    let position: QueuePosition
-    let key: JobKey
-    static func < (left: QueuedKey, right: QueuedKey) -> Bool { left.position < right.position }
-}
-
-private struct OwedKey: Comparable {
-    let sequence: Int64
-    let key: JobKey
-    static func < (left: OwedKey, right: OwedKey) -> Bool { left.sequence < right.sequence }
 }

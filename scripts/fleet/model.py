@@ -272,12 +272,14 @@ class Model:
 
         def change(part: Part) -> list[Part]:
             ordered = replace(part, ordered=self.clock)
-            relabelled = Part(State.PENDING, OTHER_LANGUAGE, self.clock)
+            relabelled = part.restarted(OTHER_LANGUAGE, self.clock)
             match step.kind, part.state:
                 case "cancel", State.PENDING:
-                    return [ordered.become(State.CANCELLED)]
+                    return ordered.become(State.CANCELLED).fallbacks()
+                case "retry", _ if part.is_not_relabelled:
+                    return [part.restarted(OTHER_LANGUAGE, self.clock)]
                 case "retry", state if state in (State.FAILED, State.CANCELLED) or part.has_unread_page:
-                    return [ordered.become(State.PENDING)]
+                    return [part.restarted(part.language, self.clock)]
                 case ("relabel", State.PENDING) | ("relabel-redo", State.PENDING | State.DONE | State.FAILED):
                     return [relabelled]
                 case "relabel-redo", State.CANCELLED:
@@ -327,12 +329,16 @@ class Model:
             leads_others = name.endswith(".zip") and pages.start == 0 and len(pages) < len(words)
             if not (can_read or may_read) or not (leads_others or any(words[page] for page in pages)):
                 return part.become(State.FAILED)
-            return replace(part, state=State.DONE, has_unread_page=not all(words[page] for page in pages))
+            return Part(State.DONE, part.language, part.ordered, not all(words[page] for page in pages))
 
         end = Record(record.content, tuple(map(run, record.parts, record.content.ranges)))
         # Any attempt after the first download finds nothing.
         may_fail = may_read or fault == "vanish"
-        return end.spread(lambda part: [part, part.become(State.FAILED)]) if may_fail else {end}
+        ends = {end}
+        if may_fail:
+            failures = [part.become(State.FAILED) for part in record.parts]
+            ends = mixtures([end, Record(record.content, tuple(failures))])
+        return spread(ends, Part.fallbacks)
 
     def narrow(self, sightings: dict[str, Sighting]) -> None:
         """Keeps the records that an export without disagreements has shown."""

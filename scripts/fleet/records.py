@@ -57,10 +57,26 @@ class Part:
     language: str = LANGUAGE
     ordered: int = 0
     has_unread_page: bool = False
+    #: The job as it was done before an order restarted it.
+    earlier: Part | None = None
+    is_not_relabelled: bool = False
 
     def become(self, state: State) -> Part:
         """The same job in another state."""
-        return replace(self, state=state, has_unread_page=False)
+        return replace(self, state=state, has_unread_page=False, is_not_relabelled=False)
+
+    def restarted(self, language: str, ordered: int) -> Part:
+        """The job after `retry` or `relabel`."""
+        return Part(State.PENDING, language, ordered, earlier=self if self.state is State.DONE else self.earlier)
+
+    def fallbacks(self) -> list[Part]:
+        """The job, or its earlier text if its rerun has ended without one. That text can be lost like any other."""
+        if not self.earlier or self.state not in (State.FAILED, State.CANCELLED):
+            return [self]
+        kept = replace(self.earlier, ordered=self.ordered)
+        if self.state is State.FAILED:
+            kept = replace(kept, is_not_relabelled=self.language != kept.language)
+        return [self, kept]
 
 
 #: A page with text: its number from 1, its word and its language.

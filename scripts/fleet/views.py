@@ -70,11 +70,17 @@ class Views:
         """The files that certainly lack a page."""
         return {name for name, record in self.files.items() if not record.is_whole} - self.truncated
 
+    @property
+    def not_relabelled(self) -> set[str]:
+        """The files that may have kept their text after a `relabel` that failed."""
+        files = self.model.batch.files
+        return {name for name in files for record in files[name] for part in record.parts if part.is_not_relabelled}
+
     def verdicts(self, success: object, failure: object) -> tuple[object, ...]:
         """Which of two answers about the batch are right."""
         if self.lacking or self.unprinted:
             return (failure,)
-        return (success, failure) if self.truncated else (success,)
+        return (success, failure) if self.truncated or self.not_relabelled else (success,)
 
     def text_verdicts(self, success: object, failure: object, name: str = "") -> tuple[object, ...]:
         """The same for an answer about the text of the batch or a file, for which a missing PDF need not matter."""
@@ -86,7 +92,7 @@ class Views:
     def states(self, name: str) -> list[str]:
         """The states that a file may have."""
         states = {str(record.state) for record in self.model.batch.files[name]}
-        return sorted(states | ({"failed"} if name in self.unprinted | self.truncated else set()))
+        return sorted(states | ({"failed"} if name in self.unprinted | self.truncated | self.not_relabelled else set()))
 
     # A finished batch
 

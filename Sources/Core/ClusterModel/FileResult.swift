@@ -7,8 +7,8 @@ package enum FileVerdict: Int, Hashable, Comparable, CaseIterable, Codable, Send
     case whole
     /// Every page was read, but some are damaged and may lack text.
     case damaged
-    /// Every page was read, but the sink could not be given the PDF.
-    case lacksPDF
+    /// Every page was read, but the sink could not be given the PDF, or the text is from before a `relabel` that failed.
+    case lacksOutput
     /// It has ended, and some pages have no text.
     case lacksPages
     case unfinished
@@ -22,7 +22,7 @@ package enum FileVerdict: Int, Hashable, Comparable, CaseIterable, Codable, Send
     package var shortfall: OperationError.Kind? {
         switch self {
         case .whole, .damaged: nil
-        case .lacksPDF, .lacksPages: .failed
+        case .lacksOutput, .lacksPages: .failed
         case .unfinished: .incomplete
         }
     }
@@ -57,6 +57,9 @@ package struct FilePart: Hashable, Sendable {
     /// Whether the job is done, and its sink could not be given the PDF.
     package var lacksPDF: Bool { damage?.hasPrefix(PageNotes.noPDFMark) ?? false }
 
+    /// Whether the job has kept its earlier text, because it has failed in the language that `relabel` gave it.
+    package var isNotRelabelled: Bool { damage?.contains(PageNotes.notRelabelledMark) ?? false }
+
     /// Whether the cluster has cancelled it, because its file has become shorter.
     package var isBeyondEnd: Bool { pages != .all && outcome == .cancelled && failure?.code == .sourceChanged }
 
@@ -66,7 +69,8 @@ package struct FilePart: Hashable, Sendable {
         case .pending: .unfinished
         case .failed: .lacksPages
         case .cancelled: isWithdrawn || isBeyondEnd ? .whole : .lacksPages
-        case .done: hasUnreadPages ? .lacksPages : lacksPDF ? .lacksPDF : damage == nil ? .whole : .damaged
+        case .done where hasUnreadPages: .lacksPages
+        case .done: lacksPDF || isNotRelabelled ? .lacksOutput : damage == nil ? .whole : .damaged
         }
     }
 }

@@ -26,20 +26,21 @@ extension JobResult {
         }
     }
 
-    /// `damage` for a record, which keeps only its beginning. A missing PDF comes first, and then unread pages if the text
-    /// is too long, because `wait` and `retry` know them by nothing else.
+    /// `damage` for a record, which keeps only its beginning. A missing PDF and a failed `relabel` come first, and then
+    /// unread pages if the text is too long, because `wait` and `retry` know them by nothing else.
     package func recordedDamage(firstPage: Int) -> String? {
-        let pdf: [String] = [pdfFailure].compactMap(\.self).map {
+        let pdf: String? = pdfFailure.map {
             PageNotes.noPDFMark + String(decoding: $0.utf8.prefix(Self.recordedPDFFailureByteCount), as: UTF8.self)
         }
-        let whole: String = (pdf + [damage(firstPage: firstPage)].compactMap(\.self)).joined(separator: "; ")
+        let marks: [String] = [pdf, relabelFailure].compactMap(\.self)
+        let whole: String = (marks + [damage(firstPage: firstPage)].compactMap(\.self)).joined(separator: "; ")
         guard whole.utf8.count > Limits.failureDetailByteCount, pages.count > 1 else {
             return whole.isEmpty ? nil : whole
         }
         let order =
             pages.indices.filter { pages[$0].notes.isUnread } + pages.indices.filter { !pages[$0].notes.isUnread }
         return
-            (pdf + order.compactMap { index in pages[index].notes.damage.map { "page \(firstPage + index): \($0)" } })
+            (marks + order.compactMap { index in pages[index].notes.damage.map { "page \(firstPage + index): \($0)" } })
             .joined(separator: "; ")
     }
 }

@@ -109,6 +109,10 @@ package protocol Ledger: AnyObject {
     /// is stored if the merged record is that copy. The result of an epoch that ended is dropped.
     /// Throws `invalid` for an inconsistent record or an unknown batch; then nothing has changed.
     func merge(_ incoming: Record, result: StoredResult?) throws(LedgerError) -> MergeEffect
+    /// The result that was set aside for a job while it runs again, nil if there is none.
+    func earlierResult(_ key: JobKey) throws(LedgerError) -> EarlierResult?
+    /// Sets a result aside, or with nil forgets it. It goes with its record. Throws `invalid` if there is no record.
+    func setEarlierResult(_ earlier: EarlierResult?, of key: JobKey) throws(LedgerError)
     /// Pending records in queue order, strictly after `position` (nil: from the front), at most `limit`.
     func pending(after position: QueuePosition?, limit: Int) throws(LedgerError) -> [QueuedRecord]
     /// Records of a batch with an outcome (nil: any) in arrival order, `sequence` strictly after the given one.

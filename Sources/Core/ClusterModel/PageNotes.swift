@@ -7,6 +7,8 @@ package struct PageNotes: Hashable, Sendable {
     package static let unreadMark = "not read: "
     /// Begins the `remark` of a job's first page, and the damage of its record, if the sink could not be given its PDF.
     package static let noPDFMark: String = "no PDF: "
+    /// How `JobResult.relabelFailure` begins. The language of the text follows.
+    package static let notRelabelledMark: String = "not relabelled from "
 
     /// What of the page is damaged or why it was not read, for people; nil where nothing is: "5 of 940 rows are damaged:
     /// Fax4Decode: …".

@@ -24,7 +24,8 @@ extension Coordinator {
         // Every node may create the pass of a reader on its own. They must all mean the same creation, or one that is late
         // would bring back a pass that was removed.
         let nonce = InventoryHash.of(processIdentity, takeNumber()) | 1
-        let creations = draft.improves == nil ? [BatchCreation(seconds: draft.createdSeconds, nonce: nonce)] : []
+        let own = BatchCreation(seconds: draft.createdSeconds, nonce: nonce)
+        let creations: [BatchCreation] = draft.improves == nil ? [own, draft.predecessor].compactMap(\.self) : []
         let batch = Batch(
             id: BatchID(name: draft.name, generation: Self.generation(for: draft, after: known.last?.id.generation)),
             profile: draft.profile, language: draft.language, version: 1, writer: node,

@@ -145,12 +145,13 @@ extension Coordinator {
             // A rejected input has no valid form to run: only submitting it again gives it one.
             guard !record.isRejected, !record.part.isBeyondEnd,
                 record.outcome == .failed || record.outcome == .cancelled && !onlyFailed || record.hasUnreadPages
+                    || record.part.isNotRelabelled
             else { return false }
             changed = Record(
                 key: record.key, specification: record.specification, epoch: NextEpoch.retry(after: record.epoch))
         case .relabel(let language, let pattern, let redo):
             guard record.outcome == .pending || redo, !record.part.isBeyondEnd,
-                record.specification.language != language,
+                record.specification.language != language || record.part.isNotRelabelled,
                 PathPattern(pattern, brackets: .literal).matches(record.specification.source.bytes)
             else { return false }
             changed = Record(

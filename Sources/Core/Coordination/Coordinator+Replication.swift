@@ -76,12 +76,13 @@ extension Coordinator {
                 byteCount += copy.result?.body.count ?? 0
                 if byteCount > Limits.replicationByteCount { break }
             }
-            while copies.count < Limits.replicationChunkCount, byteCount <= Limits.replicationByteCount,
+            while copies.count + 1 < Limits.replicationChunkCount, byteCount <= Limits.replicationByteCount,
                 let key = peer.takeRepairs(1).first
             {
                 guard let copy = try copy(of: key, sequence: 0, ledger: step.ledger) else { continue }
-                copies.append(copy)
-                byteCount += copy.result?.body.count ?? 0
+                let earlier: RecordCopy? = try earlierCopy(of: copy.record, ledger: step.ledger)
+                copies += [copy, earlier].compactMap(\.self)
+                byteCount += (earlier ?? copy).result?.body.count ?? 0
             }
             guard !copies.isEmpty else { return }
             let batches = try step.ledger.batches(of: copies.map(\.record))

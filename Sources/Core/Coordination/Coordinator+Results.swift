@@ -188,9 +188,10 @@ extension Coordinator {
     mutating func merge(
         _ record: Record, result: StoredResult?, ledger: some Ledger
     ) throws(LedgerError) -> MergeEffect {
-        let effect = try ledger.merge(record, result: result)
+        let effect = try mergeKeepingResult(record, result: result, ledger: ledger)
         if effect.new.outcome != .pending { unsuited.forgetTried(record.key) }
-        if effect.new.outcome == .done { circuitBreaker.noteDone(record.key, at: latest) }
+        // A result without a runner was restored, and says nothing about this machine.
+        if effect.new.outcome == .done, effect.new.runner != nil { circuitBreaker.noteDone(record.key, at: latest) }
         if let pendingCount, ownShards.isPrimary(of: record.key) {
             let before = effect.old?.outcome == .pending ? 1 : 0
             let after = effect.new.outcome == .pending ? 1 : 0

@@ -72,6 +72,10 @@ package struct CoordinatorConfiguration: Sendable {
     package var addReadings: @Sendable (StoredResult, StoredResult) -> StoredResult? = { _, _ in nil }
     /// What of the pages of a result is damaged, as whoever decodes results knows; nil where nothing is.
     package var damage: @Sendable (StoredResult, PageRange) -> String? = { _, _ in nil }
+    /// Decodes a result, not necessarily with its outputs.
+    package var decodeSummary: @Sendable (StoredResult) -> JobResult? = { _ in nil }
+    /// The earlier result after `JobResult.keep`, under the same digest. With nil, the job returns to its earlier language.
+    package var keepResult: @Sendable (EarlierResult, _ rerun: Record) -> StoredResult? = { _, _ in nil }
     /// Faults that are built in on purpose, to show that the checkers see them. Empty in a real node.
     package var sabotage: Set<Sabotage> = []
 

@@ -23,6 +23,8 @@ package struct BatchDraft: Hashable, Sendable {
     /// Of a batch from a backup: the generation that it had, on which the IDs of its jobs depend. It keeps that unless the
     /// cluster has used it or a later one.
     package var restoredGeneration: UInt32?
+    /// Of such a batch: the creation of the oldest removed batch whose objects in the sink are its own.
+    package var predecessor: BatchCreation?
 
     package init(
         name: String, profile: Profile, language: String, createdSeconds: Int64, sink: String? = nil,

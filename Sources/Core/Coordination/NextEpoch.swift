@@ -16,7 +16,7 @@ package enum NextEpoch {
 
     /// Languages are told apart by a hash.
     private static let languageCount: UInt32 = 1_021
-    private static let firstQuality: UInt32 = 2_048
+    private static let firstQuality: UInt32 = Limits.improvedEpochOffset
     /// The epochs reserved for each quality value. A hash of the language picks one of them.
     private static let epochsPerQuality: UInt32 = 8
 
@@ -42,6 +42,11 @@ package enum NextEpoch {
 
     /// The result stays, and tells more than before.
     package static func sameResult(after epoch: UInt32) -> UInt32 { sum(epoch, 1) }
+
+    /// The job returns to the result of an earlier epoch. If that was improved, the new epoch still says so.
+    package static func returning(to earlier: UInt32, after epoch: UInt32) -> UInt32 {
+        max(sum(epoch, 1), sum(block(of: epoch), UInt32(SinkInventory.improvement(ofEpoch: earlier))))
+    }
 
     /// Whether a job in this epoch has restarted with another file or language than it first had.
     package static func hasRestarted(_ epoch: UInt32) -> Bool { epoch >= blockSize }

@@ -55,7 +55,7 @@ package struct ExportRecord: Hashable, Sendable {
         self.init(
             job: row.job, source: SourceReference(bytes: Array(row.source)), batch: row.batch,
             page: row.hasFirstPage ? Int(row.firstPage) : nil, lastPage: row.hasLastPage ? Int(row.lastPage) : nil,
-            outcome: Outcome(name: row.outcome) ?? .pending, language: result?.foundLanguage ?? row.language,
+            outcome: Outcome(name: row.outcome) ?? .pending, language: result?.textLanguage ?? row.language,
             attempts: Int(row.attempts),
             failure: row.hasFailure ? Failure(row.failure) : nil,
             node: row.hasNode ? row.node : nil,
@@ -88,7 +88,8 @@ package struct ExportRecord: Hashable, Sendable {
     /// for it.
     var damageReason: String? {
         let damage: String? = result?.damage(firstPage: page ?? 1).map { "damaged: \($0)" }
-        let reasons: [String] = [result?.pdfFailure.map { PageNotes.noPDFMark + $0 }, damage].compactMap(\.self)
+        let reasons: [String] = [result?.pdfFailure.map { PageNotes.noPDFMark + $0 }, result?.relabelFailure, damage]
+            .compactMap(\.self)
         return reasons.isEmpty ? nil : reasons.joined(separator: "; ")
     }
 

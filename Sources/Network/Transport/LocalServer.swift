@@ -39,5 +39,5 @@ package struct LocalListener: HTTP2ServerTransport.ListenerFactory {
 
 extension Ocr_V1_ExportRow {
     /// About its bytes: one without a result has some hundred.
-    package var weight: Int { 256 + result.count }
+    package var weight: Int { 256 + result.count + earlier.count }
 }

@@ -36,10 +36,25 @@ package enum BackupCodec {
         try CoordinationCodec.decode(message)
     }
 
+    /// The field `earlier` for a job that is running again.
+    package static func bytes(of earlier: EarlierResult, of job: Record) throws(PacketError) -> [UInt8] {
+        let damage: String? = ResultCodec.damage(of: earlier.result, pages: job.specification.pages)
+        return try CoordinationCodec.bytes(
+            of: RecordCopy(sequence: 0, record: earlier.record(of: job, damage: damage), result: earlier.result))
+    }
+
+    /// The done record that a job had before it ran again; nil if the backup has none.
+    package static func earlier(of job: Ocr_V1_CopyMessage) throws(PacketError) -> RecordCopy? {
+        guard !job.earlier.isEmpty else { return nil }
+        let copy: RecordCopy = try CoordinationCodec.copy(from: Array(job.earlier))
+        guard copy.record.key == (try record(job.record).key) else { throw .malformed("earlier result of a job") }
+        return copy
+    }
+
     /// The job of an export's row that has a record. Its result is given the name of the node that recognised it.
     package static func job(of row: Ocr_V1_ExportRow) -> Ocr_V1_CopyMessage {
         var job = Ocr_V1_CopyMessage()
-        job.record = row.record
+        (job.record, job.earlier) = (row.record, row.earlier)
         guard row.hasResult else { return job }
         job.result = row.result
         guard let origin = ResultCodec.origin(of: Array(row.result)), origin.name == nil else { return job }

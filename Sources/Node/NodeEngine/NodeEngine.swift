@@ -196,9 +196,9 @@ package struct NodeEngine: Sendable {
         configuration.segmentOfStub = { ResultCodec.segment(of: $0.body) }
         configuration.betterQuality = { ResultCodec.quality(of: $0, betterThan: $1) }
         configuration.addReadings = { ResultCodec.adding(readingsOf: $0, to: $1) }
-        configuration.damage = { result, pages in
-            (try? ResultCodec.decode(result.body, withOutputs: false))?.recordedDamage(firstPage: pages.firstPage)
-        }
+        configuration.damage = ResultCodec.damage
+        configuration.decodeSummary = ResultCodec.summary
+        configuration.keepResult = ResultCodec.keeping
         return configuration
     }
 

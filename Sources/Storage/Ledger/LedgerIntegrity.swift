@@ -21,7 +21,7 @@ enum LedgerIntegrity {
         case .afterUncleanStop where isSuspect:
             let tables = [
                 "meta", "settings", "batches", "languages", "records", "counts", "nodes", "outbox", "origins",
-                "unsunk", "holdings", "inventories", "inventory_versions", "parts",
+                "unsunk", "holdings", "inventories", "inventory_versions", "parts", "earlier",
             ]
             for table in tables { try quickCheck(connection, "PRAGMA quick_check('\(table)')") }
         case .afterUncleanStop: break

@@ -52,6 +52,7 @@ extension SQLiteLedger {
             try statements.insertRecord.run()
             shards.add(row.record)
         }
+        try connection.execute("DELETE FROM earlier WHERE record NOT IN (SELECT sequence FROM records)")
         cache.divergentCount = Int64(kept.count { $0.row.isDivergent })
         locations.removeAll(keepingCapacity: true)
         for index in removed { try resetCounters(of: index) }

@@ -156,6 +156,7 @@ extension SQLiteLedger {
         if let result = row.resultID {
             try deleteResult(result)
         }
+        if row.record.epoch > 0 { try deleteEarlierResult(row.sequence) }
         try setUndelivered(row, batch: batch, false)
         count(batch: batch, from: row.record, to: nil)
         if row.isDivergent { cache.divergentCount -= 1 }

@@ -143,8 +143,14 @@ package struct Schema: Sendable {
     /// The URL with its secret, of jobs that are named without it.
     private static let version12 = "ALTER TABLE records ADD COLUMN signed_url BLOB;"
 
-    /// Indexes that no version depends on: every program keeps them up, so that an earlier one still opens the file.
-    private static let indexes = "CREATE INDEX IF NOT EXISTS damaged ON records(batch, key) WHERE \(isDamaged);"
+    /// What no version depends on, so that an earlier program still opens the file. Every program keeps up an index, and a
+    /// row of `earlier` is checked against its record before it is used.
+    private static let unversioned: String = """
+        CREATE INDEX IF NOT EXISTS damaged ON records(batch, key) WHERE \(isDamaged);
+        CREATE TABLE IF NOT EXISTS earlier(
+            record INTEGER PRIMARY KEY, epoch INTEGER NOT NULL, language TEXT NOT NULL, digest BLOB NOT NULL,
+            checksum INTEGER NOT NULL, body BLOB NOT NULL, version INTEGER) STRICT;
+        """
 
     @Sendable private static func addChecksums(_ connection: SQLConnection) throws(LedgerError) {
         let batches = try connection.prepare(
@@ -170,7 +176,7 @@ package struct Schema: Sendable {
     /// Returns the version that was found, nil for an empty file. Throws `newerSchema` and `corrupt`.
     func prepare(_ connection: SQLConnection, _ path: String) throws(LedgerError) -> Int? {
         let found = try prepareTables(connection, path)
-        try connection.execute(Self.indexes)
+        try connection.execute(Self.unversioned)
         return found
     }
 

@@ -15,6 +15,7 @@ package struct Observation: Hashable, Sendable {
     var queue: [QueuedRecord] = []
     var listings: [[Listed]] = []
     var results: [StoredResult?] = []
+    var earlierResults: [EarlierResult?] = []
     var outboxes: [[OutboxEntry]] = []
     var settings: [String?] = []
     var shardCounts: [OutcomeCounts] = []
@@ -55,7 +56,10 @@ package struct Observation: Hashable, Sendable {
             for outcome in [nil] + Outcome.allCases.map(Optional.some) {
                 listings.append(try Self.listing(ledger, id, outcome))
             }
-            for listed in try Self.listing(ledger, id, nil) { results.append(try ledger.result(listed.record.key)) }
+            for listed in try Self.listing(ledger, id, nil) {
+                results.append(try ledger.result(listed.record.key))
+                earlierResults.append(try ledger.earlierResult(listed.record.key))
+            }
         }
         var page = try ledger.pending(after: nil, limit: 7)
         while let last = page.last {

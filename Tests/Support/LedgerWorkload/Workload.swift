@@ -6,6 +6,7 @@ import ClusterModel
 /// One call of a ledger.
 package enum LedgerCall: Sendable {
     case merge(Record, StoredResult?)
+    case setEarlierResult(EarlierResult?, JobKey)
     case mergeBatch(Batch)
     /// Raises the marks of a batch to what the ledger holds, and records a submission with this id.
     case mark(BatchID, submission: UInt64)
@@ -85,6 +86,11 @@ package struct Workload: Sendable {
         let target = Self.targets[Int.random(in: 0..<3, using: &random)]
         switch Int.random(in: 0..<100, using: &random) {
         case 0..<52: return merge(batch, number, &random)
+        case 52..<55 where number % 3 == 0:
+            let earlier = EarlierResult(
+                epoch: UInt32(number), language: "deu", version: number % 2 == 0 ? nil : .max,
+                result: StoredResult(digest: Bits128(high: 1, low: 2), body: [UInt8(number % 256)]))
+            return .setEarlierResult(target == Self.targets[0] ? nil : earlier, key(batch, number))
         case 52..<55: return .mark(batch, submission: UInt64(number % 4 + 1))
         case 55..<60:
             return .markDelivered(
@@ -163,6 +169,10 @@ extension LedgerCall {
     package func apply(to ledger: any Ledger) throws -> AnyHashable {
         switch self {
         case .merge(let record, let result): return try ledger.merge(record, result: result)
+        case .setEarlierResult(let earlier, let key):
+            guard try ledger.record(key)?.epoch ?? 0 > 0 else { return "not run again" }
+            try ledger.setEarlierResult(earlier, of: key)
+            return try ledger.earlierResult(key)
         case .mergeBatch(let batch): return "batch \(try ledger.merge(batch))"
         case .mark(let batch, let id):
             let known = try ledger.inventory(of: batch)

@@ -83,6 +83,12 @@ final class SimulatedDisk: Ledger {
     func record(_ key: JobKey) throws(LedgerError) -> Record? { try ledger.record(key) }
     func result(_ key: JobKey) throws(LedgerError) -> StoredResult? { try ledger.result(key) }
 
+    func earlierResult(_ key: JobKey) throws(LedgerError) -> EarlierResult? { try ledger.earlierResult(key) }
+
+    func setEarlierResult(_ earlier: EarlierResult?, of key: JobKey) throws(LedgerError) {
+        try ledger.setEarlierResult(earlier, of: key)
+    }
+
     func merge(_ incoming: Record, result: StoredResult?) throws(LedgerError) -> MergeEffect {
         if overwrites, takesCopies, let old = try ledger.record(incoming.key), old != incoming {
             return try overwrite(old, incoming, result)

@@ -79,6 +79,20 @@ extension SimulatedSinkShell {
 
     // MARK: From the sink to the cluster
 
+    /// Returns jobs to the results that their reruns have displaced.
+    func restore(_ lines: [DisplacedLine], then next: @escaping () -> Void) {
+        let entries: [Submission] = lines.map { line in
+            var job: JobSpecification = line.latest.specification
+            job.batch = id
+            let stub: StoredResult = line.earlier.result.stub
+            return SinkReconciler.restoration(
+                of: line, as: (JobRegistry.key(id, job.source, job.pages), job),
+                result: StoredResult(digest: stub.digest, body: stub.digest.bytes + stub.body), keep: { _, _ in nil },
+                damage: { _, _ in nil })
+        }
+        admit(entries, then: next)
+    }
+
     /// Attaches what the sink has to some entries, after its journal has the new ones and their further parts are jobs.
     func adopt(_ entries: [Submission], then next: @escaping ([Submission]) -> Void) {
         guard !entries.isEmpty else { return next([]) }

@@ -122,8 +122,16 @@ struct SimulatedSinkShell {
         // All batches of a world have the same options.
         case .agrees(_, _, _, let reply): answer(reply(true))
         case .stillLost(let records, let reply): answer(reply(indexed.select(records, where: SinkReconciler.isLost)))
+        case .remains(let inventory, let label, let reply):
+            let hashes: Set<UInt32> = inventory.listing?.hashes ?? []
+            send(.read("summaries")) {
+                SimulatedIndex(location.jobFiles(of: label).filter { hashes.contains(SinkListing.hash($0.key)) })
+            } then: {
+                answer(reply(indexed.remains(in: $0, of: BatchID(name: id.name, generation: inventory.generation))))
+            }
         case .survey(let reply): survey { answer(reply($0)) }
         case .restoreAbsent(let reply): restoreAbsent(indexed) { answer(reply($0)) }
+        case .restoreDisplaced(let reply): restore(indexed.displaced) { answer(reply(())) }
         case .compare(let outcomes, let adopts, let reply):
             compare(outcomes, with: indexed, adopts: adopts) { answer(reply($0)) }
         case .improvements(let records, let reply): askPeers { answer(reply(improvements(of: records))) }

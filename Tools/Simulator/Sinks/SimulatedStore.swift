@@ -105,6 +105,7 @@ struct SinkLocation {
             listing.bytes += object.isSegment ? object.byteCount * scale : 0
             listing.journals += object.isSegment ? 0 : 1
         }
+        listing.list(jobFiles(of: label).filter(\.value.isWhole).map(\.key))
         return listing
     }
 
@@ -136,6 +137,8 @@ struct SinkLocation {
 struct SimulatedIndex {
     /// The greatest entry of each job and slot, in the order of pages and slots.
     private var winners: [SourceReference: [SinkEntry]] = [:]
+    /// Every entry with a result.
+    private var lines: [SourceReference: [SinkEntry]] = [:]
 
     /// Leaves damaged objects out.
     init(_ objects: [String: StoredObject]) {
@@ -157,7 +160,27 @@ struct SimulatedIndex {
     var epochSum: Int { newest.reduce(0) { $0 + ($1.kind == .journalled ? 0 : Int($1.record.epoch)) } }
 
     var totals: SinkTotals {
-        SinkTotals(counts: counts, epochs: epochSum, doneCount: newest.count { $0.record.outcome == .done })
+        SinkTotals(
+            counts: counts,
+            epochs: newest.filter { $0.kind != .journalled }.reduce(into: [:]) { $0[$1.record.epoch, default: 0] += 1 },
+            doneCount: newest.count { $0.record.outcome == .done },
+            hasDisplaced: !displaced.isEmpty)
+    }
+
+    var displaced: [DisplacedLine] {
+        sources.flatMap(jobs).filter { $0.record.outcome != .done }.compactMap { latest in
+            let job: JobSpecification = latest.record.specification
+            return lines[job.source]?.filter { $0.record.specification.pages == job.pages }
+                .max { $0.rank.lexicographicallyPrecedes($1.rank) }
+                .flatMap { DisplacedLine(latest: latest, earlier: $0) { _ in nil } }
+        }
+    }
+
+    func remains(in earlier: SimulatedIndex, of batch: BatchID) -> SinkRemains {
+        sources.flatMap(jobs).map(\.record.specification).reduce(into: SinkRemains()) { remains, job in
+            remains.add(
+                JobRegistry.key(batch, job.source, job.pages), pages: job.pages, among: earlier.jobs(of: job.source))
+        }
     }
 
     func jobs(of source: SourceReference) -> [SinkEntry] { SinkEntry.states(of: winners[source] ?? []) }
@@ -167,6 +190,9 @@ struct SimulatedIndex {
             (entry.record.specification.pages.firstPage, entry.slot.rawValue)
         }
         for entry in entries {
+            if entry.slot == .state, entry.record.outcome == .done {
+                lines[entry.record.specification.source, default: []].append(entry)
+            }
             var known: [SinkEntry] = winners[entry.record.specification.source] ?? []
             let index: Int = known.firstIndex { position($0) >= position(entry) } ?? known.count
             if index == known.count || position(known[index]) != position(entry) {

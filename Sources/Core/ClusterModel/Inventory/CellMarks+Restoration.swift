@@ -5,9 +5,6 @@
 // keys.
 
 extension CellMarks {
-    /// The most keys among which every subset is tried. A false match has a probability of 2^(40 − 64).
-    private static let subsetLimit: Int = 40
-
     /// Whether a ledger has enough other jobs in the cell that `isRestored` could succeed.
     package func mayBeRestored(in holdings: CellHoldings) -> Bool {
         let total = holdings.tally(.any).count
@@ -27,8 +24,8 @@ extension CellMarks {
 
     private static func contains(_ marks: [Mark], _ holdings: CellHoldings, _ keys: [HeldKey]) -> Bool {
         func hashes(_ keys: [HeldKey]) -> [UInt64] { keys.map { KeyTally($0.key).checksum } }
-        if keys.count <= subsetLimit {
-            return marks.allSatisfy { hasSubset(of: hashes(keys), xor: $0.tally.checksum) }
+        if keys.count <= KeyTally.subsetLimit {
+            return marks.allSatisfy { $0.tally.isFound(among: hashes(keys)) }
         }
         var lacking = KeyTally()
         for mark in marks {
@@ -38,10 +35,19 @@ extension CellMarks {
         let others = keys.filter { key in !marks.contains { key.cohorts.counts(for: $0.cohorts) } }
         let spanning = others.filter { key in marks.contains { $0.cohorts.overlaps(key.cohorts) } }
         let later = others.filter { key in marks.allSatisfy { key.cohorts.first > $0.cohort } }
-        return [hashes(spanning), hashes(later), hashes(others)].contains { candidates in
-            candidates.count <= subsetLimit
-                ? hasSubset(of: candidates, xor: lacking.checksum) : hasRun(in: candidates, lacking)
-        }
+        return [spanning, later, others].contains { lacking.isFound(among: hashes($0)) }
+    }
+}
+
+extension KeyTally {
+    /// The most keys among which every subset is tried. A false match has a probability of 2^(40 − 64).
+    fileprivate static let subsetLimit: Int = 40
+
+    /// Whether the keys of this tally are among some others. Among many, they are found only if they are consecutive.
+    ///
+    /// - Parameter hashes: the checksum of each candidate.
+    package func isFound(among hashes: [UInt64]) -> Bool {
+        hashes.count <= Self.subsetLimit ? Self.hasSubset(of: hashes, xor: checksum) : Self.hasRun(in: hashes, self)
     }
 
     /// Gaussian elimination over GF(2).

@@ -90,6 +90,46 @@ package struct SinkEntry: Hashable, Sendable {
     }
 }
 
+/// A job whose newest state in a sink lacks text that an earlier line has.
+package struct DisplacedLine: Sendable {
+    package let latest: Record
+    /// Its result is a stub.
+    package let earlier: EarlierResult
+
+    /// Nil unless the job must return to the result of `earlier`.
+    package init?(latest: SinkEntry, earlier line: SinkEntry, decode: (StoredResult) -> JobResult?) {
+        guard let stub = line.stub, case let earlier = EarlierResult(line.record, stub),
+            earlier.replaces(latest.record, rerun: latest.stub, decode: decode)
+        else { return nil }
+        (self.latest, self.earlier) = (latest.record, earlier)
+    }
+}
+
+/// What is left in the objects of an inventory, and the sink's other jobs.
+package struct SinkRemains: Sendable {
+    package private(set) var keys: KeyTally = KeyTally()
+    /// How many of those jobs were submitted, without the further parts of their files.
+    package private(set) var fileCount: Int = 0
+    /// See `SinkInventory.improvements`.
+    package private(set) var improvements: Int = 0
+    /// The checksums of the other jobs' keys.
+    package private(set) var laterKeys: [UInt64] = []
+
+    package init() {}
+
+    /// Takes the sink's next job, in the order of sources.
+    ///
+    /// - Parameter states: those of its source in the inventory's objects.
+    package mutating func add(_ key: JobKey, pages: PageRange, among states: [SinkEntry]) {
+        guard let state = states.first(where: { $0.record.specification.pages == pages }) else {
+            return laterKeys.append(KeyTally(key).checksum)
+        }
+        keys += KeyTally(key)
+        improvements += SinkInventory.improvement(ofEpoch: state.record.epoch)
+        if pages == .all { fileCount += 1 }
+    }
+}
+
 /// One ledger's count, by shard, of a batch's jobs that have ended but have not been delivered to its sink.
 package struct UndeliveredBatch: Hashable, Sendable {
     /// Those of one shard.

@@ -49,7 +49,7 @@ package struct SinkInventory: SinkFile, Hashable {
     package static let name: String = "inventory.json"
 
     /// That of the opening which it closes; empty where there was none.
-    package let token: String
+    package var token: String
     /// Of the batch whose job keys `checksum` covers.
     package let generation: UInt32
     package let jobs: Int
@@ -63,9 +63,13 @@ package struct SinkInventory: SinkFile, Hashable {
     package var reopening: UInt32?
     /// The sum of the epochs of their newest lines, which falls if one is lost and an older one remains. Nil before 0.3.
     package var epochs: Int?
+    /// The part of `epochs` that second passes have added, which no journal entry and no rerun restores. Nil before 0.4.
+    package var improvements: Int?
+    /// The `Batch.identity` of the cluster that wrote it; nil before version 0.4.
+    package var identity: String?
     /// `KeyTally.checksum`, hexadecimal; nil where a node of an earlier release answered for some jobs.
     package let checksum: String?
-    package let submissions: [SinkSubmission]
+    package var submissions: [SinkSubmission]
 
     package init(token: String, generation: UInt32, jobs: Int, checksum: UInt64?, submissions: [SinkSubmission]) {
         self.token = token
@@ -73,6 +77,17 @@ package struct SinkInventory: SinkFile, Hashable {
         self.jobs = jobs
         self.checksum = checksum.map { String($0, radix: 16) }
         self.submissions = submissions
+    }
+
+    /// Whether a listing may lack some of the objects that this inventory was made of.
+    package func hasLostObjects(_ now: SinkListing) -> Bool {
+        listing.map { !$0.hashes.isSubset(of: now.hashes) } ?? (segments != now.untagged)
+    }
+
+    /// What a line adds to `improvements`.
+    package static func improvement(ofEpoch epoch: UInt32) -> Int {
+        let offset: UInt32 = epoch % Limits.epochBlockSize
+        return offset >= Limits.improvedEpochOffset ? Int(offset) : 0
     }
 
     /// The ranks of lines and of summary entries begin with it.
@@ -86,8 +101,32 @@ package struct SinkListing: Codable, Hashable, Sendable {
     package var bytes: UInt64 = 0
     /// The number of journal files.
     package var journals: Int = 0
+    /// The number of segments of earlier releases that are whole, as far as a listing shows.
+    package var untagged: Int = 0
+    /// Eight hexadecimal digits for each whole segment and journal file, sorted; empty if there are too many.
+    private var objects: String = ""
+
+    /// Keeps an inventory below 1 MB, since every submission reads it.
+    private static let objectLimit: Int = 100_000
 
     package init() {}
+
+    /// Records the names of the whole segments and journal files.
+    package mutating func list(_ names: [String]) {
+        guard names.count <= Self.objectLimit else { return }
+        objects = HexText.text(names.map(Self.hash).sorted().flatMap { withUnsafeBytes(of: $0.bigEndian, Array.init) })
+    }
+
+    /// What stands for an object in `hashes`.
+    package static func hash(_ name: String) -> UInt32 { UInt32(truncatingIfNeeded: InventoryHash.of(name.utf8)) }
+
+    /// The objects that `list` has recorded.
+    package var hashes: Set<UInt32> {
+        let bytes: [UInt8] = HexText.bytes(objects) ?? []
+        return Set(
+            stride(from: 4, through: bytes.count, by: 4).map { bytes[($0 - 4)..<$0].reduce(0) { $0 << 8 | UInt32($1) } }
+        )
+    }
 }
 
 /// Why a fleet with `exit_when_idle` has shrunk before the batch was complete.

@@ -9,6 +9,9 @@
 package import ClusterModel
 
 extension SinkLifecycle {
+    /// The token of an inventory that is written while a watch keeps the sink open.
+    private static let watchedToken: String = "watched"
+
     /// Finds out whether the sink has every result of its batch and is closed. The procedure does not throw: what fails
     /// is unknown.
     ///
@@ -96,19 +99,26 @@ extension SinkLifecycle {
         guard survey.hasFinished else { return Self.unfinished(state) }
         let totals: SinkTotals = try ask { .index(label, $0) }
         if let difference = try reconcile(state, label, survey, totals, check, token: token, ask) { return difference }
-        // A cluster that has resumed the sink cannot know the later lines that it lacks.
-        if let closed = header.proof.inventory, closed.jobs <= survey.counts.total, let epochs = closed.epochs,
-            totals.epochs < epochs, check != .accept
+        if totals.hasDisplaced {
+            if check.repairs { try ask(SinkRequest.restoreDisplaced) }
+            return .refuted(
+                "\(location) has text that jobs lost when they ran again; "
+                    + (check.repairs ? "restoring it" : "`node wait` restores it"))
+        }
+        if let closed = header.proof.inventory, check != .accept,
+            let loss = try inheritedLoss(since: closed, label, listing, totals, state, ask)
         {
-            return try unrecoverable(
-                "\(location) has lost results that had replaced earlier ones", count: 1, state, ask)
+            return try unrecoverable("\(location) has lost \(loss.text)", count: loss.count, state, ask)
         }
         inventory = SinkInventory(of: state.batch, survey, token: token, measuredAs: nil)
         (inventory.files, inventory.epochs) = (totals.counts.files, totals.epochs)
         (inventory.segments, inventory.listing) = (listing.segments, listing)
-        guard closes else {
+        (inventory.improvements, inventory.identity) = (totals.improvements, state.batch.identity)
+        if !closes {
             try ask { [inventory] in .remember({ $0.verified = inventory }, $0) }
-            return proved
+            guard check.writes, state.isRecorded else { return proved }
+            // The next cluster needs it to notice a loss. It closes no opening, and covers no running submission.
+            (inventory.token, inventory.submissions) = (Self.watchedToken, header.proof.inventory?.submissions ?? [])
         }
         guard check.writes else {
             // An export is measured against the inventory, which may be older than the last repair.
@@ -177,8 +187,12 @@ extension SinkLifecycle {
                 "\(loss) for the second time; find out what removes its segments, and submit again", isFinal: true)
         }
         let kept: [JobKey: StoredResult] = state.hasSecondPasses ? try ask { .improvements(lost, $0) } : [:]
-        // A job that fails in a later epoch would hide its text for good, even if the segment is restored.
+        // A rerun must not replace a loss that restoring the segment would repair with a failure or with worse text.
         let rerun: [Record] = lost.filter { $0.outcome == .done && kept[$0.key] == nil }
+        if check != .accept, rerun.contains(where: { SinkInventory.improvement(ofEpoch: $0.epoch) > 0 }) {
+            return try unrecoverable(
+                "\(loss), some of them from a second pass that was removed", count: lost.count, state, ask)
+        }
         if check != .accept, try !ask({ .haveSources(rerun, $0) }) {
             return try unrecoverable(
                 "\(loss), and this node cannot read all their sources", count: lost.count, state, ask)
@@ -249,5 +263,6 @@ extension SinkInventory {
             submissions: SinkSubmission.listed(survey.submissions))
         reopening = survey.reopening
         (files, segments, epochs, listing) = (measured?.files, measured?.segments, measured?.epochs, measured?.listing)
+        (improvements, identity) = (measured?.improvements, measured?.identity)
     }
 }

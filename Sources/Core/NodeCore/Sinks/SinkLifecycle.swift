@@ -31,7 +31,8 @@ package struct SinkLifecycle: Sendable {
     /// - Parameter removed: the removed batches that had the same name and sink.
     package func begin(_ draft: BatchDraft, removed: [Batch], isDryRun: Bool) -> SinkProcedure<Void> {
         SinkProcedure(mayChange: !isDryRun) { ask in
-            let found: SinkLabel? = try ask(SinkRequest.readHeader).label
+            let header: SinkHeader = try ask(SinkRequest.readHeader)
+            let found: SinkLabel? = header.label
             let listing: SinkListing = try ask { .list(found, $0) }
             // Whoever removes a batch and submits it again may want new results.
             guard removed.isEmpty || listing.segments == 0 else {
@@ -46,6 +47,8 @@ package struct SinkLifecycle: Sendable {
             if !isSuccessor, listing != SinkListing() {
                 try requireSameOptions(as: draft, found, ask)
                 (label.created, label.resumed) = (found?.created ?? label.created, true)
+            } else if !isSuccessor, header.proof.inventory != nil {
+                label.resumed = true
             }
             guard !isDryRun else { return }
             // Before the label, which says that this was done: a new batch must not inherit removed submissions.
@@ -205,13 +208,12 @@ package struct SinkLifecycle: Sendable {
 }
 
 extension Batch {
-    /// Whether `restore` has put this batch in the place of a removed one, whose objects are then its own. A restored batch
-    /// keeps its creation time, whereas a successor is created after the removal.
-    package func isRestoration(of removed: Batch) -> Bool {
-        let isOlder: Bool =
-            createdSeconds == removed.createdSeconds
-            || removed.latestRemoval.map { createdSeconds < $0.seconds } == true
-        return isOlder && profile == removed.profile && language == removed.language
+    /// The removed batches whose objects this batch must not read. `restore` records the first whose objects it continues.
+    ///
+    /// - Parameter removed: those with the same name and sink, the oldest first.
+    package func disowned(among removed: [Batch]) -> [Batch] {
+        let own: [String] = allCreations.map(\.identity)
+        return Array(removed.prefix { !$0.allCreations.map(\.identity).contains(where: own.contains) })
     }
 }
 

@@ -22,6 +22,24 @@ package enum SinkReconciler {
         record.outcome == .cancelled || record.outcome == .pending && record.epoch > 0
     }
 
+    /// What returns a job to the text that its failed or cancelled rerun has displaced, and delivers that text again.
+    ///
+    /// - Parameters:
+    ///   - job: the job in this cluster.
+    ///   - result: the whole result of the line.
+    package static func restoration(
+        of line: DisplacedLine, as job: (key: JobKey, specification: JobSpecification), result: StoredResult,
+        keep: (EarlierResult, Record) -> StoredResult?, damage: (StoredResult, PageRange) -> String?
+    ) -> Submission {
+        let ended = Record(
+            key: job.key, specification: job.specification, epoch: line.latest.epoch, outcome: line.latest.outcome,
+            lastFailure: line.latest.lastFailure)
+        var earlier: EarlierResult = line.earlier
+        earlier.result = result
+        let copy: RecordCopy = earlier.copy(replacing: ended, keep: keep) { damage($0, job.specification.pages) }
+        return Submission(key: job.key, specification: copy.record.specification, sinkEntry: copy, isRestored: true)
+    }
+
     /// What has lost jobs delivered again, each in a new epoch. A done one must run, unless the cluster still has its text.
     ///
     /// - Parameter kept: the whole results of those that a second pass has improved, whose own jobs keep them.

@@ -28,6 +28,9 @@ package enum SinkRequest: Sendable {
     case agrees(Profile, language: String, hasLabel: Bool, SinkReply<Bool>)
     /// Those of the records for which `SinkReconciler.isLost` holds.
     case stillLost([Record], SinkReply<[Record]>)
+    /// Reads the objects of an inventory again, to tell their jobs from the other indexed ones. For an inventory of an earlier
+    /// release, those are the objects without an identity.
+    case remains(of: SinkInventory, SinkLabel, SinkReply<SinkRemains>)
 
     // MARK: The cluster
 
@@ -35,6 +38,8 @@ package enum SinkRequest: Sendable {
     /// Admits the indexed jobs that the cluster lacks, or whose newest state is only in the journal (`Adoption`).
     /// Answers with the number that it lacked.
     case restoreAbsent(SinkReply<Int>)
+    /// Admits `SinkReconciler.restoration` for each `DisplacedLine` of the index.
+    case restoreDisplaced(SinkReply<Void>)
     /// Compares the cluster's records with the index; no outcomes stand for all. If `adopts`, it admits the sink's state
     /// of each record for which `SinkReconciler.isBehind` holds. Answers nil if a node cannot send its records.
     case compare([Outcome], adopts: Bool, SinkReply<SinkDifferences?>)
@@ -148,13 +153,19 @@ package struct SinkHeader: Sendable {
 /// What the index of a sink adds up to.
 package struct SinkTotals: Sendable {
     package let counts: SinkCounts
-    /// See `SinkInventory.epochs`.
+    /// See `SinkInventory.epochs` and `SinkInventory.improvements`.
     package let epochs: Int
+    package let improvements: Int
     /// The jobs whose newest state is done.
     package let doneCount: Int
+    /// Whether it has a `DisplacedLine`.
+    package let hasDisplaced: Bool
 
-    package init(counts: SinkCounts, epochs: Int, doneCount: Int) {
-        (self.counts, self.epochs, self.doneCount) = (counts, epochs, doneCount)
+    /// - Parameter epochs: how many of the jobs' newest lines have each epoch.
+    package init(counts: SinkCounts, epochs: [UInt32: Int], doneCount: Int, hasDisplaced: Bool) {
+        (self.counts, self.doneCount, self.hasDisplaced) = (counts, doneCount, hasDisplaced)
+        self.epochs = epochs.reduce(0) { $0 + Int($1.key) * $1.value }
+        improvements = epochs.reduce(0) { $0 + SinkInventory.improvement(ofEpoch: $1.key) * $1.value }
     }
 }
 

@@ -24,8 +24,9 @@ struct SinkRequestOrder {
         case .readBatch, .remember, .makeToken, .readHeader, .list, .index, .survey, .improvements, .haveSources,
             .delegate, .warn:
             break
-        case .agrees, .stillLost, .compare(_, false, _): precondition(hasIndex, "a sink is compared without an index")
-        case .restoreAbsent, .compare(_, true, _), .admit:
+        case .agrees, .stillLost, .remains, .compare(_, false, _):
+            precondition(hasIndex, "a sink is compared without an index")
+        case .restoreAbsent, .restoreDisplaced, .compare(_, true, _), .admit:
             precondition(mayChange && hasIndex, "jobs are admitted without an index, or by a dry run")
         case .begin, .inherit: precondition(mayChange && hasHeader, "a sink is changed unread, or by a dry run")
         case .write(let file, _):
@@ -51,8 +52,7 @@ struct SinkRequestOrder {
         case .list: (hasListing, isIndexAfterListing) = (true, false)
         case .index: (hasIndex, isIndexAfterListing) = (true, hasListing)
         case .remember, .makeToken, .begin, .agrees, .stillLost, .restoreAbsent, .compare, .improvements, .haveSources,
-            .admit,
-            .inherit, .delegate, .warn:
+            .admit, .remains, .restoreDisplaced, .inherit, .delegate, .warn:
             break
         }
     }

@@ -26,7 +26,7 @@ package struct SegmentRecord: Hashable, Sendable {
         var exported = ExportRecord(
             job: record.key.description, source: record.specification.source,
             batch: record.specification.batch.name, outcome: record.outcome,
-            language: result?.foundLanguage ?? record.specification.language, attempts: Int(record.attempts),
+            language: result?.textLanguage ?? record.specification.language, attempts: Int(record.attempts),
             failure: record.reason, node: node, result: result)
         if case .pages(let first, let last) = record.specification.pages {
             (exported.page, exported.lastPage) = (first, last)

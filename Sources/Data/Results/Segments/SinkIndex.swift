@@ -29,7 +29,11 @@ package final class SinkIndex: Sendable {
                 CREATE TABLE jobs(
                   source BLOB NOT NULL, first_page INTEGER NOT NULL, last_page INTEGER NOT NULL,
                   slot INTEGER NOT NULL, rank BLOB NOT NULL, kind INTEGER NOT NULL, file TEXT NOT NULL,
-                  entry BLOB NOT NULL, UNIQUE(source, first_page, last_page, slot));
+                  lacks_text INTEGER NOT NULL, entry BLOB NOT NULL, UNIQUE(source, first_page, last_page, slot));
+                -- The newest done entry of an earlier epoch, at least where the newest state lacks text.
+                CREATE TABLE earlier(
+                  source BLOB NOT NULL, first_page INTEGER NOT NULL, last_page INTEGER NOT NULL,
+                  rank BLOB NOT NULL, file TEXT NOT NULL, entry BLOB NOT NULL, UNIQUE(source, first_page, last_page));
                 CREATE TABLE profiles(language TEXT, digest TEXT, PRIMARY KEY(language, digest)) WITHOUT ROWID;
                 """)
         }
@@ -117,19 +121,49 @@ package final class SinkIndex: Sendable {
 
     private static func insert(_ job: SinkEntry, _ entry: [UInt8], of file: String, _ database: SQLConnection) throws {
         let (first, last) = columns(of: job.record.specification.pages)
+        let (source, rank): ([UInt8], [UInt8]) = (job.record.specification.source.bytes, job.rank)
+        func keep(_ rows: String, _ values: [any SQLValue]) throws {
+            try database.query(
+                """
+                INSERT INTO earlier \(rows) ON CONFLICT(source, first_page, last_page)
+                DO UPDATE SET rank = excluded.rank, file = excluded.file, entry = excluded.entry
+                WHERE excluded.rank > earlier.rank
+                """, [source, first, last] + values
+            ).run()
+        }
+        if job.record.lacksText, job.record.epoch > 0, job.slot == .state {
+            try keep(
+                """
+                SELECT source, first_page, last_page, rank, file, entry FROM jobs
+                WHERE source = ? AND first_page = ? AND last_page = ? AND slot = 0 AND \(isDone)
+                  AND substr(rank, 1, 4) < substr(?, 1, 4)
+                """, [rank])
+        }
         try database.query(
             """
-            INSERT INTO jobs VALUES (?, ?, ?, ?, ?, ?, ?, ?)
+            INSERT INTO jobs VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)
             ON CONFLICT(source, first_page, last_page, slot)
-            DO UPDATE SET rank = excluded.rank, kind = excluded.kind, file = excluded.file, entry = excluded.entry
+            DO UPDATE SET rank = excluded.rank, kind = excluded.kind, file = excluded.file,
+              lacks_text = excluded.lacks_text, entry = excluded.entry
             WHERE excluded.rank > jobs.rank
             """,
             [
-                job.record.specification.source.bytes, first, last, job.slot.rawValue, job.rank, Int(job.kind.rawValue),
-                job.kind == .journalled ? "" : file, entry,
+                source, first, last, job.slot.rawValue, rank, Int(job.kind.rawValue),
+                job.kind == .journalled ? "" : file, job.record.lacksText, entry,
             ]
         ).run()
+        if job.record.outcome == .done, job.slot == .state, database.changeCount == 0 {
+            try keep(
+                """
+                SELECT source, first_page, last_page, ?4, ?5, ?6 FROM jobs
+                WHERE source = ?1 AND first_page = ?2 AND last_page = ?3 AND slot = 0
+                  AND substr(rank, 1, 4) > substr(?4, 1, 4)
+                """, [rank, file, entry])
+        }
     }
+
+    /// Whether a row of `jobs` is done. The outcome follows the epoch in a rank.
+    private static let isDone: String = "substr(jobs.rank, 5, 1) = x'0\(Outcome.done.rawValue)'"
 
     private static func columns(of pages: PageRange) -> (first: Int, last: Int) {
         if case .pages(let first, let last) = pages { (first, last) } else { (0, 0) }
@@ -164,23 +198,64 @@ package final class SinkIndex: Sendable {
 
     /// The number of jobs whose newest state is done.
     package func doneCount() throws -> Int {
+        try use { Int(try $0.integer("SELECT count(*) FROM jobs WHERE slot = 0 AND \(Self.isDone)") ?? 0) }
+    }
+
+    /// The next jobs that must return to an earlier line, at most `limit`. Each stub names the segment with its text.
+    ///
+    /// - Parameter position: 0, or that of the previous answer.
+    package func displaced(after position: Int64, limit: Int) throws -> (lines: [DisplacedLine], position: Int64) {
         try use { database in
-            // The outcome follows the epoch in a rank.
             let row = try database.query(
-                "SELECT count(*) FROM jobs WHERE slot = 0 AND substr(rank, 5, 1) = ?", [[Outcome.done.rawValue]])
+                """
+                SELECT e.rowid, jobs.entry, e.entry, e.file, (
+                  SELECT r.entry FROM jobs r WHERE r.source = e.source AND r.first_page = e.first_page
+                    AND r.last_page = e.last_page AND r.slot = \(SinkEntry.Slot.readings.rawValue))
+                FROM earlier e CROSS JOIN jobs USING (source, first_page, last_page)
+                WHERE e.rowid > ? AND jobs.slot = 0 AND jobs.lacks_text ORDER BY e.rowid
+                """, [position])
             defer { row.reset() }
-            return try row.step() ? Int(row.integer(0)) : 0
+            var found: (lines: [DisplacedLine], position: Int64) = ([], position)
+            while found.lines.count < limit, try row.step() {
+                found.position = row.integer(0)
+                let entries: [SinkEntry] = try ([2, 4] as [Int32]).filter { !row.isNull($0) }
+                    .map { try SinkEntry(bytes: row.bytes($0)[...]) }
+                var earlier: SinkEntry = SinkEntry.states(of: entries)[0]
+                earlier.stub = earlier.stub.map { ResultCodec.locating($0, in: row.text(3)) }
+                let latest = try SinkEntry(bytes: row.bytes(1)[...])
+                if let line = DisplacedLine(latest: latest, earlier: earlier, decode: ResultCodec.summary) {
+                    found.lines.append(line)
+                }
+            }
+            return found
         }
     }
 
-    /// See `SinkInventory.epochs`.
-    package func epochSum() throws -> Int {
+    /// Compares the jobs, under their keys in a batch, with the index of some of the same files.
+    package func remains(in earlier: SinkIndex, of batch: BatchID) throws -> SinkRemains {
+        var remains = SinkRemains()
+        var page: [Source] = try sources(after: nil, limit: Limits.lookupCount)
+        while let last = page.last {
+            for found in page {
+                let states: [SinkEntry] = try earlier.jobs(of: found.source)
+                for pages in found.pages {
+                    remains.add(
+                        JobKeys.key(batch: batch, source: found.source, pages: pages), pages: pages, among: states)
+                }
+            }
+            page = try sources(after: last.source, limit: Limits.lookupCount)
+        }
+        return remains
+    }
+
+    /// How many of the jobs' newest lines have each epoch other than 0.
+    package func epochs() throws -> [UInt32: Int] {
         try use { database in
             let row = try database.prepare(
                 "SELECT rank FROM jobs WHERE slot = 0 AND file != '' AND rank >= x'00000001'")
-            var sum: Int = 0
-            while try row.step() { sum += SinkInventory.epoch(ofRank: row.bytes(0)) }
-            return sum
+            var counts: [UInt32: Int] = [:]
+            while try row.step() { counts[UInt32(SinkInventory.epoch(ofRank: row.bytes(0))), default: 0] += 1 }
+            return counts
         }
     }
 

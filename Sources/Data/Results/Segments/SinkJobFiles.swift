@@ -86,6 +86,16 @@ package struct SinkJobFiles: Hashable, Sendable {
             let summary: Int64? = isSegment ? sizes[SegmentSummary.name(ofSegment: name)] : nil
             files.append(File(name: name, byteCount: size, summaryByteCount: summary))
         }
+        listing.list(files.map(\.name))
+        listing.untagged = files.count { $0.isSegment && !$0.hasProvenSize }
+    }
+
+    /// The files of which an inventory was made.
+    package func files(of inventory: SinkInventory) -> [File] {
+        guard let hashes = inventory.listing?.hashes else {
+            return files.filter { SinkName.identity(in: $0.name) == nil }
+        }
+        return files.filter { hashes.contains(SinkListing.hash($0.name)) }
     }
 
     package var segments: [File] { files.filter(\.isSegment) }

@@ -25,7 +25,10 @@ package struct SinkJournal: Hashable, Sendable {
     }
 
     /// Whether a batch that the label lists as removed wrote the object with this name.
-    package func isOfRemovedBatch(_ name: String) -> Bool { SinkName.identity(in: name).map(removed.contains) ?? false }
+    package func isOfRemovedBatch(_ name: String) -> Bool { SinkName.identity(in: name).map(excludes) ?? false }
+
+    /// Whether the label lists the batch with this `Batch.identity` as removed.
+    package func excludes(identity: String) -> Bool { removed.contains(identity) }
 
     /// The name of a new file.
     ///

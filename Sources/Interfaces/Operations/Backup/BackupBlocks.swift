@@ -67,7 +67,8 @@ struct BackupBlocks: Sendable {
     }
 
     private mutating func append(_ job: Ocr_V1_CopyMessage) {
-        let weight: Int = Self.recordByteCount + job.record.specification.source.count + job.result.count
+        let weight: Int =
+            Self.recordByteCount + job.record.specification.source.count + job.result.count + job.earlier.count
         if jobs.count == Limits.submissionChunkCount || byteCount + weight > Self.blockByteCount { endBlock() }
         jobs.append(job)
         byteCount += weight

@@ -142,6 +142,7 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
                     hint: "wait for them (node wait), or use --partial", kind: .incomplete)
             }
             if header.unsunk + pending > 0 { plan.lacksShards = true }
+            if !header.sinkLoss.isEmpty { try accept(header.sinkLoss, hint: "use --partial to export what is there") }
             return context.report(.note("reading the results from \(header.sink)"))
         }
         let facts = ExportFacts(batch: batch, generation: header.generation, createdSeconds: header.createdSeconds)
@@ -153,13 +154,7 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
     func check(_ label: SinkLabel) throws { try plan.checkOutputs(label.outputs, of: label.batch) }
 
     func begin(_ results: SinkResults) throws {
-        if let (problem, hint) = results.problem {
-            guard acceptsPartial else {
-                throw OperationError("\(problem): nothing was written", hint: hint, kind: .incomplete)
-            }
-            context.report(.note(problem))
-            plan.lacksShards = true
-        }
+        if let (problem, hint) = results.problem { try accept(problem, hint: hint) }
         if !results.isChecked {
             context.report(.note("an earlier release wrote this sink; it does not record whether jobs are missing"))
         }
@@ -168,6 +163,15 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
         total = UInt64(results.count)
         let facts = ExportFacts(batch: results.label.batch, generation: 0, createdSeconds: results.label.created)
         run = try ExportRun(plan, facts, output: output)
+    }
+
+    /// Throws for a sink that lacks results, unless the export may be partial.
+    private func accept(_ problem: String, hint: String) throws {
+        guard acceptsPartial else {
+            throw OperationError("\(problem): nothing was written", hint: hint, kind: .incomplete)
+        }
+        context.report(.note(problem))
+        plan.lacksShards = true
     }
 
     func take(_ record: ExportRecord) async throws { try await stage.take(record, write) }

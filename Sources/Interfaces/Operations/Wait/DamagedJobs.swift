@@ -13,6 +13,8 @@ package struct DamagedJobs: Sendable {
     package private(set) var incomplete: UInt64 = 0
     /// Those of them whose PDF the sink could not be given.
     package private(set) var withoutPDF: UInt64 = 0
+    /// Those of them that have kept their earlier text after a `relabel`.
+    private var notRelabelled: UInt64 = 0
     /// Those of them that have all their pages and outputs.
     private var readInPart: UInt64 = 0
     /// What they make of their files.
@@ -47,6 +49,7 @@ package struct DamagedJobs: Sendable {
                 jobs.verdict = max(jobs.verdict, part.verdict)
                 if part.hasUnreadPages { jobs.incomplete += 1 }
                 if part.lacksPDF { jobs.withoutPDF += 1 }
+                if part.isNotRelabelled { jobs.notRelabelled += 1 }
                 if part.verdict == .damaged { jobs.readInPart += 1 }
             }
             return jobs
@@ -60,6 +63,7 @@ package struct DamagedJobs: Sendable {
     var counts: String? {
         let kinds: [(count: UInt64, name: String)] = [
             (incomplete, "with unread pages"), (withoutPDF, "without a PDF"), (readInPart, "with damaged pages"),
+            (notRelabelled, "not relabelled"),
         ]
         let parts = kinds.filter { $0.count > 0 }.map {
             "\(HumanText.count($0.count)) job\($0.count == 1 ? "" : "s") \($0.name)"

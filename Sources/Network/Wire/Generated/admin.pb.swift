@@ -3929,6 +3929,9 @@ package nonisolated struct Ocr_V1_ExportHeader: Sendable {
   /// Jobs that have ended and are not in the sink yet.
   package var unsunk: UInt64 = 0
 
+  /// What the sink has lost beyond repair, which its lines may not show.
+  package var sinkLoss: String = String()
+
   /// See ExportRequest.records.
   package var backup: Ocr_V1_BackupBatch {
     get {_backup ?? Ocr_V1_BackupBatch()}
@@ -4075,6 +4078,12 @@ package nonisolated struct Ocr_V1_ExportRow: @unchecked Sendable {
   package var hasRecord: Bool {_storage._record != nil}
   /// Clears the value of `record`. Subsequent reads from it will return its default value.
   package mutating func clearRecord() {_uniqueStorage()._record = nil}
+
+  /// With `record`: see CopyMessage.earlier.
+  package var earlier: Data {
+    get {_storage._earlier}
+    set {_uniqueStorage()._earlier = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -10111,7 +10120,7 @@ nonisolated extension Ocr_V1_ExportMessage: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ExportHeader"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}counts\0\u{3}unknown_shards\0\u{1}generation\0\u{3}created_seconds\0\u{1}outputs\0\u{2}\u{f}sink\0\u{1}unsunk\0\u{2}W\u{4}backup\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}counts\0\u{3}unknown_shards\0\u{1}generation\0\u{3}created_seconds\0\u{1}outputs\0\u{2}\u{f}sink\0\u{1}unsunk\0\u{3}sink_loss\0\u{2}V\u{4}backup\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10126,6 +10135,7 @@ nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf.
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.outputs) }()
       case 20: try { try decoder.decodeSingularStringField(value: &self._sink) }()
       case 21: try { try decoder.decodeSingularUInt64Field(value: &self.unsunk) }()
+      case 22: try { try decoder.decodeSingularStringField(value: &self.sinkLoss) }()
       case 300: try { try decoder.decodeSingularMessageField(value: &self._backup) }()
       default: break
       }
@@ -10158,6 +10168,9 @@ nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf.
     if self.unsunk != 0 {
       try visitor.visitSingularUInt64Field(value: self.unsunk, fieldNumber: 21)
     }
+    if !self.sinkLoss.isEmpty {
+      try visitor.visitSingularStringField(value: self.sinkLoss, fieldNumber: 22)
+    }
     try { if let v = self._backup {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 300)
     } }()
@@ -10172,6 +10185,7 @@ nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.outputs != rhs.outputs {return false}
     if lhs._sink != rhs._sink {return false}
     if lhs.unsunk != rhs.unsunk {return false}
+    if lhs.sinkLoss != rhs.sinkLoss {return false}
     if lhs._backup != rhs._backup {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -10180,7 +10194,7 @@ nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ExportRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}language\0\u{1}attempts\0\u{1}failure\0\u{1}result\0\u{1}node\0\u{2}\u{9}specification\0\u{3}file_pages\0\u{2}\u{9}epoch\0\u{1}version\0\u{2}M\u{4}record\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}language\0\u{1}attempts\0\u{1}failure\0\u{1}result\0\u{1}node\0\u{2}\u{9}specification\0\u{3}file_pages\0\u{2}\u{9}epoch\0\u{1}version\0\u{2}M\u{4}record\0\u{1}earlier\0")
 
   fileprivate class _StorageClass {
     var _job: String = String()
@@ -10199,6 +10213,7 @@ nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _epoch: UInt32 = 0
     var _version: UInt64? = nil
     var _record: Ocr_V1_RecordMessage? = nil
+    var _earlier: Data = Data()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -10225,6 +10240,7 @@ nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._Me
       _epoch = source._epoch
       _version = source._version
       _record = source._record
+      _earlier = source._earlier
     }
   }
 
@@ -10259,6 +10275,7 @@ nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 30: try { try decoder.decodeSingularUInt32Field(value: &_storage._epoch) }()
         case 31: try { try decoder.decodeSingularFixed64Field(value: &_storage._version) }()
         case 300: try { try decoder.decodeSingularMessageField(value: &_storage._record) }()
+        case 301: try { try decoder.decodeSingularBytesField(value: &_storage._earlier) }()
         default: break
         }
       }
@@ -10319,6 +10336,9 @@ nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._record {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 300)
       } }()
+      if !_storage._earlier.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._earlier, fieldNumber: 301)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -10344,6 +10364,7 @@ nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._epoch != rhs_storage._epoch {return false}
         if _storage._version != rhs_storage._version {return false}
         if _storage._record != rhs_storage._record {return false}
+        if _storage._earlier != rhs_storage._earlier {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -667,6 +667,9 @@ package nonisolated struct Ocr_V1_CopyMessage: Sendable {
   /// Clears the value of `result`. Subsequent reads from it will return its default value.
   package mutating func clearResult() {self._result = nil}
 
+  /// Only in a backup, of a job that is running again: the CopyMessage with its earlier result.
+  package var earlier: Data = Data()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2398,7 +2401,7 @@ nonisolated extension Ocr_V1_BatchMessage: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_CopyMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CopyMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sequence\0\u{1}record\0\u{1}result\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sequence\0\u{1}record\0\u{1}result\0\u{1}earlier\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2409,6 +2412,7 @@ nonisolated extension Ocr_V1_CopyMessage: SwiftProtobuf.Message, SwiftProtobuf._
       case 1: try { try decoder.decodeSingularInt64Field(value: &self.sequence) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._record) }()
       case 3: try { try decoder.decodeSingularBytesField(value: &self._result) }()
+      case 4: try { try decoder.decodeSingularBytesField(value: &self.earlier) }()
       default: break
       }
     }
@@ -2428,6 +2432,9 @@ nonisolated extension Ocr_V1_CopyMessage: SwiftProtobuf.Message, SwiftProtobuf._
     try { if let v = self._result {
       try visitor.visitSingularBytesField(value: v, fieldNumber: 3)
     } }()
+    if !self.earlier.isEmpty {
+      try visitor.visitSingularBytesField(value: self.earlier, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2435,6 +2442,7 @@ nonisolated extension Ocr_V1_CopyMessage: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.sequence != rhs.sequence {return false}
     if lhs._record != rhs._record {return false}
     if lhs._result != rhs._result {return false}
+    if lhs.earlier != rhs.earlier {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -75,7 +75,11 @@ extension AdminService {
         context: GRPCCore.ServerContext
     ) async throws {
         try await whileCallerWaits {
-            try await questions.export(request, to: response) { try await sinks.wholeResults(of: $0, in: $1) }
+            try await questions.export(request, to: response) {
+                await sinks.check(.inspect, of: $0, after: $1)
+            } whole: {
+                try await sinks.wholeResults(of: $0, in: $1)
+            }
         }
     }
 

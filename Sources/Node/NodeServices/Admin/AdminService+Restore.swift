@@ -28,7 +28,7 @@ extension AdminService {
         try await requireOneVersion()
         let saved: Batch = try Self.validated { () throws(PacketError) in try BackupCodec.batch(header) }
         let sink: SinkContents? = try await sinkContents(of: saved)
-        let batch: Batch = try await openRestored(saved)
+        let batch: Batch = try await openRestored(saved, sink: sink)
         let id: UInt64 = Ocr_V1_SubmitRecipe.id(header.backupID)
         var record = changes.nextRun(
             id, after: try await changes.inventory(of: batch.id).submissions[id], kind: .client)
@@ -93,11 +93,18 @@ extension AdminService {
     }
 
     /// Finds the batch that a backup was taken of, or creates it.
-    private func openRestored(_ saved: Batch) async throws -> Batch {
+    private func openRestored(_ saved: Batch, sink: SinkContents?) async throws -> Batch {
         var draft = BatchDraft(
             name: saved.id.name, profile: saved.profile, language: saved.language,
             createdSeconds: saved.createdSeconds, sink: saved.sink)
         draft.restoredGeneration = saved.id.generation
+        if let sink {
+            let reader: LedgerReader = own.reader
+            // Only a successor sets a removed batch's objects apart, and then the label says so.
+            draft.predecessor = try await own.reads.run { try reader.batches() }
+                .removed(named: draft.name, sink: draft.sink).filter { $0.profile == saved.profile }
+                .compactMap(\.allCreations.first).first { !sink.journal.excludes(identity: $0.identity) }
+        }
         if let first = saved.improves {
             let live: [Batch] = try await own.batches(named: nil)
             let named: [BatchID] = live.map(\.id).filter { $0.name == first.name }
@@ -131,10 +138,16 @@ extension AdminService {
                 let isLost: Bool = try batch.sink != nil && Self.isLost(copy, held)
                 if isLost { requeued += 1 }
                 let hasEnded: Bool = copy.record.outcome != .pending && !isLost
+                // The restarted job then displaces it again.
+                let earlier: RecordCopy? = try Self.validated { () throws(PacketError) in
+                    try BackupCodec.earlier(of: job)
+                }
+                .map { Self.moved($0, to: batch.id, origin: origin) }
                 entries.append(
                     Submission(
                         key: copy.record.key, specification: copy.record.specification,
-                        fileEpoch: hasEnded ? 0 : copy.record.epoch, sinkEntry: hasEnded ? copy : nil, isRestored: true)
+                        fileEpoch: hasEnded ? 0 : copy.record.epoch, sinkEntry: hasEnded ? copy : earlier,
+                        isRestored: true)
                 )
                 if hasEnded, wasRunning, batch.improves == nil, batch.profile.reader != nil {
                     unread += [Adoption.unread(copy, formats: .standard)].compactMap(\.self)

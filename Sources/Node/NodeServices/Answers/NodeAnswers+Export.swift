@@ -59,6 +59,12 @@ extension NodeAnswers {
                     } else {
                         row = self.row(entry.record, entry.result)
                         if request.records { row.record = BackupCodec.message(of: entry.record) }
+                        if request.records, entry.record.outcome == .pending, entry.record.epoch > 0,
+                            let earlier = try await queue.run({ try reader.earlierResult(entry.record.key) }),
+                            earlier.isDisplaced(by: entry.record)
+                        {
+                            row.earlier = Data(try BackupCodec.bytes(of: earlier, of: entry.record))
+                        }
                     }
                     if byteCount + row.weight > TransportLimits.writeAheadByteCount, !message.rows.isEmpty {
                         try await write(message)

@@ -14,9 +14,12 @@ import Wire
 extension ClusterQuestions {
     /// The results of a batch in their order: a header, the rows, a summary.
     ///
-    /// - Parameter whole: gives the results of done jobs with their texts, for a request that names one file.
+    /// - Parameters:
+    ///   - inspect: checks the sink of a batch without changing it.
+    ///   - whole: gives the results of done jobs with their texts, for a request that names one file.
     package func export(
         _ request: Ocr_V1_ExportRequest, to response: GRPCCore.RPCWriter<Ocr_V1_ExportMessage>,
+        inspect: (BatchID, ClusterSurvey) async -> Finding,
         whole: ([Ocr_V1_JobDetail], Batch) async throws -> [JobResult]
     ) async throws {
         let batch = try await own.batch(named: request.batch)
@@ -34,6 +37,11 @@ extension ClusterQuestions {
         header.header.outputs = batch.profile.outputs.map(\.rawValue)
         if let sink = batch.sink, !request.hasFile { header.header.sink = sink }
         header.header.unsunk = UInt64(survey.undelivered[batch.id] ?? 0)
+        if header.header.hasSink, !request.records, case let finding = await inspect(batch.id, survey),
+            finding.state == .refuted, finding.isFinal
+        {
+            header.header.sinkLoss = finding.detail
+        }
         if request.records {
             header.header.backup = BackupCodec.message(of: batch, watches: own.loop.snapshot?.watches ?? [])
         }

@@ -96,18 +96,20 @@ extension BatchSinks {
         _ sources: [SourceReference], of batch: Batch, from index: SinkIndex,
         where isWanted: @escaping @Sendable (Record) -> Bool = { _ in true }
     ) async throws -> Set<SourceReference> {
-        let (node, serving) = (facts.id, loop.snapshot?.servingNodes ?? [])
         let entries = try await indexes.queue.run {
             try sources.compactMap { source -> Submission? in
                 let jobs = try index.jobs(of: source)
                 guard let first = jobs.first, isWanted(first.record) else { return nil }
-                return Adoption.entry(restoring: jobs, to: batch.id, formats: .standard) { origin in
-                    JobSpecification.origin(origin, movedTo: serving.first { $0 == origin } ?? node)
-                }
+                return Adoption.entry(restoring: jobs, to: batch.id, formats: .standard, origin: servingOrigin)
             }
         }
         try await changes.admitAll(try await adopt(entries, of: batch, isDryRun: false).entries)
         return Set(entries.map(\.specification.source))
+    }
+
+    /// The node that reads a source which the sink knows as submitted through `origin`.
+    func servingOrigin(_ origin: NodeID?) -> NodeID? {
+        JobSpecification.origin(origin, movedTo: loop.snapshot?.servingNodes.first { $0 == origin } ?? facts.id)
     }
 
     // MARK: From the cluster to the journal

@@ -22,10 +22,16 @@ extension BatchSinks {
     ///
     /// - Parameter jobs: with the results that the cluster has.
     func wholeResults(of jobs: [Ocr_V1_JobDetail], in batch: Batch) async throws -> [JobResult] {
-        var results: [JobResult] = try jobs.map { try ResultCodec.decode(Array($0.result)) }
+        try await wholeResults(
+            of: jobs.map { (SourceReference(bytes: Array($0.line.source)), $0.line.pageRange, Array($0.result)) },
+            in: batch)
+    }
+
+    private func wholeResults(of jobs: [(source: SourceReference, pages: PageRange, body: [UInt8])], in batch: Batch)
+        async throws -> [JobResult]
+    {
+        var results: [JobResult] = try jobs.map { try ResultCodec.decode($0.body) }
         guard let sink = batch.sink, results.contains(where: { !$0.isWhole }) else { return results }
-        let lines: [Ocr_V1_JobLine] = jobs.map(\.line)
-        let sources: [SourceReference] = lines.map { SourceReference(bytes: Array($0.source)) }
         do {
             let storage = try Sink.storage(sink, stores).child(batch.id.name)
             guard let label = try await storage.label() else {
@@ -40,10 +46,10 @@ extension BatchSinks {
                     let name: String? =
                         if let index {
                             try await indexes.queue.run {
-                                try index.segment(of: sources[number], pages: lines[number].pageRange)
+                                try index.segment(of: jobs[number].source, pages: jobs[number].pages)
                             }
                         } else {
-                            ResultCodec.segment(of: Array(jobs[number].result))
+                            ResultCodec.segment(of: jobs[number].body)
                         }
                     if let name, !SinkJournal(of: label).isOfRemovedBatch(name) {
                         segments[name, default: []].append(number)
@@ -52,7 +58,7 @@ extension BatchSinks {
                 for (name, numbers) in segments {
                     let found: [Bits128: JobResult]
                     do {
-                        found = try await search(name, in: storage, for: Set(numbers.map { sources[$0] }))
+                        found = try await search(name, in: storage, for: Set(numbers.map { jobs[$0].source }))
                     } catch is ExportError {
                         continue
                     } catch is SinkError where lookup != .freshIndex {
@@ -67,7 +73,7 @@ extension BatchSinks {
         }
         if let lost = results.firstIndex(where: { !$0.isWhole }) {
             throw OperationError(
-                "\(sink) has lost the text of \(SourceText.text(lines[lost].source))",
+                "\(sink) has lost the text of \(jobs[lost].source.text)",
                 hint: "restore its segment, or submit again; delete a damaged segment first", kind: .incomplete,
                 code: "incomplete")
         }
@@ -79,6 +85,21 @@ extension BatchSinks {
     {
         let bytes: [UInt8] = try await storage.segment(segment)
         return try await BlockingQueue("sink-search").run { try SegmentSearch.results(of: sources, in: bytes) }
+    }
+
+    /// Returns jobs to the results that their failed or cancelled reruns have displaced.
+    func restore(_ lines: [DisplacedLine], of batch: Batch) async throws {
+        let results: [JobResult] = try await wholeResults(
+            of: lines.map { ($0.latest.specification.source, $0.latest.specification.pages, $0.earlier.result.body) },
+            in: batch)
+        try await changes.admitAll(
+            try zip(lines, results).map { line, result in
+                var job: JobSpecification = line.latest.specification
+                (job.batch, job.origin) = (batch.id, servingOrigin(job.origin))
+                return SinkReconciler.restoration(
+                    of: line, as: (JobKeys.key(batch: batch.id, source: job.source, pages: job.pages), job),
+                    result: try ResultCodec.encode(result), keep: ResultCodec.keeping, damage: ResultCodec.damage)
+            })
     }
 
     /// Has the PDFs that could not be made attempted again, without recognising anything. Returns their number.

@@ -70,7 +70,7 @@ package struct BatchSinks: ClusterUser {
             throw OperationError("node \(facts.name) does not know batch \(id.name) yet", kind: .incomplete)
         }
         guard !batch.isRemoved else { return nil }
-        let removed: [Batch] = all.removed(named: id.name, sink: batch.sink).filter { !batch.isRestoration(of: $0) }
+        let removed: [Batch] = batch.disowned(among: all.removed(named: id.name, sink: batch.sink))
         return SinkBatchState(
             batch: batch, removed: removed, inventory: inventory,
             watches: watches(of: id), hasSecondPasses: all.contains { $0.improves == id && !$0.isRemoved },
@@ -235,7 +235,8 @@ struct SinkFindings: Sendable {
 }
 
 extension [Batch] {
-    fileprivate func removed(named name: String, sink: String?) -> [Batch] {
+    /// The removed batches that had a name and a sink, the oldest first.
+    func removed(named name: String, sink: String?) -> [Batch] {
         filter { $0.isRemoved && $0.id.name == name && $0.sink == sink }
     }
 }
@@ -243,6 +244,6 @@ extension [Batch] {
 extension SinkFormats {
     /// Those of real results.
     package static let standard = SinkFormats(
-        key: JobKeys.key, decodeSummary: { try? ResultCodec.decode($0.body, withOutputs: false) },
+        key: JobKeys.key, decodeSummary: ResultCodec.summary,
         stub: ResultCodec.stub, needsFallback: \.needsFallback)
 }

@@ -86,6 +86,22 @@ package actor SinkIndexes {
         }
     }
 
+    /// A new index of some files of a sink. It is not kept.
+    func index(of files: [SinkJobFiles.File], in storage: any SinkStorage) async throws -> SinkIndex {
+        let index: SinkIndex = try await makeIndex()
+        _ = try await read(files, of: storage, into: index)
+        return index
+    }
+
+    private func makeIndex() async throws -> SinkIndex {
+        let (directory, path) = (directory, "\(directory)/\(nextNumber).sqlite")
+        nextNumber += 1
+        return try await queue.run {
+            try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+            return try SinkIndex(path: path)
+        }
+    }
+
     /// Adds records that are not done to a journal. When this returns, they outlive the cluster.
     ///
     /// - Parameter index: gets them too, so that they need not be read back.
@@ -147,12 +163,7 @@ package actor SinkIndexes {
             unread.removeAll { !names.contains($0.name) }
             index = known.index
         } else {
-            let (directory, path) = (directory, "\(directory)/\(nextNumber).sqlite")
-            nextNumber += 1
-            index = try await queue.run {
-                try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
-                return try SinkIndex(path: path)
-            }
+            index = try await makeIndex()
             entries[storage.text]?.listed = nil
         }
         var contents = SinkContents(

@@ -22,7 +22,8 @@ struct SinkShell: ClusterUser {
     private static let delegationTimeout: Duration = .seconds(1_800)
     /// Sources whose results tell with which options a sink without a label was made.
     private static let sampleCount: Int = 1_000
-
+    /// Earlier results that are read from their segments and admitted together.
+    private static let displacedCount: Int = 256
     /// Sources in a store that are opened at the same time.
     private static let sourceConcurrency: Int = 16
 
@@ -70,7 +71,9 @@ struct SinkShell: ClusterUser {
             index = fresh.index
             return reply(
                 try await query {
-                    SinkTotals(counts: try $0.counts(), epochs: try $0.epochSum(), doneCount: try $0.doneCount())
+                    SinkTotals(
+                        counts: try $0.counts(), epochs: try $0.epochs(), doneCount: try $0.doneCount(),
+                        hasDisplaced: try !$0.displaced(after: 0, limit: 1).lines.isEmpty)
                 })
         case .agrees(let profile, let language, let hasLabel, let reply):
             return reply(
@@ -80,6 +83,11 @@ struct SinkShell: ClusterUser {
                 })
         case .stillLost(let records, let reply):
             return reply(try await select(records, where: SinkReconciler.isLost))
+        case .remains(let inventory, let label, let reply):
+            let files: [SinkJobFiles.File] = try await storage.jobFiles(label).files(of: inventory)
+            let earlier: SinkIndex = try await sinks.indexes.index(of: files, in: storage)
+            let batch = BatchID(name: id.name, generation: inventory.generation)
+            return reply(try await query { try $0.remains(in: earlier, of: batch) })
         case .survey(let reply): return reply(try await questions.sinkSurvey(of: id, try await questions.survey()))
         case .restoreAbsent(let reply):
             var count: Int = 0
@@ -87,6 +95,7 @@ struct SinkShell: ClusterUser {
                 count += $0.count
             }
             return reply(count)
+        case .restoreDisplaced(let reply): return reply(try await restoreDisplaced())
         case .compare(let outcomes, let adopts, let reply): return reply(try await compare(outcomes, adopts: adopts))
         case .improvements(let records, let reply): return reply(try await sinks.improvements(of: records, in: id))
         case .haveSources(let records, let reply): return reply(try await haveSources(of: records))
@@ -147,6 +156,16 @@ struct SinkShell: ClusterUser {
             return nil
         }
         return differences
+    }
+
+    private func restoreDisplaced() async throws {
+        var position: Int64 = 0
+        while true {
+            let page = try await query { [position] in try $0.displaced(after: position, limit: Self.displacedCount) }
+            guard !page.lines.isEmpty else { return }
+            position = page.position
+            try await sinks.restore(page.lines, of: try await batch())
+        }
     }
 
     // MARK: Sources
