@@ -22,7 +22,8 @@ import Testing
             ("introduced", "was in-\ntroduced by"), ("\"was introduced\"", "was in-\ntroduced by"),
             ("\"introduced by\"", "was in-\ntroduced by"), ("Strasse", "Die Straße"), ("Mueller", "Herr Müller"),
             ("שלום", "אמר שָׁלוֹם לכל"), ("\"שלום לכל\"", "אמר שָׁלוֹם לכל"), ("مصطفى", "قال مُصْطَفَى"), ("finden", "wir ﬁnden"),
-            ("手机", "我的iPhone手机"),
+            ("手机", "我的iPhone手机"), ("\"John MacDonald\"", "John Mac-\nDonald of"),
+            ("\"MacDonald of\"", "John Mac-\nDonald of"),
         ])
     func finds(query: String, text: String) throws {
         #expect(try found(query, in: text) != nil)

@@ -50,6 +50,7 @@ import Testing
         arguments: [
             ("图地", "地图"), ("Muller", "Herr Mueller"), ("Michal", "Michael"), ("neu", "nue"), ("каи", "кай"),
             ("はし", "ばし"), ("कि", "के"), ("ที", "ที่"), ("troduced", "introduced"), ("was", "wa-\n1s"),
+            ("MacDonald", "Mac-Donald"), ("MacDonald", "Mac\nDonald"), ("\"MacDonald Sleat\"", "Mac-\nDonald of Sleat"),
         ])
     func others(query: String, text: String) throws {
         #expect(try found(query, in: text) == nil)
@@ -64,6 +65,12 @@ import Testing
             ("bundesgesetzblatt", "Bundes\u{AD}\ngesetz⸗\nblatt", "[Bundes\u{AD}\ngesetz⸗\nblatt]"),
             ("history", "HIS-\nTORY", "[HIS-\nTORY]"),
             ("\"anglo saxon\"", "Anglo-\nSaxon", "[Anglo-\nSaxon]"),
+            ("MacDonald", "John Mac-\nDonald of", "John [Mac]-\n[Donald] of"),
+            ("\"John MacDonald\"", "John Mac-\nDonald of", "[John Mac]-\nDonald of"),
+            ("\"MacDonald of\"", "John Mac-\nDonald of", "John Mac-\n[Donald of]"),
+            ("\"John Mac Donald of\"", "John Mac-\nDonald of", "[John Mac-\nDonald of]"),
+            ("McMueller", "Mc\u{AD}\nMül-\nler", "[Mc]\u{AD}\n[Mül-\nler]"),
+            ("ירושלים", "ירו-\nשלים", "[ירו]-\n[שלים]"),
             ("图书馆", "北码头的图书\n馆收藏", "北码头的[图书\n馆]收藏"),
         ])
     func lineEnds(query: String, text: String, marked: String) throws {

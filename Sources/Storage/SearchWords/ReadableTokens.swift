@@ -53,6 +53,7 @@ struct ReadableTokens: WordTaker {
             for form in forms where first < last || form[...] != words[first] {
                 add(form, first, last)
             }
+            for compound in word.compounds { add(compound, first, last) }
         }
         // "第3回" is one word for the original, and three here: more may come to its last.
         send(before: last)

@@ -1,7 +1,7 @@
 // Finds the words of a text: the one rule that the node's index and the databases of exports share.
 //
-// A word that is parted at a line's end is one word. In scripts without spaces each character comes by itself, and says
-// whether it belongs to the one before it.
+// A word that is parted at a line's end is one word, or two that know their compound where the hyphen may be the author's.
+// In scripts without spaces each character comes by itself, and says whether it belongs to the one before it.
 
 import SystemSupport
 
@@ -15,17 +15,21 @@ struct FoundWord {
     var hasMarks = false
     /// Where lines end within it: lengths of both forms.
     var lineEnds: [(folded: Int, spelledOut: Int)] = []
+    /// What it spells with a neighbour across a hyphen at a line's end, in both forms: "macdonald" for either word of
+    /// "Mac-Donald". They remain two words, so that "Anglo-Saxon" is found as a phrase.
+    var compounds: [[UInt8]] = []
     /// Its bytes in the text.
     var range = 0..<0
 
     /// Gives its forms, none of them empty; `isFirst` for the folded one.
     ///
-    /// - Parameter withParts: also the parts between line ends. Whether a hyphen there was the printer's or the author's
-    ///   is not known, so "well-known" is found by its parts as well.
+    /// - Parameter withParts: also `compounds` and the parts between line ends. Whether a hyphen there was the printer's or
+    ///   the author's is not known, so "well-known" is found by its parts as well.
     func forEachForm(withParts: Bool, _ take: (_ form: UnsafeRawBufferPointer, _ isFirst: Bool) -> Void) {
         func give(_ form: ArraySlice<UInt8>) { if !form.isEmpty { form.withUnsafeBytes { take($0, false) } } }
         if !folded.isEmpty { folded.withUnsafeBytes { take($0, true) } }
         if !spelledOut.isEmpty { give(spelledOut[...]) }
+        if withParts { for compound in compounds { give(compound[...]) } }
         guard withParts, !lineEnds.isEmpty else { return }
         var start: (folded: Int, spelledOut: Int) = (0, 0)
         for end in lineEnds + [(folded.count, spelledOut.count)] {
@@ -33,6 +37,12 @@ struct FoundWord {
             if !spelledOut.isEmpty { give(spelledOut[start.spelledOut..<end.spelledOut]) }
             start = end
         }
+    }
+
+    /// The forms of this word and the next as one.
+    fileprivate func forms(with next: FoundWord) -> [[UInt8]] {
+        guard !spelledOut.isEmpty || !next.spelledOut.isEmpty else { return [folded + next.folded] }
+        return [folded + next.folded, [self, next].flatMap { $0.spelledOut.isEmpty ? $0.folded : $0.spelledOut }]
     }
 
     fileprivate mutating func begin() {
@@ -87,6 +97,7 @@ struct WordReader {
     static func read<Taker: WordTaker>(_ text: UnsafeBufferPointer<UInt8>, _ taker: inout Taker) {
         var reader = WordReader(text)
         var word = FoundWord()
+        var shared: [[UInt8]] = []
         while reader.position < text.count {
             let (value, count) = reader.character(at: reader.position)
             switch reader.table.kind(value) {
@@ -95,7 +106,10 @@ struct WordReader {
                 reader.position += count
             case .ignored, .mark: reader.position += count
             case .letter:
-                reader.readWord(&word)
+                let next: Int? = reader.readWord(&word)
+                word.compounds = shared
+                shared = next.map { word.forms(with: reader.word(at: $0)) } ?? []
+                if !shared.isEmpty { word.compounds += shared }
                 reader.continues = false
                 taker.take(word)
             case .unspaced:
@@ -135,8 +149,17 @@ struct WordReader {
         }
     }
 
-    private mutating func readWord(_ word: inout FoundWord) {
+    private func word(at start: Int) -> FoundWord {
+        var (reader, word) = (self, FoundWord())
+        reader.position = start
+        _ = reader.readWord(&word)
+        return word
+    }
+
+    /// - Returns: where the next word begins, if it may be the rest of this one.
+    private mutating func readWord(_ word: inout FoundWord) -> Int? {
         word.begin()
+        var rest: Int?
         let start = position
         var end = position
         var lastLetter: UInt32 = 0
@@ -155,7 +178,11 @@ struct WordReader {
             let before = word.folded.count
             switch table.read(value, into: &word.folded) {
             case .separator where Self.hyphens.contains(value), .ignored where Self.hyphens.contains(value):
-                if let next = continuation(after: position + count, last: lastLetter) {
+                if let (next, isOneWord) = continuation(after: position + count, last: lastLetter) {
+                    guard isOneWord else {
+                        rest = next
+                        break reading
+                    }
                     word.endLine()
                     position = next
                     continue reading
@@ -178,6 +205,7 @@ struct WordReader {
             end = position
         }
         word.range = start..<end
+        return rest
     }
 
     /// Reads a run of ASCII letters and digits, which most text consists of, without the table. Returns the last of them.
@@ -194,9 +222,9 @@ struct WordReader {
         return text[end - 1]
     }
 
-    /// Where a word goes on whose line ends behind a hyphen: at a small letter, or a capital one after another. So
-    /// "1914-" and "Anglo-" stay what they are.
-    private func continuation(after hyphen: Int, last: UInt32) -> Int? {
+    /// The next letter, where a line ends behind a letter and a hyphen. It is the same word at a small letter, or a capital
+    /// one after another.
+    private func continuation(after hyphen: Int, last: UInt32) -> (start: Int, isOneWord: Bool)? {
         guard let last = Unicode.Scalar(last), last.properties.isAlphabetic else { return nil }
         var index = hyphen
         var lineCount = 0
@@ -205,9 +233,9 @@ struct WordReader {
             index += 1
         }
         guard lineCount > 0, index < text.count, let next = Unicode.Scalar(character(at: index).value),
-            table.kind(next.value) == .letter
+            table.kind(next.value) == .letter, next.properties.isAlphabetic
         else { return nil }
-        return next.properties.isLowercase || next.properties.isUppercase && last.properties.isUppercase ? index : nil
+        return (index, next.properties.isLowercase || next.properties.isUppercase && last.properties.isUppercase)
     }
 
     /// A character of a script without spaces, with its marks.
