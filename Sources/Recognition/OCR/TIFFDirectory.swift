@@ -179,7 +179,7 @@ struct TIFFFile {
         return first
     }
 
-    private func pointer(at offset: Int) -> Int? {
+    func pointer(at offset: Int) -> Int? {
         if isBigTIFF {
             return view.integer(offset, as: UInt64.self, bigEndian: isBigEndian).map { Int(clamping: $0) }
         }
@@ -187,7 +187,7 @@ struct TIFFFile {
     }
 
     /// The directory at an offset and the pointer to the next; nil if it does not lie within the file.
-    private func directory(at offset: Int) -> (TIFFDirectory, next: Int?)? {
+    func directory(at offset: Int) -> (TIFFDirectory, next: Int?)? {
         let countSize = isBigTIFF ? 8 : 2
         let entrySize = isBigTIFF ? 20 : 12
         let entryCount: Int

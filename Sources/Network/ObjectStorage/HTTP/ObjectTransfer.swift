@@ -36,7 +36,7 @@ package final class ObjectTransfer: @unchecked Sendable {
     private var opened: StoreClient.Opened?
     private var iterator: HTTPClientResponse.Body.AsyncIterator?
     /// Bytes of the current answer that were given out before.
-    private var surplus: Int64 = 0
+    package private(set) var surplus: Int64 = 0
     private var hasEnded = false
 
     /// - Parameter expected: the object as it was submitted.
@@ -52,7 +52,10 @@ package final class ObjectTransfer: @unchecked Sendable {
     }
 
     /// Asks for the object. Once, before `next`.
-    package func open() async throws(StoreError) -> ObjectMetadata {
+    ///
+    /// - Parameter start: the first byte that is wanted. A server without range requests sends a `surplus` before it.
+    package func open(from start: Int64 = 0) async throws(StoreError) -> ObjectMetadata {
+        offset = start
         let headers = try await ask()
         let tag = headers.first(name: "ETag")
         if let said = total, let byteCount = expected?.byteCount, said != byteCount {
