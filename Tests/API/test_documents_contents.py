@@ -21,6 +21,7 @@ from documents import (
     image,
     pdf,
     pixels,
+    png,
     scanned,
     stream,
     tool,
@@ -283,8 +284,9 @@ class ManifestContentTests(DocumentTest):
         self.assertEqual(words_in(next((self.folder / "out").rglob("*.txt")).read_text()), expected)
 
     def test_a_missing_master_gives_way_to_a_copy_but_not_to_a_thumbnail(self) -> None:
-        for name, word in {"m1": "anchor", "d1": "ferry", "d2": "barrel", "t3": "cargo"}.items():
+        for name, word in {"m1": "anchor", "d1": "ferry", "d2": "barrel"}.items():
             self.write(f"{name}.png", image(word))
+        self.write("t3.png", png(typeset("cargo"), 40))
         uses = {"MASTER": ["m1", "m2", "m3"], "DEFAULT": ["d1", "d2"], "THUMBS": ["t3"]}
         groups = "".join(group(use, **{name: f"{name}.png" for name in names}) for use, names in uses.items())
         self.write("m.xml", mets(groups, page(1, "d1", "m1") + page(2, "m2", "d2") + page(3, "m3", "t3")))

@@ -18,7 +18,7 @@ import Testing
     /// "a.png deu 5" for each entry, and the reasons of what was skipped.
     private func read(_ list: [UInt8], notes: inout [String]) throws -> (entries: [String], skipped: [String]) {
         try scratch.file("list", list)
-        let feed = try SourceFeed(
+        var feed = try SourceFeed(
             sources: [], manifest: scratch.full("list"), isNullSeparated: false, rules: try LanguageRules([[UInt8]]()),
             base: scratch.path)
         notes = try feed.checkManifest()

@@ -41,7 +41,7 @@ private final class FakeListing: RemoteListing {
     private func read(
         _ sources: [String], manifest: String? = nil, _ listing: FakeListing, rules: [String] = []
     ) throws -> (entries: [SourceEntry], skipped: [String]) {
-        let feed = try SourceFeed(
+        var feed = try SourceFeed(
             sources: sources.map { Array($0.utf8) }, manifest: manifest.map { Array($0.utf8) }, isNullSeparated: false,
             rules: try LanguageRules(rules.map { ($0, Array($0.utf8)) }), remotes: listing, base: Array("/".utf8))
         try feed.checkManifest()

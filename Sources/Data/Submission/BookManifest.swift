@@ -8,49 +8,66 @@ enum BookManifest {
     /// Bytes in which a manifest must say what it is.
     private static let markByteCount: Int = 16 << 10
 
-    /// One entry for each page, whose `line` is its number. Nil, and nothing is taken of `source`, for another kind of list.
+    /// The pages of a manifest. Nil, and nothing is taken of `source`, for another kind of list.
     ///
     /// - Parameters:
     ///   - fileGroup: as `--file-group` names it.
-    ///   - note: gets what a person should know about the choice of images.
-    static func pages(
+    ///   - resolve: the source that a row with this location would submit.
+    static func read(
         _ source: inout ByteSource, name: String, at location: ManifestLocation, fileGroup: String?,
-        note: (String) -> Void = { _ in }
-    ) throws(SubmissionError) -> [ManifestEntry]? {
-        let (beginning, _) = try source.beginning(limit: markByteCount) { _ in false }
-        let head: Substring = String(decoding: beginning.prefix(markByteCount), as: UTF8.self).drop(
-            while: \.isWhitespace)
-        let pages: [[[UInt8]]]
-        if head.first == "<", head.contains("loc.gov/METS") {
+        resolve: ([UInt8]) -> SourceReference
+    ) throws(SubmissionError) -> BookPages? {
+        let head: Substring = try head(&source)
+        if isMETS(head) || head.first == "<" && head.contains("loc.gov/METS") {
             let document = try METSDocument(try whole(&source, name: name), name: name)
-            let selection = try document.selection(group: fileGroup, isReachable: location.isReachable)
-            selection.notes.forEach(note)
-            pages = selection.pages.map { $0.map(location.source) }
-        } else if fileGroup != nil {
+            return try document.book(group: fileGroup) { locations in
+                let reachable: [UInt8]? = locations.first(where: location.isReachable)
+                let row: [UInt8] = location.source(reachable ?? locations[0])
+                return BookPages.Image(location: row, source: resolve(row), isReachable: reachable != nil)
+            }
+        }
+        guard fileGroup == nil else {
             throw SubmissionError("the manifest \(name) is not a METS file", hint: "leave out --file-group")
-        } else if head.first == "{", let canvases = try canvases(&source, head: head, name: name) {
-            pages = canvases
-        } else {
-            return nil
         }
-        guard pages.contains(where: { !$0.isEmpty }) else {
-            throw SubmissionError("the manifest \(name) names no image", hint: "pass the manifest of a single volume")
+        guard head.first == "{", let canvases = try canvases(&source, head: head, name: name) else { return nil }
+        let pages: [BookPages.Versions] = canvases.map { urls in
+            urls.isEmpty ? [:] : [0: urls.map { BookPages.Image(location: $0, source: resolve($0), isReachable: true) }]
         }
-        return pages.enumerated().flatMap { index, images -> [ManifestEntry] in
-            guard !images.isEmpty else { return [.broken(line: index + 1, reason: "page \(index + 1) has no image")] }
-            return images.map { .entry(ListedSource(source: $0, language: nil, priority: nil, line: index + 1)) }
-        }
+        return BookPages(name: name, pages: pages)
+    }
+
+    /// Whether a file is such a list, which may still be malformed. False if it cannot be read.
+    static func recognises(_ given: ByteSource) -> Bool {
+        guard var source = try? given.text(), let (first, _) = try? source.beginning(limit: 1, until: { _ in true }),
+            first.first.map({ $0 <= 0x20 || "<{".utf8.contains($0) }) ?? true, let head = try? head(&source)
+        else { return false }
+        guard head.first == "{" else { return isMETS(head) }
+        return isIIIF(head) || (try? canvases(&source, head: head, name: ""))?.contains { !$0.isEmpty } ?? false
+    }
+
+    private static func head(_ source: inout ByteSource) throws(SubmissionError) -> Substring {
+        let (beginning, _) = try source.beginning(limit: markByteCount) { _ in false }
+        return String(decoding: beginning.prefix(markByteCount), as: UTF8.self).drop(while: \.isWhitespace)
+    }
+
+    /// The element may have any prefix, and may be inside an OAI-PMH response.
+    private static func isMETS(_ head: Substring) -> Bool {
+        head.first == "<"
+            && head.split(separator: "<").contains { tag in
+                tag.prefix { !$0.isWhitespace && $0 != ">" }.split(separator: ":").last == "mets"
+            }
+    }
+
+    private static func isIIIF(_ head: Substring) -> Bool {
+        head.contains("\"@context\"")
+            && ["presentation/", "presentation\\/", "shared-canvas"].contains(where: head.contains)
     }
 
     /// The images of a IIIF manifest, whose `@context` may come last; nil for JSON Lines.
     private static func canvases(_ source: inout ByteSource, head: Substring, name: String) throws(SubmissionError)
         -> [[[UInt8]]]?
     {
-        if head.contains("\"@context\""),
-            ["presentation/", "presentation\\/", "shared-canvas"].contains(where: head.contains)
-        {
-            return try IIIFManifest.pages(try whole(&source, name: name), name: name)
-        }
+        if isIIIF(head) { return try IIIFManifest.pages(try whole(&source, name: name), name: name) }
         let firstLine: Substring = head.prefix { !$0.isNewline }
         let isOneLine: Bool = firstLine.last { !$0.isWhitespace } == "}" && firstLine.count < head.count
         guard !isOneLine || ["\"canvases\"", "\"Canvas\""].contains(where: firstLine.contains) else { return nil }

@@ -1,33 +1,51 @@
-// The images of a METS document: for each page of its physical structure, the best of its files that can be reached.
+// The pages of a METS document, from its physical structure, and the versions in which they exist.
+//
+// Libraries put versions in file groups, in nested groups or in the `USE` of each file, and use the same means for volumes and
+// for single pages. A label therefore starts a version only where it separates files of the same page.
 
 internal import ClusterModel
 internal import SystemSupport
 
 struct METSDocument {
-    /// The images of each page, or none, and what a person should know about the choice.
-    struct Selection {
-        var pages: [[[UInt8]]] = []
-        var notes: [String] = []
-    }
-
-    /// The files of one use.
-    private struct Group {
-        /// The `USE` and `ID` of the group and of those around it, the innermost first.
-        var names: [String] = []
-        /// How good its images are, the best first.
-        var rank: Int = METSDocument.usualRank
-        /// The group from which it has its rank: groups inside one may be the volumes of a work.
-        var family: Int = 0
+    /// A `fileGrp` and those around it, the outermost first.
+    private struct FileGroup {
+        var uses: [String] = []
+        var ids: [String] = []
+        /// Positions in the document.
+        var numbers: [Int] = []
     }
 
     private struct File {
         let id: String
-        let group: Int
+        /// The file's own `USE` comes last.
+        let group: FileGroup
+        /// What identifies the outermost group.
+        let family: String
         let mediaType: String
         var locations: [[UInt8]] = []
 
-        var isImage: Bool {
-            mediaType.isEmpty ? locations.contains { ImageFormat.hasExtension($0) } : mediaType.hasPrefix("image/")
+        /// What selects it in `--file-group`, the most specific first.
+        var names: [String] { group.uses.reversed() + group.ids.reversed() }
+
+        var rank: Int {
+            names.lazy.compactMap { name in
+                let name: String = name.lowercased()
+                return METSDocument.uses.lastIndex { $0.contains { name.contains($0) } }
+            }.first ?? METSDocument.usualRank
+        }
+
+        var fileExtension: String {
+            let name: ArraySlice<UInt8> = RawPath.name(of: locations.first ?? [])
+            return String(decoding: name.lastIndex(of: RawPath.dot).map { name[$0...] } ?? [], as: UTF8.self)
+                .lowercased()
+        }
+
+        /// Nil if only its content can tell.
+        var isImage: Bool? {
+            if mediaType.hasPrefix("image/") { return true }
+            if METSDocument.otherTypes.contains(where: mediaType.contains) { return false }
+            if locations.contains(where: { ImageFormat.hasExtension($0) }) { return true }
+            return METSDocument.otherExtensions.contains(fileExtension) ? false : nil
         }
     }
 
@@ -48,38 +66,46 @@ struct METSDocument {
         var isDeclared: Bool { type == "page" || type.hasSuffix("_page") }
     }
 
-    /// Words in the `USE` of file groups, from the best images to the worst. Other groups rank as "default".
+    /// Words in the names of file groups, from the best images to the worst. They only break ties.
     private static let uses: [[String]] = [
         ["master", "original", "archiv", "preservation"], ["max"], ["default"], ["min", "preview"],
         ["thumb", "teaser"],
     ]
     private static let usualRank: Int = 2
+    /// Files of these kinds are not worth a request.
+    private static let otherTypes: [String] = ["text/", "audio/", "video/", "xml", "json", "pdf", "zip"]
+    private static let otherExtensions: Set<String> = [".xml", ".txt", ".html", ".hocr", ".json"]
     private static let depthLimit: Int = 256
 
     private let name: String
-    private var groups: [Group] = [Group()]
     private var files: [File] = []
     private var maps: [(isPhysical: Bool, pages: [Page])] = []
 
     init(_ document: [UInt8], name: String) throws(SubmissionError) {
         self.name = name
         var reader = XMLReader(document)
-        var (openGroups, open) = ([0], [Division]())
+        var (openGroups, open) = ([FileGroup()], [Division]())
+        var groupCount: Int = 0
         do throws(XMLReader.Malformed) {
             while open.count <= Self.depthLimit, openGroups.count <= Self.depthLimit, let event = try reader.next() {
-                let group: Int = openGroups.last ?? 0
                 switch event {
                 case .start("fileGrp"):
-                    groups.append(
-                        self.group(use: try reader.attribute("USE"), id: try reader.attribute("ID"), in: group))
-                    openGroups.append(groups.count - 1)
+                    var group: FileGroup = openGroups.last ?? FileGroup()
+                    groupCount += 1
+                    group.uses += try Self.labels("USE", reader)
+                    group.ids += try Self.labels("ID", reader)
+                    group.numbers.append(groupCount)
+                    openGroups.append(group)
                 case .end("fileGrp"): _ = openGroups.popLast()
                 case .start("file"):
+                    var group: FileGroup = openGroups.last ?? FileGroup()
+                    let outermost: String? = group.uses.first
+                    group.uses += try Self.labels("USE", reader)
                     files.append(
                         File(
-                            id: try reader.attribute("ID") ?? "",
-                            group: try reader.attribute("USE").map { self.group(ofUse: $0, in: group) } ?? group,
-                            mediaType: try reader.attribute("MIMETYPE")?.lowercased() ?? ""))
+                            id: try reader.attribute("ID") ?? "", group: group,
+                            family: outermost ?? (group.uses.isEmpty ? "#\(group.numbers.first ?? 0)" : ""),
+                            mediaType: try reader.attribute("MIMETYPE")?.trimmed.lowercased() ?? ""))
                 case .start("FLocat") where !files.isEmpty:
                     let (link, reference) = (try reader.attribute("href"), try reader.attribute("LOCREF"))
                     let location: [UInt8] = Self.source(link ?? reference ?? "")
@@ -112,69 +138,118 @@ struct METSDocument {
         }
     }
 
-    /// Images of the chosen group that no page names come last.
-    ///
     /// - Parameters:
-    ///   - wanted: the `USE` or `ID` of the group to take; nil chooses.
-    ///   - isReachable: whether a location can be read, as far as is known without asking a server.
-    func selection(group wanted: String?, isReachable: ([UInt8]) -> Bool) throws(SubmissionError) -> Selection {
-        let all: [File] = files.filter { $0.isImage && !$0.locations.isEmpty }
-        let images: [File] = try wanted.map { use throws(SubmissionError) in try self.images(all, inGroup: use) } ?? all
-        // Missing masters fail their pages rather than give way to thumbnails.
-        let usable: [File] = images.filter {
-            groups[$0.group].rank < Self.uses.count - 1 && $0.locations.contains(where: isReachable)
+    ///   - wanted: as `--file-group` names it; nil wants all.
+    ///   - image: the image at the best of a file's locations.
+    func book(group wanted: String?, image: ([[UInt8]]) -> BookPages.Image) throws(SubmissionError) -> BookPages {
+        let all: [Int] = files.indices.filter { !files[$0].locations.isEmpty && files[$0].isImage != false }
+        let byID: [String: Int] = Dictionary(all.map { (files[$0].id, $0) }) { first, _ in first }
+        let pages: [[Int]] = pages(byID)
+        var pagesOfFile: [Int: [Int]] = [:]
+        for (page, members) in pages.enumerated() {
+            for file in members { pagesOfFile[file, default: []].append(page) }
         }
-        let usableIDs: Set<String> = Set(usable.map(\.id))
-        var selection = Selection()
-        func best(_ files: [File]) -> [File] {
-            let top: Int? = files.map(\.group).min { (groups[$0].rank, $0) < (groups[$1].rank, $1) }
-            return files.filter { $0.group == top }
+        let versions: [[Int]] = versions(of: all, pagesOfFile)
+        var groups: [BookPages.Group] = groups(versions)
+        let members: [(file: Int, group: Int, names: [String])] = versions.indices.flatMap { group in
+            versions[group].map { ($0, group, ([groups[group].name] + files[$0].names).map { $0.lowercased() }) }
         }
-        func location(_ file: File) -> [UInt8] {
-            file.locations.count == 1
-                ? file.locations[0] : file.locations.first(where: isReachable) ?? file.locations[0]
+        let preferences: [String]? = try wanted.map { wanted throws(SubmissionError) in
+            try self.preferences(wanted, among: Set(members.flatMap(\.names)), groups)
         }
-        let byID: [String: File] = Dictionary(images.map { ($0.id, $0) }) { first, _ in first }
-        let (knownIDs, imageIDs) = (Set(files.map(\.id)), Set(all.map(\.id)))
-        let pages: [Page] = (maps.first(where: \.isPhysical) ?? maps.first)?.pages ?? []
-        let pageTypes: Set<String> = Set(pages.filter { $0.fileIDs.contains(where: imageIDs.contains) }.map(\.type))
-        let topGroup: Int? = best(usable.isEmpty ? images : usable).first?.group
-        let top: [File] = images.filter { groups[$0.group].family == topGroup.map { groups[$0].family } }
-        var lesserCount: Int = 0
-        for page in pages {
-            let listed: [File] = page.fileIDs.compactMap { byID[$0] }
-            let group: Int? = best(listed.filter { usableIDs.contains($0.id) }).first?.group
-            let own: [File] = group == nil ? best(listed) : listed.filter { $0.group == group }
-            let isLost: Bool = page.fileIDs.contains { imageIDs.contains($0) || !knownIDs.contains($0) }
-            guard !own.isEmpty || page.isDeclared || isLost || !page.type.isEmpty && pageTypes.contains(page.type)
-            else { continue }
-            if let file = own.first, let topGroup, groups[file.group].rank > groups[topGroup].rank { lesserCount += 1 }
-            selection.pages.append(own.map(location))
+        var named = [BookPages.Versions](repeating: [:], count: pages.count)
+        var (loose, unwanted) = (BookPages.Versions(), BookPages.Versions())
+        var images: [Int: (group: Int, image: BookPages.Image)] = [:]
+        for (file, group, names) in members {
+            let found: BookPages.Image = image(files[file].locations)
+            if let position = preferences?.firstIndex(where: names.contains) {
+                groups[group].preference = min(position, groups[group].preference ?? .max)
+            } else if preferences != nil {
+                unwanted[group, default: []].append(found)
+                continue
+            }
+            images[file] = (group, found)
+            if pagesOfFile[file] == nil { loose[group, default: []].append(found) }
         }
-        let named: Set<String> = Set(pages.flatMap(\.fileIDs))
-        selection.pages += top.filter { !named.contains($0.id) }.map { [location($0)] }
-        let passed: Set<Int> = Set(best(images).map(\.group)).subtracting(usable.map(\.group))
-        if !passed.isEmpty, !usable.isEmpty {
-            selection.notes.append(
-                "\(name): the file group \(list(passed)) cannot be reached, so another is taken (--file-group)")
+        for (page, own) in pages.enumerated() {
+            for (group, image) in own.compactMap({ images[$0] }) { named[page][group, default: []].append(image) }
         }
-        if lesserCount > 0 {
-            selection.notes.append(
-                "\(name): pages that take a lesser image, because their best is missing: \(lesserCount)")
-        }
-        return selection
+        return BookPages(name: name, groups: groups, pages: named, loose: loose, unwanted: unwanted)
     }
 
-    private func images(_ all: [File], inGroup wanted: String) throws(SubmissionError) -> [File] {
-        let own: [File] = all.filter { groups[$0.group].names.contains { $0.lowercased() == wanted.lowercased() } }
-        guard own.isEmpty else { return own }
+    /// The names in `--file-group`, in lower case. A name may contain a comma itself.
+    private func preferences(_ wanted: String, among names: Set<String>, _ groups: [BookPages.Group])
+        throws(SubmissionError) -> [String]
+    {
+        let whole: String = wanted.lowercased()
+        let parts: [String] =
+            names.contains(whole)
+            ? [whole] : whole.split(separator: ",", omittingEmptySubsequences: false).map { String($0).trimmed }
+        guard !parts.allSatisfy(names.contains) else { return parts }
         throw SubmissionError(
             "the METS file \(name) has no images in a file group '\(wanted)'",
-            hint: "its groups: \(list(Set(all.map(\.group))))")
+            hint: "its groups: \(groups.filter(\.isDeclaredImage).map(\.name).sorted().joined(separator: ", "))")
     }
 
-    private func list(_ numbers: Set<Int>) -> String {
-        Set(numbers.compactMap { groups[$0].names.first }).sorted().joined(separator: ", ")
+    // MARK: Versions
+
+    /// Divides files into the versions of the pages, in the order of the document.
+    private func versions(of all: [Int], _ pagesOfFile: [Int: [Int]]) -> [[Int]] {
+        var versions: [[Int]] = all.isEmpty ? [] : [all]
+        /// `isVersion` gets the parts, and for each page the number of parts that have a file of it.
+        func split(by label: (File) -> String, if isVersion: ([[Int]], [Int]) -> Bool) {
+            versions = versions.flatMap { members -> [[Int]] in
+                let parts: [[Int]] = Array(Dictionary(grouping: members) { label(files[$0]) }.values)
+                guard parts.count > 1 else { return parts }
+                let pages: [Int] = parts.flatMap { Set($0.flatMap { pagesOfFile[$0] ?? [] }) }
+                let counts: [Int: Int] = Dictionary(pages.map { ($0, 1) }, uniquingKeysWith: +)
+                return isVersion(parts, Array(counts.values)) ? parts : [members]
+            }
+        }
+        split(by: { "\($0.rank) \($0.isImage == nil)" }, if: { _, _ in true })
+        split(by: \.family) { parts, counts in
+            counts.contains { $0 > 1 } || parts.contains { $0.allSatisfy { pagesOfFile[$0] == nil } }
+        }
+        for depth in 0..<(all.map { files[$0].group.uses.count }.max() ?? 0) {
+            split(by: { $0.group.uses.dropFirst(depth).first ?? "" }, if: { $1.contains { $0 > 1 } })
+        }
+        split(by: { "\($0.group.numbers)" }, if: { $1.contains { $0 > 1 } })
+        // One page with a JPEG and a PNG may have an insert; all pages with both have copies.
+        split(by: { $0.mediaType + $0.fileExtension }, if: { $1.count > 1 && $1.allSatisfy { $0 > 1 } })
+        return versions.sorted { $0[0] < $1[0] }
+    }
+
+    private func groups(_ versions: [[Int]]) -> [BookPages.Group] {
+        let names: [[Set<String>]] = versions.map { $0.map { Set(files[$0].names.map { $0.lowercased() }) } }
+        let counts: [String: Int] = Dictionary(names.joined().joined().map { ($0, 1) }, uniquingKeysWith: +)
+        return versions.enumerated().map { number, members in
+            let first: File = files[members[0]]
+            let shared: [String] = first.names.filter { name in
+                !name.contains(",") && names[number].allSatisfy { $0.contains(name.lowercased()) }
+            }
+            return BookPages.Group(
+                name: shared.first { counts[$0.lowercased()] == members.count }
+                    ?? "\(shared.first ?? "")#\(number + 1)",
+                rank: first.rank, isNamedThumbnail: first.rank == Self.uses.count - 1,
+                isDeclaredImage: first.isImage == true)
+        }
+    }
+
+    // MARK: Pages
+
+    /// The files of each page. A page whose image is lost keeps its position.
+    private func pages(_ byID: [String: Int]) -> [[Int]] {
+        let pages: [Page] = (maps.first(where: \.isPhysical) ?? maps.first)?.pages ?? []
+        let knownIDs: Set<String> = Set(files.map(\.id))
+        // Files of an unknown kind count only where there are no others.
+        let hasImages: Bool = byID.values.contains { files[$0].isImage == true }
+        func hasImage(_ page: Page) -> Bool {
+            page.fileIDs.contains { byID[$0].map { !hasImages || files[$0].isImage == true } ?? false }
+        }
+        let pageTypes: Set<String> = Set(pages.filter(hasImage).map(\.type)).subtracting([""])
+        return pages.filter {
+            hasImage($0) || $0.isDeclared || pageTypes.contains($0.type) || !$0.fileIDs.allSatisfy(knownIDs.contains)
+        }.map { $0.fileIDs.compactMap { byID[$0] } }
     }
 
     /// `ORDER` counts among siblings, and what lies inside a page belongs to it.
@@ -189,27 +264,9 @@ struct METSDocument {
         return [page]
     }
 
-    /// The group that comes next in `groups`.
-    private func group(use: String?, id: String?, in number: Int) -> Group {
-        let (words, outer) = ((use ?? id ?? "").lowercased(), groups[number])
-        let rank: Int? = Self.uses.firstIndex { $0.contains { words.contains($0) } }
-        return Group(
-            names: [use].compactMap(\.self) + outer.names + [id].compactMap(\.self), rank: rank ?? outer.rank,
-            family: rank == nil && !outer.names.isEmpty ? outer.family : groups.count)
-    }
-
-    /// Files that state their own use form a group inside theirs.
-    private mutating func group(ofUse use: String, in outer: Int) -> Int {
-        let own: Group = group(use: use, id: nil, in: outer)
-        // A use that says nothing of quality may be the page's own name.
-        guard own.rank != groups[outer].rank else { return outer }
-        if let known = groups[outer...].firstIndex(where: {
-            $0.rank == own.rank && $0.names.dropFirst() == own.names.dropFirst()
-        }) {
-            return known
-        }
-        groups.append(own)
-        return groups.count - 1
+    /// The value of an attribute, unless it is blank.
+    private static func labels(_ attribute: String, _ reader: XMLReader) throws(XMLReader.Malformed) -> [String] {
+        [try reader.attribute(attribute)?.trimmed].compactMap(\.self).filter { !$0.isEmpty }
     }
 
     /// Programs write relative paths as "file://./a.tif" or "file:a.tif".

@@ -15,29 +15,63 @@ extension SourceFeed {
         let isRemote = Self.isRemote(manifest)
         let location =
             isRemote ? SourceReference(bytes: manifest).withoutSecrets.bytes : RawPath.absolute(manifest, base: base)
-        let manifestLocation = ManifestLocation(manifest, base: base)
+        let (folder, name) = (ManifestLocation(manifest, base: base).folder, Self.name(ofManifest: manifest))
+        func take(_ entry: ManifestEntry) -> Bool {
+            switch entry {
+            case .broken(let line, let reason):
+                let row = SourceReference(bytes: location + " line \(line)".utf8)
+                return body(.failed(source: row, Failure(.sourceUnreadable, reason)))
+            case .entry(let listed): return give(row: listed, of: name, in: folder, isRemote: isRemote, body)
+            }
+        }
+        if let book {
+            _ = book.entries.allSatisfy(take)
+            return
+        }
         try withManifest(manifest) { (source, name) throws(SubmissionError) in
             if let inventory = try Manifest.inventory(&source, name: name) {
-                return try read(inventory, body)
-            }
-            func take(_ entry: ManifestEntry) -> Bool {
-                switch entry {
-                case .broken(let line, let reason):
-                    let row = SourceReference(bytes: location + " line \(line)".utf8)
-                    return body(.failed(source: row, Failure(.sourceUnreadable, reason)))
-                case .entry(let listed):
-                    return give(row: listed, of: name, in: manifestLocation.folder, isRemote: isRemote, body)
-                }
-            }
-            if let pages = try BookManifest.pages(
-                &source, name: name, at: manifestLocation, fileGroup: filter.fileGroup)
-            {
-                _ = pages.allSatisfy(take)
+                try read(inventory, body)
+            } else if let book = try pages(&source, of: manifest) {
+                try book.requireImages()
+                _ = book.entries.allSatisfy(take)
             } else {
                 try Manifest.read(source, name: name, body: take)
             }
         }
     }
+
+    /// The pages of a METS file or a IIIF manifest; nil for another kind of list.
+    func pages(_ source: inout ByteSource, of manifest: [UInt8]) throws(SubmissionError) -> BookPages? {
+        let (location, name) = (ManifestLocation(manifest, base: base), Self.name(ofManifest: manifest))
+        return try BookManifest.read(&source, name: name, at: location, fileGroup: filter.fileGroup) { row in
+            var source = SourceReference(bytes: row)
+            let listed = ListedSource(source: row, language: nil, priority: nil, line: 0)
+            _ = give(row: listed, of: name, in: location.folder, isRemote: location.isRemote) { item in
+                source = item.source ?? source
+                return true
+            }
+            return source
+        }
+    }
+
+    /// Whether a source is a METS file or a IIIF manifest. Reads it unless it is named like an image.
+    package func isBookManifest(_ source: [UInt8]) -> Bool {
+        let reference = SourceReference(bytes: source)
+        guard !ImageFormat.hasExtension(reference.isPath ? source[...] : source.prefix { $0 != UInt8(ascii: "?") })
+        else { return false }
+        if reference.remoteScheme != nil {
+            return (try? remotes.bytes(of: reference)).map(BookManifest.recognises) ?? false
+        }
+        // Reading a pipe would block, or consume it.
+        let path: [UInt8] = RawPath.absolute(source, base: base)
+        guard FileFacts.examine(at: path, followLinks: true)?.kind == .regular else { return false }
+        let descriptor = ProtectedFiles.open(path, flags: O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+        guard descriptor >= 0 else { return false }
+        defer { close(descriptor) }
+        return BookManifest.recognises(ByteSource(descriptor: descriptor, name: ""))
+    }
+
+    private static func name(ofManifest path: [UInt8]) -> String { SourceReference(bytes: path).withoutSecrets.text }
 
     /// Yields the input that one row of a manifest names. Its problems cite the row.
     private func give(
@@ -72,7 +106,7 @@ extension SourceFeed {
     func withManifest(
         _ path: [UInt8], _ body: (inout ByteSource, String) throws(SubmissionError) -> Void
     ) throws(SubmissionError) {
-        let name = SourceReference(bytes: path).withoutSecrets.text
+        let name: String = Self.name(ofManifest: path)
         if Self.isRemote(path) {
             var source = try remotes.bytes(of: SourceReference(bytes: path)).text()
             return try body(&source, name)

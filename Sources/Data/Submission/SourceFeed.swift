@@ -35,6 +35,15 @@ package enum FeedItem: Hashable, Sendable {
     case failed(source: SourceReference, Failure)
     /// A problem that does not prevent an input from being processed.
     case note(String)
+
+    /// The input that becomes a job, if any.
+    package var source: SourceReference? {
+        switch self {
+        case .entry(let entry): entry.source
+        case .failed(let source, _): source
+        case .skipped, .note: nil
+        }
+    }
 }
 
 /// Where the entries of a submission come from. Memory does not grow with their number.
@@ -47,6 +56,8 @@ package struct SourceFeed: Sendable {
     package var isNullSeparated: Bool
     package var rules: LanguageRules
     package var filter = SourceFilter()
+    /// The pages of the manifest, if `checkManifest` has found it to be a METS file or a IIIF manifest.
+    package var book: BookPages?
     let remotes: any RemoteListing
     /// Absolute folder that relative sources start from.
     let base: [UInt8]
@@ -82,7 +93,7 @@ package struct SourceFeed: Sendable {
     ///
     /// - Returns: what a person should know about it and is no error.
     @discardableResult
-    package func checkManifest() throws(SubmissionError) -> [String] {
+    package mutating func checkManifest() throws(SubmissionError) -> [String] {
         guard let manifest else {
             guard filter.fileGroup == nil else {
                 throw SubmissionError("--file-group applies to a METS file", hint: "pass one with --manifest")
@@ -90,14 +101,17 @@ package struct SourceFeed: Sendable {
             return []
         }
         var notes: [String] = []
+        var found: BookPages?
         try withManifest(manifest) { (source, name) throws(SubmissionError) in
             if try Manifest.inventory(&source, name: name) != nil { return }
-            let pages: [ManifestEntry]? = try BookManifest.pages(
-                &source, name: name, at: ManifestLocation(manifest, base: base), fileGroup: filter.fileGroup
-            ) { notes.append($0) }
-            if pages != nil { return }
+            found = try pages(&source, of: manifest)
+            if let found {
+                if !found.hasFileGroups { try found.requireImages() }
+                return
+            }
             try Manifest.read(source, name: name, note: { notes.append($0) }) { _ in false }
         }
+        book = found
         return notes
     }
 
@@ -197,6 +211,11 @@ package struct SourceFeed: Sendable {
         case .regular:
             guard facts.isReadableByAll || CPath.with(path, { access($0, R_OK) }) == 0 else {
                 return fail(path, .sourceUnreadable, FileSystem.reason(errno))
+            }
+            guard !isBookManifest(path) else {
+                return fail(
+                    path, .unsupportedFormat,
+                    "a METS file or IIIF manifest, of which a command takes one; submit each with --manifest")
             }
             return body(.entry(entry(path, facts.fingerprint, language: language, priority: priority)))
         }

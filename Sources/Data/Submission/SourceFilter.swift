@@ -29,7 +29,7 @@ package struct SourceFilter: Sendable {
     /// The patterns as they were given.
     package let include: [[UInt8]]
     package let exclude: [[UInt8]]
-    /// The `USE` or `ID` of the file group whose images a METS file stands for; nil chooses the best.
+    /// The `USE` or `ID` of the file group whose images a METS file stands for; nil takes the largest.
     package let fileGroup: String?
     private let including: [Rule]
     private let excluding: [Rule]

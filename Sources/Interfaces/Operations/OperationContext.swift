@@ -5,6 +5,7 @@ import ClusterConfiguration
 import ClusterModel
 import Results
 import Submission
+import SystemSupport
 import Wire
 
 /// What an operation reports while it runs.
@@ -79,13 +80,15 @@ package struct OperationContext: Sendable {
     }
 
     /// A feed of the sources, after a check of its manifest.
-    func feed(_ list: SourceList) throws -> SourceFeed {
-        var feed = try SourceFeed(
-            sources: list.sources, manifest: list.manifest, isNullSeparated: list.isNullSeparated, rules: list.rules,
-            remotes: ConfiguredListing(context: self))
-        feed.filter = list.filter
-        for note in try feed.checkManifest() { report(.note(HumanText.printable(note))) }
-        return feed
+    func feed(_ list: SourceList) async throws -> SourceFeed {
+        try await BlockingQueue("manifest").run {
+            var feed = try SourceFeed(
+                sources: list.sources, manifest: list.manifest, isNullSeparated: list.isNullSeparated,
+                rules: list.rules, remotes: ConfiguredListing(context: self))
+            feed.filter = list.filter
+            for note in try feed.checkManifest() { report(.note(HumanText.printable(note))) }
+            return feed
+        }
     }
 }
 

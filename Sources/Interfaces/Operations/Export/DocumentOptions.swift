@@ -33,7 +33,7 @@ package struct DocumentOptions: Sendable {
     }
 
     package var join: Join?
-    /// The file group of a METS file to join; nil chooses as a submission does.
+    /// The file group of a METS file to join; nil takes what the batch has.
     package var fileGroup: String?
     package var stripsExtension: Bool = false
     package var relocations: [Relocation] = []

@@ -24,10 +24,12 @@ final class DocumentStage: @unchecked Sendable {
     private var originals: Originals
     /// The documents whose rows may still come, outermost folder first.
     private var open: [(name: SourceReference, rows: RecordBuffer)] = []
-    /// The document that a manifest describes, and the positions of each source in it.
-    private var listed: (name: SourceReference, positions: [SourceReference: [Int]])?
-    /// Sources of the manifest that had a row in this pass.
-    private var joinedCount: Int = 0
+    /// The document that a manifest describes, and the sources that may be part of it: those of every file group.
+    private var listed: (name: SourceReference, feed: SourceFeed, members: Set<SourceReference>)?
+    /// The positions of the sources in that document.
+    private var positions: [SourceReference: [Int]] = [:]
+    /// Sources that had a row in this pass.
+    private var joined: Set<SourceReference> = []
     private var scratch: ScratchFolder?
     private var workers: AssemblyPool?
     private let queue = BlockingQueue("documents")
@@ -48,29 +50,29 @@ final class DocumentStage: @unchecked Sendable {
     ///
     /// - Parameter admin: the node that fetches originals; nil without a cluster.
     func begin(_ admin: AdminClient?) async throws {
-        (open, joinedCount) = ([], 0)
+        (open, joined) = ([], [])
         originals.cluster = admin.map(Originals.through)
         guard case .manifest(let path) = join, listed == nil else { return }
         var list = SourceList([], manifest: path, rules: try LanguageRules([[UInt8]]()))
         list.filter = SourceFilter(fileGroup: fileGroup)
-        let feed: SourceFeed = try context.feed(list)
+        let feed: SourceFeed = try await context.feed(list)
+        let name: SourceReference = SourceReference(bytes: try SourceFeed.absolute(path)).withoutSecrets
+        positions = try await positions(in: feed, name: name)
+        listed = (name, feed, Set(feed.book?.sources.map(\.withoutSecrets) ?? []).union(positions.keys))
+    }
+
+    /// Where each source of a manifest stands in its document.
+    private func positions(in feed: SourceFeed, name: SourceReference) async throws -> [SourceReference: [Int]] {
         let sources: [SourceReference] = try await queue.run {
             var sources: [SourceReference] = []
             try feed.read { item in
-                switch item {
-                case .entry(let entry): sources.append(entry.source.withoutSecrets)
-                case .failed(let source, _): sources.append(source)
-                case .skipped, .note: break
-                }
+                if let source = item.source { sources.append(source.withoutSecrets) }
                 return sources.count <= Limits.filePageCount
             }
             return sources
         }
-        let positions: [SourceReference: [Int]] = Dictionary(grouping: sources.indices) { sources[$0] }
-        guard sources.count <= Limits.filePageCount else {
-            throw Self.tooLong(SourceReference(bytes: path).withoutSecrets)
-        }
-        listed = (SourceReference(bytes: try SourceFeed.absolute(path)).withoutSecrets, positions)
+        guard sources.count <= Limits.filePageCount else { throw Self.tooLong(name) }
+        return Dictionary(grouping: sources.indices) { sources[$0] }
     }
 
     private static func tooLong(_ name: SourceReference) -> OperationError {
@@ -102,9 +104,9 @@ final class DocumentStage: @unchecked Sendable {
     ///
     /// - Parameter acceptsPartial: only warns.
     func requireListed(acceptsPartial: Bool) throws {
-        guard let listed, joinedCount < listed.positions.count else { return }
-        let problem: String =
-            "the batch lacks \(listed.positions.count - joinedCount) of the files that \(listed.name.text) names"
+        let count: Int = positions.keys.count { !joined.contains($0) }
+        guard let listed, count > 0 else { return }
+        let problem: String = "the batch lacks \(count) of the files that \(listed.name.text) names"
         guard acceptsPartial else {
             throw OperationError(problem, hint: "submit them with --manifest", kind: .incomplete)
         }
@@ -114,7 +116,11 @@ final class DocumentStage: @unchecked Sendable {
     private func document(of source: SourceReference) -> SourceReference {
         switch join {
         case nil: return source
-        case .manifest: return listed.flatMap { $0.positions[source] == nil ? nil : $0.name } ?? source
+        case .manifest:
+            guard let listed else { return source }
+            // Which pages fail for lack of an image depends on the file group.
+            let isFailedRow: Bool = source.bytes.starts(with: listed.name.bytes + " line ".utf8)
+            return listed.members.contains(source) || isFailedRow && listed.feed.book != nil ? listed.name : source
         case .folder:
             let path: ArraySlice<UInt8> = source.bytes.prefix {
                 source.isPath || source.isInBucket || $0 != UInt8(ascii: "?")
@@ -133,11 +139,23 @@ final class DocumentStage: @unchecked Sendable {
         var sources: [HeldSource] = rows.sources
         let isJoined: Bool = sources.first?.source != name
         if let listed, name == listed.name {
-            joinedCount += Set(sources.map(\.source)).count
+            joined = Set(sources.map(\.source))
+            var feed: SourceFeed = listed.feed
+            if feed.book?.hasFileGroups == true {
+                // The batch decides, because a server may answer differently today than at the submission.
+                if feed.book?.restrict(to: joined) == true { feed = try await context.choosingImages(of: feed) }
+                positions = try await positions(in: feed, name: name)
+            }
+            for other in sources where positions[other.source] == nil {
+                let own = RecordBuffer()
+                for index in other.rows { try own.add(try rows.record(index)) }
+                try await close((other.source, own), forward)
+            }
             sources = sources.flatMap { source in
-                (listed.positions[source.source] ?? []).map { (position: $0, source: source) }
+                (positions[source.source] ?? []).map { (position: $0, source: source) }
             }
             .sorted { $0.position < $1.position }.map(\.source)
+            if sources.isEmpty { return }
         } else if isJoined {
             sources = sources.map { (key: SourceOrder.pageKey(of: $0.source.bytes), source: $0) }
                 .sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.source)

@@ -35,7 +35,7 @@ extension OperationContext {
     /// Lists all sources and recognises a sample. Needs no node.
     package func plan(_ request: PlanRequest) async throws -> PlanReport {
         let settings = try configuration()
-        let feed = try feed(request.list)
+        let feed = try await choosingImages(of: try await feed(request.list))
         defer { report(.phaseEnded) }
         return try await BlockingQueue("plan").run {
             try PlanOperation(request: request, context: self).plan(feed, settings)

@@ -212,7 +212,7 @@ private final class RunOperation: Sendable {
     {
         var list: SourceList = request.list
         list.sources = input.sources
-        let feed = try context.feed(list)
+        let feed = try await context.feed(list)
         return try await withNode(worker) { [self] admin in
             var header = try self.header(input, name, outputs: request.kinds.map(\.preferredOutput))
             var batch: RunBatch
@@ -230,7 +230,9 @@ private final class RunOperation: Sendable {
             if request.comparesChecksums, !batch.isNew { try await readChecksums(of: batch, admin) }
             let unlisted: SubmissionError? = try await select(input.prefixes, in: batch, feed)
             self.batch.withLock { [batch] in $0 = batch }
-            let tally = try await context.session(header, feed, filter: try uploader(for: header)) { [selection] in
+            let held = try await admin.held(batch.isNew ? [] : feed.book?.witnesses ?? [], in: batch.name)
+            let chosen: SourceFeed = try await context.choosingImages(of: feed, held: held)
+            let tally = try await context.session(header, chosen, filter: try uploader(for: header)) { [selection] in
                 selection.inspect($0)
             }.run(admin)
             // The name of a new batch has the date, which may have changed.
@@ -268,16 +270,12 @@ private final class RunOperation: Sendable {
         }
     }
 
-    /// The batch that the submission will go to, by a dry run without sources.
+    /// The batch that the submission will go to.
     private func findBatch(_ header: Ocr_V1_SubmitHeader, _ feed: SourceFeed, _ admin: AdminClient) async throws
         -> RunBatch
     {
-        var (header, feed) = (header, feed)
-        (header.dryRun, feed.sources, feed.manifest) = (true, [], nil)
-        var quiet: OperationContext = context
-        quiet.report = { _ in }
-        let tally = try await quiet.session(header, feed, filter: try uploader(for: header)).run(admin)
-        return try await RunBatch(named: tally.batch, admin)
+        let name: String = try await context.batchName(header, feed, filter: try uploader(for: header), admin)
+        return try await RunBatch(named: name, admin)
     }
 
     private func readChecksums(of batch: RunBatch, _ admin: AdminClient) async throws {

@@ -38,6 +38,9 @@ package struct RunRequest: Sendable {
     /// Whether tables are written for Excel.
     package var isForExcel: Bool = false
 
+    /// Whether everything goes to one file or stream.
+    package var isOneOutput: Bool { folder == nil }
+
     package init(_ list: SourceList, _ recognition: RecognitionRequest, kinds: [TreeKind], to destination: Destination)
         throws
     {

@@ -159,16 +159,25 @@ package enum StoreAccess {
     }
 }
 
+extension OperationContext {
+    /// The stores of the configuration, with at most this many attempts for a request.
+    func stores(attemptLimit: Int) throws -> RemoteStores {
+        var configuration: NodeConfiguration = try configuration()
+        configuration.http.attempts = min(configuration.http.attempts, attemptLimit)
+        return try StoreAccess.stores(configuration, environment: environment)
+    }
+}
+
 // MARK: Listing
 
 /// Lists with the configuration that the command's options name, which is read when something remote is asked for.
 struct ConfiguredListing: RemoteListing {
     let context: OperationContext
+    var attemptLimit: Int = .max
 
     private func listing() throws(SubmissionError) -> StoreListing {
         do {
-            return StoreListing(
-                stores: try StoreAccess.stores(try context.configuration(), environment: context.environment))
+            return StoreListing(stores: try context.stores(attemptLimit: attemptLimit))
         } catch {
             let failure = OperationError(from: error)
             throw SubmissionError(failure.message, hint: failure.hint)

@@ -56,7 +56,7 @@ extension OperationContext {
     /// Submits sources. A submission that broke off is returned too: see `SubmissionTally.shortfall`.
     package func submit(_ request: SubmitRequest, filter: (any SubmissionFilter)? = nil) async throws -> SubmissionTally
     {
-        var feed: SourceFeed = try feed(request.list)
+        var feed: SourceFeed = try await feed(request.list)
         if request.list.readsInput {
             feed = try await BlockingQueue("standard-input").run { [feed] in
                 var checked: SourceFeed = feed
@@ -69,9 +69,14 @@ extension OperationContext {
                 return checked
             }
         }
-        let session = try session(try request.header(), feed, filter: filter)
-        return try await withNode { admin in
-            var tally: SubmissionTally = try await session.run(admin)
+        let header: Ocr_V1_SubmitHeader = try request.header()
+        return try await withNode { [feed] admin in
+            var held: Set<SourceReference> = []
+            if let witnesses = feed.book?.witnesses, !witnesses.isEmpty {
+                held = try await admin.held(witnesses, in: try await batchName(header, feed, filter: filter, admin))
+            }
+            let chosen: SourceFeed = try await choosingImages(of: feed, held: held)
+            var tally: SubmissionTally = try await session(header, chosen, filter: filter).run(admin)
             if request.isDryRun, tally.known > 0 { try await warnOfLanguage(request, in: tally.batch, admin) }
             guard tally.otherLanguage > 0 else { return tally }
             let files: String = "\(HumanText.count(tally.otherLanguage)) file\(tally.otherLanguage == 1 ? "" : "s")"
@@ -80,6 +85,16 @@ extension OperationContext {
             if let warning = tally.languageWarning { report(.warning(warning)) }
             return tally
         }
+    }
+
+    /// The batch that a submission will go to, by a dry run without sources.
+    func batchName(
+        _ header: Ocr_V1_SubmitHeader, _ feed: SourceFeed, filter: (any SubmissionFilter)?, _ admin: AdminClient
+    ) async throws -> String {
+        var (header, feed, quiet) = (header, feed, self)
+        (header.dryRun, feed.sources, feed.manifest) = (true, [], nil)
+        quiet.report = { _ in }
+        return try await quiet.session(header, feed, filter: filter).run(admin).batch
     }
 
     /// For a watch or a dry run with known files. Their languages are not counted, so that of the batch stands for them.

@@ -41,7 +41,7 @@ extension OperationContext {
             guard request.list.readsInput else { return nil }
             var input: SourceList = request.list
             input.sources = [SourceList.standardInput]
-            return try await session(header, try feed(input), isLive: true).run(admin)
+            return try await session(header, try await feed(input), isLive: true).run(admin)
         }
     }
 

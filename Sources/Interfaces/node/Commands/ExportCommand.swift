@@ -71,7 +71,8 @@ package struct ExportCommand: AsyncParsableCommand {
 
     @OptionGroup package var documents: DocumentFlags
 
-    @Option(help: ArgumentHelp("The file group with which the METS file of --join was submitted.", valueName: "use"))
+    @Option(
+        help: ArgumentHelp("The file group of the METS file of --join, if the batch has several.", valueName: "use"))
     package var fileGroup: String?
 
     @Option(

@@ -78,12 +78,14 @@ package struct PlanCommand: AsyncParsableCommand {
 
     package func run() async throws {
         try await runCommand {
-            var request = PlanRequest(try recognition.byPath.list(sources, manifest: manifest), recognition.request)
+            let context = client.context { Output.show($0, showsProgress: !json) }
+            let list: SourceList = try recognition.byPath.list(sources, manifest: manifest)
+            var request = PlanRequest(try await context.findingManifest(in: list), recognition.request)
             (request.sampleCount, request.workers, request.machines, request.costPerHour) = (
                 sample, workers, machines, costPerHour
             )
             request.truth = truth
-            let report = try await client.context { Output.show($0, showsProgress: !json) }.plan(request)
+            let report = try await context.plan(request)
             Output.result(json ? report.json.line + "\n" : report.text)
             return report.hasForecast ? 0 : 1
         }

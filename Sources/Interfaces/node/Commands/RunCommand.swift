@@ -121,7 +121,7 @@ package struct RunCommand: AsyncParsableCommand {
                 if case .warning = event { return display.show(event) }
                 if !quiet { display.show(event) }
             }
-            result = try await context.run(try request(), stream: try OutputFile(path: nil))
+            result = try await context.run(try await request(context), stream: try OutputFile(path: nil))
         } catch {
             if json, !Task.isCancelled {
                 Output.resultLine(JSONValue.object([OperationError(from: error).member]).line)
@@ -133,8 +133,8 @@ package struct RunCommand: AsyncParsableCommand {
         return result.shortfall?.exitStatus ?? 0
     }
 
-    private func request() throws -> RunRequest {
-        let list: SourceList = try recognition.byPath.list(
+    private func request(_ context: OperationContext) async throws -> RunRequest {
+        var list: SourceList = try recognition.byPath.list(
             locations, manifest: manifest, isNullSeparated: isNullSeparated)
         let isOneFile: Bool =
             list.sources.count == 1 && manifest == nil && list.sources[0].last != UInt8(ascii: "/")
@@ -147,6 +147,7 @@ package struct RunCommand: AsyncParsableCommand {
         if output.excel, !kinds.contains(.tables) {
             throw OperationError.badUsage("--excel applies only to tables", hint: "add --format tables")
         }
+        list = try await context.findingManifest(in: list)
         var request = try RunRequest(list, recognition.request, kinds: kinds, to: destination)
         request.isForExcel = output.excel
         if case .folder = destination {
@@ -157,6 +158,10 @@ package struct RunCommand: AsyncParsableCommand {
         (request.privateDirectory, request.workers) = (client.dataDir, workers)
         (request.overwrites, request.comparesChecksums) = (overwrite, checksum)
         request.documents = documents.options
+        // One output holds a book in the order of its pages, not of their file names.
+        if isOneFile, request.documents.join == nil, request.isOneOutput, let book = list.manifest {
+            request.documents.join = .manifest(book)
+        }
         request.documents.fileGroup = recognition.byPath.fileGroup
         if let sourcePatience { request.timeout = sourcePatience.duration }
         return request

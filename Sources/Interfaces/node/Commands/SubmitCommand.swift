@@ -105,14 +105,13 @@ package struct SubmitCommand: AsyncParsableCommand {
 
     package func run() async throws {
         try await runCommand {
-            var request = SubmitRequest(
-                try recognition.byPath.list(sources, manifest: manifest, isNullSeparated: isNullSeparated),
-                recognition.request)
-            (request.batch, request.priority, request.sink, request.isDryRun) = (batch, priority, sink, dryRun)
-            let context = client.context { [readsInput = request.list.readsInput] event in
+            let list = try recognition.byPath.list(sources, manifest: manifest, isNullSeparated: isNullSeparated)
+            let context = client.context { [readsInput = list.readsInput] event in
                 if case .watching(let watches) = event { return report(watches, isFinal: !readsInput) }
                 Output.show(event, showsProgress: !json)
             }
+            var request = SubmitRequest(watch ? list : try await context.findingManifest(in: list), recognition.request)
+            (request.batch, request.priority, request.sink, request.isDryRun) = (batch, priority, sink, dryRun)
             let seconds = interval.map { UInt32(clamping: $0.milliseconds / 1_000) } ?? 0
             guard
                 let tally = try await watch

@@ -124,6 +124,7 @@ extension Ocr_V1_SubmitRecipe {
         if priority != 0 { words.append("--priority \(priority)") }
         if nullSeparated { words.append("--null") }
         if hasManifest { words += ["--manifest", word(manifest)] }
+        if hasManifest, !fileGroup.isEmpty { words += ["--file-group", ShellWord.quoted(fileGroup)] }
         var room = Self.shownSourceByteLimit
         let shown = sources.prefix { source in
             room -= source.count + 3

@@ -1,0 +1,128 @@
+// The pages of a book, each with its images in every file group, and the images that an order of the groups selects.
+//
+// Invariant: the selection depends only on the order and on which local files exist, so a repair can repeat it.
+
+package import ClusterModel
+
+/// What a METS file or a IIIF manifest lists. The latter has one group.
+package struct BookPages: Sendable {
+    struct Image: Sendable {
+        /// As a row of a manifest would name it.
+        let location: [UInt8]
+        let source: SourceReference
+        /// As far as is known without asking a server.
+        let isReachable: Bool
+    }
+
+    /// One version of the pages, such as the masters or the thumbnails.
+    struct Group: Sendable {
+        /// Selects this group, and no other, in `--file-group`.
+        var name: String = ""
+        /// How good its name claims it to be, the best first.
+        var rank: Int = 0
+        var isNamedThumbnail: Bool = false
+        /// False if neither the type nor the extension of its files says what they are.
+        var isDeclaredImage: Bool = true
+        /// Its position in `--file-group`; nil without that option.
+        var preference: Int?
+    }
+
+    /// Images by the index of their group.
+    typealias Versions = [Int: [Image]]
+
+    /// The images of a page and their group; nil for a page without any.
+    typealias SelectedPage = (group: Int, images: [Image])?
+
+    /// Of the manifest, for messages.
+    let name: String
+    let groups: [Group]
+    var pages: [Versions]
+    /// Images that no page names.
+    var loose: Versions
+    /// Images that `--file-group` leaves out.
+    let unwanted: Versions
+    /// The pages on which to compare sizes: those that exist in every group that has at least half of the book.
+    let commonPages: [Int]
+    /// The groups that pages may take their images from, the best first.
+    var order: [Int] = []
+
+    init(name: String, groups: [Group] = [Group()], pages: [Versions], loose: Versions = [:], unwanted: Versions = [:])
+    {
+        (self.name, self.groups, self.pages, self.loose, self.unwanted) = (name, groups, pages, loose, unwanted)
+        let present: [Set<Int>] = pages.map { Set($0.filter { $0.value.contains(where: \.isReachable) }.keys) }
+        let counts: [Int: Int] = Dictionary(present.joined().map { ($0, 1) }, uniquingKeysWith: +)
+        let major = Set(counts.filter { 2 * $0.value >= pages.count }.keys)
+        commonPages = pages.indices.filter { present[$0].isSuperset(of: major) }
+        order = ranking(by: [:])
+    }
+
+    /// False for a IIIF manifest, whose images are not measured.
+    package var hasFileGroups: Bool { groups.contains { !$0.name.isEmpty } }
+
+    /// The images of every group that is wanted.
+    package var sources: [SourceReference] { (pages + [loose]).flatMap { $0.values.joined() }.map(\.source) }
+
+    /// The `--file-group` that selects the same images without measuring them; nil if none is needed.
+    package var fileGroup: String? {
+        guard groups.count > 1 || groups.contains(where: { !$0.isDeclaredImage }) else { return nil }
+        return used(in: selection).map { groups[$0].name }.joined(separator: ",")
+    }
+
+    /// One entry for each image, whose `line` is the number of its page.
+    var entries: [ManifestEntry] {
+        selection.enumerated().flatMap { index, page -> [ManifestEntry] in
+            guard let page else { return [.broken(line: index + 1, reason: "page \(index + 1) has no image")] }
+            return page.images.map {
+                .entry(ListedSource(source: $0.location, language: nil, priority: nil, line: index + 1))
+            }
+        }
+    }
+
+    /// Each page takes the first group in which it can be reached. The loose images of the main group come last.
+    var selection: [SelectedPage] {
+        let named: [SelectedPage] = pages.map { page in
+            let listed: [Int] = order.filter { page[$0] != nil }
+            let group: Int? = listed.first { page[$0, default: []].contains(where: \.isReachable) } ?? listed.first
+            return group.map { ($0, page[$0, default: []]) }
+        }
+        let counts: [Int: Int] = Self.pageCounts(named)
+        // Without pages, a group of a few large images is a cover or a colour target.
+        let longest: Int = order.map { loose[$0]?.count ?? 0 }.max() ?? 0
+        let main: Int? =
+            counts.isEmpty
+            ? order.first { 2 * (loose[$0]?.count ?? 0) > longest }
+            : order.first { counts[$0] == counts.values.max() }
+        guard let main else { return named }
+        let rest: [SelectedPage] = loose[main, default: []].map { (main, [$0]) }
+        return counts.isEmpty && rest.count >= named.count ? rest : named + rest
+    }
+
+    /// The groups that a selection has images of, in order.
+    func used(in selection: [SelectedPage]) -> [Int] {
+        let counts: [Int: Int] = Self.pageCounts(selection)
+        return order.filter { counts[$0] != nil }
+    }
+
+    static func pageCounts(_ selection: [SelectedPage]) -> [Int: Int] {
+        Dictionary(selection.compactMap { $0.map { ($0.group, 1) } }, uniquingKeysWith: +)
+    }
+
+    /// Leaves each page only the versions that a batch has, if it has any.
+    ///
+    /// - Returns: whether there is still a choice, because the batch has a page in several versions.
+    package mutating func restrict(to held: Set<SourceReference>) -> Bool {
+        func heldOnly(_ versions: Versions) -> Versions {
+            versions.filter { $0.value.contains { held.contains($0.source.withoutSecrets) } }
+        }
+        let present = Set((pages + [loose]).flatMap { heldOnly($0).keys })
+        var hasChoice: Bool = false
+        func restricted(_ versions: Versions) -> Versions {
+            let own: Versions = heldOnly(versions)
+            if Set(own.values.map { $0.map(\.source) }).count > 1 { hasChoice = true }
+            return own.isEmpty ? versions.filter { present.contains($0.key) } : own
+        }
+        (pages, loose) = (pages.map(restricted), restricted(loose))
+        order = order.filter(present.contains) + present.subtracting(order).sorted()
+        return hasChoice
+    }
+}

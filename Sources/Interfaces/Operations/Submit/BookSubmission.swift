@@ -1,0 +1,81 @@
+// What a submission does for a METS file or a IIIF manifest: finds it among the sources, and has its images measured.
+
+import ClusterModel
+import GRPCCore
+import ImageSources
+import NodeServices
+import ObjectStorage
+import Results
+import Submission
+import SystemSupport
+import Wire
+
+extension OperationContext {
+    /// Images that are measured, or looked up in a batch, at the same time.
+    fileprivate static let sampleConcurrency: Int = 4
+    /// A server that is down must not hold up each of thousands of submissions.
+    private static let sampleAttemptLimit: Int = 2
+
+    /// The list with the first METS file or IIIF manifest among its sources as its manifest, unless it has one.
+    ///
+    /// For command lines only: what a manifest names is not checked against `[api] sources`.
+    package func findingManifest(in list: SourceList) async throws -> SourceList {
+        guard list.manifest == nil else { return list }
+        let index: Int? = try await BlockingQueue("manifest").run {
+            let feed = try SourceFeed(
+                sources: list.sources, manifest: nil, isNullSeparated: false, rules: list.rules,
+                remotes: ConfiguredListing(context: self, attemptLimit: 1))
+            return list.sources.firstIndex { source in
+                let reference = SourceReference(bytes: source)
+                // A URL costs a request, and most of those in a bucket are prefixes.
+                let isObject: Bool = [".xml", ".json"].contains(where: reference.text.lowercased().hasSuffix)
+                let isWorthReading: Bool =
+                    reference.remoteScheme == nil
+                    ? source != SourceList.standardInput
+                    : list.sources.count == 1 && (isObject || !reference.isInBucket)
+                return isWorthReading && feed.isBookManifest(source)
+            }
+        }
+        var list: SourceList = list
+        if let index { list.manifest = list.sources.remove(at: index) }
+        return list
+    }
+
+    /// The feed with the file groups of its METS file ordered by the size of their images. Reports the choice.
+    ///
+    /// - Parameter held: as of `BookPages.choose`.
+    func choosingImages(of feed: SourceFeed, held: Set<SourceReference> = []) async throws -> SourceFeed {
+        guard var book = feed.book, book.hasFileGroups else { return feed }
+        let samples: [SourceReference] = book.samples
+        // The nodes may have credentials that this user cannot read.
+        let stores: Result<RemoteStores, any Error>? =
+            samples.allSatisfy(\.isPath) ? nil : Result { try self.stores(attemptLimit: Self.sampleAttemptLimit) }
+        let measured: [BookPages.Measurement] = try await samples.concurrentMap(limit: Self.sampleConcurrency) {
+            await ImageSample($0, stores: stores).measure()
+        }
+        try Task.checkCancellation()
+        for remark in try book.choose(by: Dictionary(uniqueKeysWithValues: zip(samples, measured)), held: held) {
+            let text: String = HumanText.printable(remark.text)
+            report(remark.isWarning ? .warning(text) : .note(text))
+        }
+        var feed: SourceFeed = feed
+        feed.book = book
+        return feed
+    }
+}
+
+extension AdminClient {
+    /// Those of the sources that have a job in a batch which has not failed.
+    func held(_ sources: [SourceReference], in batch: String) async throws -> Set<SourceReference> {
+        let found: [SourceReference?] = try await sources.concurrentMap(limit: OperationContext.sampleConcurrency) {
+            do {
+                let target = JobTarget(source: $0.withoutSecrets.bytes)
+                let details: [Ocr_V1_JobDetail] = try await jobs(of: target, in: batch, withResults: false)
+                return details.contains { $0.line.part.outcome != .failed } ? $0 : nil
+            } catch  where OperationError(from: error).kind == .notFound {
+                return nil
+            }
+        }
+        return Set(found.compactMap(\.self))
+    }
+}

@@ -1,0 +1,189 @@
+"""A METS file's images are chosen by their size, and the choice is explained. Pillow writes the images."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import io
+import json
+import subprocess
+from http.server import BaseHTTPRequestHandler
+from typing import Any
+
+from PIL import Image
+
+from api_nodes import start_server
+from documents import DocumentTest, image, scanned, words_in
+
+
+@functools.cache
+def blank(width: int, height: int, kind: str = "PNG", **options: Any) -> bytes:
+    file = io.BytesIO()
+    Image.new("L", (width, height), 255).save(file, kind, **options)
+    return file.getvalue()
+
+
+def directory_last(width: int, height: int) -> bytes:
+    """An uncompressed TIFF whose directory is repeated at its end, where libtiff writes it."""
+    file = blank(width, height, "TIFF")
+    return file[:4] + len(file).to_bytes(4, "little") + file[8:] + file[8:1000]
+
+
+def mets(groups: dict[str, list[str]], media_type: str = "image/png") -> bytes:
+    """Each group has the locations of its pages."""
+    files = "".join(
+        f'<m:fileGrp USE="{use}">'
+        + "".join(
+            f'<m:file ID="{use}-{number}" MIMETYPE="{media_type}"><m:FLocat xlink:href="{location}"/></m:file>\n'
+            for number, location in enumerate(locations)
+        )
+        + "</m:fileGrp>\n"
+        for use, locations in groups.items()
+    )
+    pages = "".join(
+        '<m:div TYPE="page">' + "".join(f'<m:fptr FILEID="{use}-{number}"/>' for use in groups) + "</m:div>\n"
+        for number in range(max(map(len, groups.values())))
+    )
+    return (
+        '<m:mets xmlns:m="http://www.loc.gov/METS/" xmlns:xlink="http://www.w3.org/1999/xlink">\n'
+        f'<m:fileSec>{files}</m:fileSec><m:structMap TYPE="PHYSICAL"><m:div>{pages}</m:div></m:structMap></m:mets>'
+    ).encode()
+
+
+class METSTests(DocumentTest):
+    def serve(self, files: dict[str, bytes | int], has_ranges: bool = True) -> str:
+        """The URL of a server with a body or a status for each folder. It notes the ranges in `requests`."""
+        requests: list[str | None] = []
+        self.requests = requests
+
+        class Handler(BaseHTTPRequestHandler):
+            def do_GET(self) -> None:
+                requests.append(self.headers["Range"])
+                found = files[self.path.split("/")[1]]
+                status, body = (found, b"") if isinstance(found, int) else (200, found)
+                start = int(self.headers["Range"][6:-1]) if has_ranges and self.headers["Range"] else 0
+                self.send_response(206 if start else status)
+                if start:
+                    self.send_header("Content-Range", f"bytes {start}-{len(body) - 1}/{len(body)}")
+                self.send_header("Content-Length", str(len(body) - start))
+                self.end_headers()
+                with contextlib.suppress(ConnectionError):
+                    self.wfile.write(body[start:])
+
+            def log_message(self, *_: Any) -> None:
+                pass
+
+        return f"http://127.0.0.1:{start_server(Handler, self.addCleanup)}"
+
+    def remote(self, files: dict[str, bytes | int], pages: int = 1, has_ranges: bool = True) -> None:
+        """Writes `m.xml` with a group on a server for each of `files`."""
+        url = self.serve(files, has_ranges)
+        self.write("m.xml", mets({use: [f"{url}/{use}/{number}" for number in range(pages)] for use in files}))
+
+    def submit(self, *options: str) -> subprocess.CompletedProcess[str]:
+        return self.ocr("submit", "--manifest", "m.xml", *self.batch, *options)
+
+    def test_every_format_is_measured_here_and_on_a_server(self) -> None:
+        pyramid = io.BytesIO()
+        small, large = Image.new("L", (105, 150)), Image.new("L", (1050, 1500))
+        small.save(pyramid, "TIFF", save_all=True, append_images=[large], tiffinfo={254: 1}, compression="tiff_lzw")
+        files: dict[str, bytes | int] = {
+            "a": blank(1010, 1500, "JPEG", icc_profile=bytes(200_000)),
+            "b": blank(1020, 1500, "JPEG2000"),
+            "c": blank(1030, 1500, "TIFF", big_tiff=True),
+            "d": directory_last(1040, 1500),
+            "e": pyramid.getvalue(),
+            "f": blank(1060, 1500, "GIF"),
+        }
+        expected = [f"{use} ({1010 + 10 * number} × 1500 pixels)" for number, use in enumerate(files)]
+        for use, content in files.items():
+            assert isinstance(content, bytes)
+            self.write(use, content)
+        self.write("m.xml", mets({use: [use] for use in files}, "application/octet-stream"))
+        messages = [self.submit("--dry-run").stderr]
+        for has_ranges in (True, False):
+            self.remote(files, has_ranges=has_ranges)
+            messages.append(self.submit("--dry-run").stderr)
+            self.assertEqual((len(self.requests), self.requests.count(None)), (7, 6))
+        for message in messages:
+            self.assertEqual([size for size in expected if size in message], expected, message)
+            self.assertNotIn("warning", message)
+
+    def test_requests_are_limited_and_groups_beyond_the_limit_are_named(self) -> None:
+        self.remote({f"g{number}": directory_last(1000, 1000 + 400 * (number == 17)) for number in range(19)}, pages=9)
+        messages = self.submit("--dry-run").stderr
+        self.assertEqual(len(self.requests), 36)
+        self.assertRegex(messages, r"(?s)taking the file group g17 .*warning: .* g18 cannot be measured \(only 18")
+
+    def test_a_group_that_cannot_be_measured_is_never_passed_over_silently(self) -> None:
+        obstacles: list[tuple[bytes | int, str]] = [
+            (403, "access is denied"),
+            (b"<html>Please log in</html>", "login pages"),
+            (blank(2000, 3000, "JPEG")[:30], "damaged"),
+            (scanned("anchor"), "PDF"),
+        ]
+        for master, reason in obstacles:
+            for side, taken in ((1500, "COPY"), (150, "SCAN")):
+                self.remote({"COPY": blank(side, side), "SCAN": master})
+                self.assertRegex(
+                    self.submit("--dry-run").stderr, f"(?s)taking the file group {taken} .*warning: .*SCAN.*{reason}"
+                )
+
+    def test_credentials_that_only_the_nodes_can_read_do_not_prevent_a_submission(self) -> None:
+        self.remote({"DEFAULT": 403, "MAX": 403})
+        self.write("client.conf", b'[http]\ncredentials_file = "/nonexistent"\n')
+        messages = self.submit("--dry-run", "--config", "client.conf").stderr
+        self.assertRegex(messages, "warning: .*MAX cannot be reached .*credentials_file.*taken unmeasured")
+
+    def test_small_images_are_taken_with_a_warning(self) -> None:
+        self.write("small.png", blank(140, 200))
+        self.write("large.png", image("anchor"))
+        self.write("m.xml", mets({"MASTER": ["small.png"], "THUMBS": ["large.png"]}))
+        ran = self.ocr("run", "-q", "m.xml")
+        self.assertEqual((words_in(ran.stdout), ran.stderr), (["anchor"], ""))
+        self.assertRegex(self.ocr("run", "-q", "m.xml", "--file-group", "master").stderr, "too small.*140 × 200")
+
+    def test_a_batch_keeps_its_group_and_is_joined_from_what_it_has(self) -> None:
+        larger = io.BytesIO()
+        Image.open(io.BytesIO(image("barrel"))).resize((1000, 250)).save(larger, "PNG")
+        files: dict[str, bytes | int] = {"MAX": 403, "DEFAULT": image("anchor")}
+        self.remote(files)
+
+        def exported(folder: str) -> dict[bool, list[str]]:
+            """The words of the joined document, and of any other."""
+            self.ocr("wait", *self.batch)
+            self.ocr("export", *self.batch, "--format", "text", "--join", "m.xml", "-o", folder)
+            return {"m.xml" in path.name: words_in(path.read_text()) for path in (self.folder / folder).rglob("*.txt")}
+
+        self.submit()
+        files["MAX"] = larger.getvalue()
+        again = self.submit()
+        self.assertIn("0 submitted", again.stdout)
+        self.assertRegex(again.stderr, "warning: .*DEFAULT is kept.*would take MAX")
+        self.assertEqual(exported("first"), {True: ["anchor"]})
+        self.assertRegex(self.submit("--file-group", "MAX").stderr, "warning: .*DEFAULT, and now has them twice")
+        self.assertEqual(exported("second"), {True: ["barrel"], False: ["anchor"]})
+
+    def test_a_page_with_only_a_thumbnail_fails_in_its_position(self) -> None:
+        self.write("small.png", blank(140, 200))
+        self.write("large.png", image("anchor"))
+        document = mets({"A": ["small.png", "small.png"], "B": ["large.png"]})
+        self.write("m.xml", document.replace(b'<m:fptr FILEID="B-1"/>', b""))
+        ran = self.ocr("run", "m.xml", status=1)
+        self.assertEqual((words_in(ran.stdout), "page 2 has no image" in ran.stderr), (["anchor"], True))
+
+    def test_manifests_are_recognised_among_the_sources(self) -> None:
+        self.write("z.png", image("anchor"))
+        self.write("a.png", image("barrel"))
+        document = mets({"MAX": ["z.png", "a.png"]})
+        self.write("book", b"<OAI-PMH><metadata>" + document + b"</metadata></OAI-PMH>")
+        self.assertEqual(words_in(self.ocr("run", "book").stdout), ["anchor", "barrel"])
+        files: dict[str, bytes | int] = {"page": image("cargo")}
+        url = self.serve(files)
+        canvas = {"type": "Canvas", "items": [{"items": [{"body": {"id": f"{url}/page", "type": "Image"}}]}]}
+        files["manifest"] = json.dumps({"items": [canvas]}).encode()
+        self.assertEqual(words_in(self.ocr("run", f"{url}/manifest").stdout), ["cargo"])
+        self.write("second.xml", document)
+        ran = self.ocr("submit", "book", "second.xml", *self.batch, status=1)
+        self.assertIn("2 submitted", ran.stdout)
+        self.assertRegex(ran.stderr, "second.xml.*submit each with --manifest")

@@ -1,0 +1,126 @@
+// Which images a METS file stands for, without any image: a location such as "1200/3.png" states its own size.
+
+import ClusterModel
+import TestHarness
+import Testing
+
+@testable import Submission
+
+@Suite(.computes) struct METSTests {
+    private func file(_ location: String, _ attributes: String = "") -> String {
+        "<file ID='\(location)' \(attributes)><FLocat href='\(location)'/></file>"
+    }
+
+    private func group(_ attributes: String, _ locations: [String]) -> String {
+        "<fileGrp \(attributes)>\(locations.map { file($0) }.joined())</fileGrp>"
+    }
+
+    /// Locations with "gone" in them are missing.
+    private func book(_ groups: String, _ pages: [[String]], group: String? = nil) throws -> BookPages {
+        let divisions: [String] = pages.map { "<div TYPE='page'>\($0.map { "<fptr FILEID='\($0)'/>" }.joined())</div>" }
+        let text: String = "<mets><fileSec>\(groups)</fileSec><structMap>\(divisions.joined())</structMap></mets>"
+        return try METSDocument(Array(text.utf8), name: "m").book(group: group) {
+            let source = SourceReference(bytes: Array("/".utf8) + $0[0])
+            return BookPages.Image(location: $0[0], source: source, isReachable: !source.text.contains("gone"))
+        }
+    }
+
+    private func locations(_ book: BookPages) -> [String] {
+        book.selection.flatMap { $0?.images.map { String(decoding: $0.location, as: UTF8.self) } ?? ["none"] }
+    }
+
+    /// Also checks that a repair, which measures nothing, selects the same from the recorded `--file-group`.
+    private func chosen(_ groups: String, _ pages: [[String]]) throws -> (images: [String], warnings: String) {
+        var measured: BookPages = try book(groups, pages)
+        let sizes: [BookPages.Measurement] = measured.samples.map {
+            Int($0.text.dropFirst().prefix(while: \.isNumber)).map { .size(width: $0, height: $0) } ?? .notAnImage
+        }
+        let remarks = try measured.choose(by: Dictionary(uniqueKeysWithValues: zip(measured.samples, sizes)))
+        #expect(locations(try book(groups, pages, group: measured.fileGroup)) == locations(measured))
+        return (locations(measured), remarks.filter(\.isWarning).map(\.text).joined(separator: "\n"))
+    }
+
+    @Test func `no names, order or nesting of groups selects smaller images`() throws {
+        let names: [String] = ["MASTER", "ARCHIVE_THUMBNAIL", "a,b", ""]
+        for (first, second) in names.flatMap({ first in names.map { (first, $0) } }) {
+            for (one, other) in [(3000, 150), (150, 3000), (3000, 1500), (1500, 3000)] {
+                let pages: [[String]] = (1...2).map { ["\(one)/\($0).png", "\(other)/\($0).png"] }
+                func flat(_ attribute: String, _ pages: [[String]]) -> String {
+                    group("\(attribute)='\(first)'", pages.map { $0[0] })
+                        + group("\(attribute)='\(second)'", pages.map { $0[1] })
+                }
+                var layouts: [String] = [
+                    flat("USE", pages), flat("ID", pages), "<fileGrp USE='MASTER'>\(flat("USE", pages))</fileGrp>",
+                    pages.map { "<fileGrp USE='volume \($0[0])'>\(flat("USE", [$0]))</fileGrp>" }.joined(),
+                ]
+                if first != second {
+                    // As in NDNP.
+                    let files: [String] = pages.map { file($0[0], "USE='\(first)'") + file($0[1], "USE='\(second)'") }
+                    layouts.append(files.enumerated().map { "<fileGrp ID='page\($0)'>\($1)</fileGrp>" }.joined())
+                }
+                for layout in layouts {
+                    #expect(try chosen(layout, pages).images == ["3000/1.png", "3000/2.png"], "\(layout)")
+                }
+            }
+        }
+    }
+
+    @Test func `names and then the order of the document decide between about equal sizes`() throws {
+        let page: [String] = ["2000/a.png", "2100/b.png", "2000/c.png"]
+        let plain: String = group("USE='IMG'", [page[0]]) + group("USE='IMG-DESKEW'", [page[1]])
+        #expect(try chosen(plain, [page]) == ([page[0]], ""))
+        #expect(try chosen(plain + group("USE='MASTER'", [page[2]]), [page]) == ([page[2]], ""))
+    }
+
+    @Test func `a group for each page, or a use for each, is one version`() throws {
+        let pages: [String] = (1...50).map { "2000/\($0).png" }
+        let groups: String = pages.map { group("ID='\($0)'", [$0]) }.joined()
+        for layout in [groups, "<fileGrp>\(pages.map { file($0, "USE='\($0)'") }.joined())</fileGrp>"] {
+            #expect(try book(layout, pages.map { [$0] }).samples.count == 3)
+            #expect(try chosen(layout, pages.map { [$0] }) == (pages, ""))
+        }
+    }
+
+    @Test func `an incomplete group is completed from the next, but not from thumbnails`() throws {
+        let pages: [[String]] = [
+            ["3000/1.png", "1500/1.png"], ["3000/gone.png", "1500/2.png"], ["3000/gone3.png", "150/3.png"],
+            ["150/4.png"],
+        ]
+        let groups: [String] = ["150/", "1500/", "3000/"].map { size in
+            group("USE='\(size)'", pages.joined().filter { $0.hasPrefix(size) })
+        }
+        let (images, warnings) = try chosen(groups.joined(), pages)
+        #expect(images == ["3000/1.png", "1500/2.png", "3000/gone3.png", "none"])
+        #expect(warnings.contains("lesser image"))
+    }
+
+    @Test func `an incomplete group is compared on the pages that it has`() throws {
+        let (scans, cropped) = (["3000/1.png", "3000/2.png", "1500/3.png"], ["3000/c1.png", "3000/c2.png"])
+        let pages: [[String]] = [[scans[0], cropped[0]], [scans[1], cropped[1]], [scans[2]]]
+        #expect(try chosen(group("USE='IMG'", scans) + group("USE='CROP'", cropped), pages) == (scans, ""))
+    }
+
+    @Test func `a large cover does not make a group large, and a small image among large ones is reported`() throws {
+        let even: [String] = (1...3).map { "1500/\($0).png" }
+        for (mixed, isTaken) in [(["6000/1", "200/2", "200/3"], false), (["6000/1", "6000/2", "300/3"], true)] {
+            let mixed: [String] = mixed.map { $0 + ".png" }
+            let groups: String = group("USE='MASTER'", mixed) + group("USE='B'", even)
+            let (images, warnings) = try chosen(groups, zip(mixed, even).map { [$0, $1] })
+            #expect(images == (isTaken ? mixed : even))
+            #expect(warnings.contains("1 of 3 sampled") == isTaken)
+        }
+    }
+
+    @Test func `without a structure map a large colour target does not replace the pages`() throws {
+        let pages: [String] = (1...4).map { "1500/\($0).png" }
+        #expect(try chosen(group("USE='A'", ["6000/1.png"]) + group("USE='B'", pages), []).images == pages)
+        let most: [String] = (1...3).map { "3000/\($0).png" }
+        #expect(try chosen(group("USE='A'", most) + group("USE='B'", pages), []).warnings.contains("may be missing"))
+    }
+
+    @Test func `files without a type or an extension count if they turn out to be images`() throws {
+        let groups: String = group("USE='MASTER'", ["text/1"]) + group("USE='B'", ["2000/1"])
+        #expect(try chosen(groups, [["text/1", "2000/1"]]) == (["2000/1"], ""))
+        #expect(throws: SubmissionError.self) { try chosen(group("USE='MASTER'", ["text/1"]), [["text/1"]]) }
+    }
+}
