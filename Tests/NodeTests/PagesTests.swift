@@ -83,6 +83,15 @@ struct PagesTests {
         #expect(whole.output == text)
     }
 
+    @Test(arguments: [2, 6]) func `a retry does not mix the pages of a file that was replaced`(unread: Int) throws {
+        let node = try RunningNode(workers: 1, configuration: "[work]\nmax_attempts = 1\n")
+        let path = try tiff(9, tallPage: unread, in: node.directory)
+        #expect(node.command("submit", path, "--batch", "p").exitCode == 0 && node.command("wait").exitCode == 1)
+        #expect(rename(try pdf(10, in: node.directory), path) == 0)
+        #expect(node.command("retry", "--failed").exitCode == 0 && node.command("wait").exitCode == 1)
+        #expect(node.rows("p").map { $0["pages"] as? Int } == [9, 9, 9])
+    }
+
     @Test func `a page that cannot be read costs that page, and is tried again by the file's name`() throws {
         let node = try RunningNode(workers: 1)
         // In the second part.

@@ -28,10 +28,13 @@ package final class ResolvedSource: Sendable {
     package let way: Way
     package let file: OpenFile
     private let grant: MemoryGrant?
+    /// Of the file at its origin; nil if these bytes do not come from there.
+    private let modifiedNanoseconds: Int64?
     /// Of bytes in memory, which do not change.
     private let knownDigest = Mutex<SourceDigest?>(nil)
 
-    init(_ file: OpenFile, way: Way, grant: MemoryGrant? = nil) {
+    init(_ file: OpenFile, way: Way, grant: MemoryGrant? = nil, modifiedNanoseconds: Int64? = nil) {
+        self.modifiedNanoseconds = way == .local ? file.facts.modifiedNanoseconds : modifiedNanoseconds
         self.file = file
         self.way = way
         self.grant = grant
@@ -54,6 +57,15 @@ package final class ResolvedSource: Sendable {
             if known == nil { known = try? SourceDigest.compute(file, of: source) }
             return known
         }
+    }
+
+    /// Whether the file at a job's path is evidently not the one that was submitted. A first run compares only the size,
+    /// so that a restored batch can read copies of its files.
+    package func hasChanged(for assignment: Assignment) -> Bool {
+        let job: JobSpecification = assignment.specification
+        guard let submitted = job.fingerprint, job.source.isPath, !job.isUpload else { return false }
+        return byteCount != submitted.byteCount
+            || assignment.epoch > 0 && modifiedNanoseconds.map { $0 != submitted.modifiedNanoseconds } == true
     }
 
     /// Of a larger file a job reads only some pages.
@@ -317,7 +329,10 @@ package struct SourceResolver: Sendable {
             case (_, .larger(let byteCount)): expected = byteCount
             case (_, .failed(let failure)): return .failed(failure)
             case (.complete, .file(let file)):
-                return .file(ResolvedSource(file, way: .fetched(from: other), grant: memory))
+                return .file(
+                    ResolvedSource(
+                        file, way: .fetched(from: other), grant: memory,
+                        modifiedNanoseconds: consumer.modifiedNanoseconds))
             case (.complete, .partial(let why)): return .unreachable(why)
             case (.failed(let failure), _): return .failed(failure)
             case (.notHere(let why), _): return .notHere(why)
@@ -412,6 +427,7 @@ private final class MemoryConsumer: SourceConsumer {
     private struct State: ~Copyable {
         var file: MemoryFile?
         var announced: Int64?
+        var modifiedNanoseconds: Int64?
         var verdict: Verdict?
     }
 
@@ -427,10 +443,13 @@ private final class MemoryConsumer: SourceConsumer {
         state = Mutex(State(file: try MemoryFile(onDiskIn: granted > MemoryFile.byteLimit ? overflow : nil)))
     }
 
+    /// As the sender has described the file.
+    var modifiedNanoseconds: Int64? { state.withLock { $0.modifiedNanoseconds } }
+
     func begin(_ description: SourceDescription) -> Bool {
         state.withLock { state in
             guard state.announced == nil else { return false }
-            state.announced = description.byteCount
+            (state.announced, state.modifiedNanoseconds) = (description.byteCount, description.modifiedNanoseconds)
             if let modifiedAt, description.modifiedNanoseconds != modifiedAt {
                 state.verdict = .failed(Failure(.sourceChanged, "it is not the file that was submitted"))
                 return false

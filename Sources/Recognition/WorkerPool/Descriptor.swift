@@ -13,16 +13,20 @@ package final class OpenedSource: Sendable {
     private let owner: (any AnyObject & Sendable)?
     /// The job's result, where it is known without recognition: then nothing is handed to the worker.
     package let answer: StoredResult?
+    /// Whether the file is not the one that was submitted. Then it must not give a part of a split file.
+    let hasChanged: Bool
 
     /// Takes over `descriptor`: a regular file or memory file opened for reading. Its offset is neither used nor moved.
     package init(descriptor: CInt) {
         self.descriptor = descriptor
         owner = nil
         answer = nil
+        hasChanged = false
     }
 
     /// Lends a descriptor that `owner` keeps open as long as it lives.
-    package init(descriptor: CInt, of owner: any AnyObject & Sendable) {
+    package init(descriptor: CInt, of owner: any AnyObject & Sendable, hasChanged: Bool = false) {
+        self.hasChanged = hasChanged
         self.descriptor = descriptor
         self.owner = owner
         answer = nil
@@ -31,6 +35,7 @@ package final class OpenedSource: Sendable {
     /// No image: the job's result is known.
     package init(answer: StoredResult) {
         descriptor = -1
+        hasChanged = false
         owner = nil
         self.answer = answer
     }

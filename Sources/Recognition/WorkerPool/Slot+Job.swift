@@ -14,23 +14,31 @@ extension Slot {
         case neverBegan
     }
 
+    /// The other parts of the file may be of its earlier version, and together they would lack pages or repeat them.
+    private static let changedFile = Failure(
+        .sourceChanged, "the file has changed since it was submitted; submit it again")
+
     func work(
         _ assignment: Assignment, source: Result<OpenedSource, Failure>, on worker: WorkerChild
     ) -> WorkerOutcome {
         let began = MonotonicClock.nanoseconds()
         let descriptor: CInt
+        let hasChanged: Bool
         switch source {
         case .failure(let failure):
             // A stop or an interruption ends the waiting for a source: nothing was tried.
             let isGivenBack = failure.code == .sourceUnreachable && (stopDeadline != nil || isInterrupted)
             finish(assignment, isGivenBack ? .returned : .failed(failure), began: began)
             return .survived
+        case .success(let opened) where opened.hasChanged && assignment.specification.pages != .all:
+            finish(assignment, .failed(Self.changedFile), began: began)
+            return .survived
         case .success(let opened):
             if let answer = opened.answer {
                 finish(assignment, .recognised(answer), began: began)
                 return .survived
             }
-            descriptor = opened.descriptor
+            (descriptor, hasChanged) = (opened.descriptor, opened.hasChanged)
         }
         let request = WorkerRequest(
             key: assignment.key, language: assignment.specification.language, profile: assignment.profile,
@@ -52,7 +60,8 @@ extension Slot {
             return .neverBegan
         }
         let answer = withExtendedLifetime(source) {
-            awaitAnswer(worker, of: assignment, read: request.engine, image: descriptor, clock: clock)
+            awaitAnswer(
+                worker, of: assignment, read: request.engine, image: descriptor, hasChanged: hasChanged, clock: clock)
         }
         switch answer {
         case .answered(let outcome):
@@ -66,6 +75,9 @@ extension Slot {
                 finish(assignment, .failed(failure), began: began)
             }
             return .ended
+        case .refused(let failure):
+            finish(assignment, .failed(failure), began: began)
+            return .ended
         case .givenBack:
             finish(assignment, .returned, began: began)
             return .ended
@@ -76,13 +88,16 @@ extension Slot {
         case answered(WorkOutcome)
         /// At a page, counted from 1; 0 where none is to blame.
         case died(Failure, page: Int)
+        /// Ended by the slot, through no fault of the worker.
+        case refused(Failure)
         /// Cut off by a stop or an interruption.
         case givenBack
     }
 
     /// Returns with the worker idle (`answered`) or buried.
     private func awaitAnswer(
-        _ worker: WorkerChild, of assignment: Assignment, read use: EngineUse, image: CInt, clock: PageClock
+        _ worker: WorkerChild, of assignment: Assignment, read use: EngineUse, image: CInt, hasChanged: Bool,
+        clock: PageClock
     ) -> Answer {
         // Read twice, a job tells of each page twice.
         let lastPage = configuration.limits.pages * (use == .both ? 2 : 1)
@@ -107,6 +122,10 @@ extension Slot {
                 guard assignment.specification.pages == .all, page == 0, pageCount == nil,
                     PageSplit.isSplit(pageCount: Int(count)), count <= configuration.limits.pages
                 else { return .died(nonsense(worker, "\(count) pages where none were expected"), page: 0) }
+                guard !hasChanged else {
+                    _ = bury(worker)
+                    return .refused(Self.changedFile)
+                }
                 pageCount = Int(count)
                 callbacks.onPageCount(index, assignment, Int(count))
             case .frame(.languages(let names)): shared.withLock { $0.statistics.languages = names }

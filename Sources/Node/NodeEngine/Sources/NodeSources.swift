@@ -75,8 +75,11 @@ package struct NodeSources: Sendable {
             if assignment.profile.outputs.contains(.pdfLayer) {
                 resolver.kept.keep(source, for: assignment.specification, key: assignment.key)
             }
+            let hasChanged: Bool = source.hasChanged(for: assignment)
+            let opened = OpenedSource(descriptor: source.descriptor, of: source, hasChanged: hasChanged)
             return switch deduplicator?.answer(assignment) ?? .recognise {
-            case .recognise: .success(OpenedSource(descriptor: source.descriptor, of: source))
+            case .recognise: .success(opened)
+            case .reused where hasChanged: .success(opened)
             case .reused(let result): .success(OpenedSource(answer: result))
             case .givenBack:
                 .failure(Failure(.sourceUnreachable, "the job was released before it started"))
