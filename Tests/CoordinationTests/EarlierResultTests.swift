@@ -99,6 +99,14 @@ import Testing
         }
     }
 
+    @Test func `relabelling back keeps a text that is better than the rerun's`() throws {
+        let cluster = try finished(with: Self.read(90, 90, 90))
+        try relabel(cluster)
+        _ = try end(cluster, with: Self.missing)
+        try relabel(cluster, to: "eng")
+        #expect(try end(cluster, with: Self.read(40, 40, 40)) == ["done eng [90, 90, 90] whole"])
+    }
+
     @Test func `a rerun that is cancelled leaves the job as it was`() throws {
         let cluster = try finished()
         try relabel(cluster)

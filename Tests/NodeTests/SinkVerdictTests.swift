@@ -108,6 +108,20 @@ import Testing
         #expect(node.command("export", "--batch", "b").lines.count == 4)
     }
 
+    @Test func `the change of one file does not make up for the lost change of another`() throws {
+        let first = try finished()
+        let earlier = Set(try site.files(""))
+        try site.add("a", "changed")
+        #expect(first.command(site.submit).exitCode == 0 && wait(first) == 0)
+        first.kill(SIGKILL)
+        for path in Set(try site.files("")).subtracting(earlier) { try FileManager.default.removeItem(atPath: path) }
+        try FileManager.default.removeItem(atPath: site.sources + "/a.pbm")
+        try site.add("b", "changed")
+        let node = try RunningNode()
+        #expect(node.command(site.submit).exitCode == 0 && wait(node) == 2, "\(node.log)")
+        #expect(node.command("batch", "accept", "b", "--yes").exitCode == 0 && wait(node) == 0, "\(node.log)")
+    }
+
     @Test func `the backup of a cluster that resumed a removed batch keeps the text of both`() throws {
         let (first, backup) = (try finished(), site.directory + "/b.backup")
         #expect(first.command("batch", "rm", "b", "--yes").exitCode == 0)

@@ -23,10 +23,12 @@ package struct EarlierResult: Hashable, Sendable {
             version: record.specification.fingerprint?.version, result: result)
     }
 
-    /// Whether `record` is a rerun of the same file that lacks text. The text of a changed file is obsolete.
-    package func isDisplaced(by record: Record) -> Bool {
-        record.lacksText && record.epoch > epoch && !record.part.isBeyondEnd
-            && record.specification.fingerprint?.version == version
+    /// Whether `record` is a rerun of the same file that lacks text.
+    package func isDisplaced(by record: Record) -> Bool { record.lacksText && precedes(record) }
+
+    /// The text of a changed file is obsolete.
+    private func precedes(_ record: Record) -> Bool {
+        record.epoch > epoch && !record.part.isBeyondEnd && record.specification.fingerprint?.version == version
     }
 
     /// Whether the job must return to this result, because its rerun has ended without a result or with a worse one.
@@ -35,11 +37,13 @@ package struct EarlierResult: Hashable, Sendable {
     ///   - rerun: the result of `record`, if it is done.
     ///   - decode: decodes a result, not necessarily with its outputs.
     package func replaces(_ record: Record, rerun: StoredResult?, decode: (StoredResult) -> JobResult?) -> Bool {
-        guard record.outcome != .pending, isDisplaced(by: record) else { return false }
+        guard record.outcome != .pending, precedes(record) else { return false }
         guard let rerun else { return true }
         guard let now = decode(rerun), let then = decode(result) else { return false }
+        // Other bytes may be a repair of unread pages. Otherwise another scan has taken the name, and nobody has submitted it.
+        guard now.sourceSHA256 == then.sourceSHA256 else { return then.readPageCount == then.pages.count }
         guard now.readPageCount == then.readPageCount else { return now.readPageCount < then.readPageCount }
-        // A retry has the options of the first pass, which a second pass may have improved on.
+        // A rerun has the options of the first pass, which a second pass may have improved on.
         return (then.keptLanguage ?? language) == record.specification.language && then.isBetter(than: now)
     }
 
@@ -83,8 +87,9 @@ extension JobResult {
         var lines: [String] = (first.notes.remark ?? "").split(separator: "\n").map(String.init)
             .filter { $0 != relabelFailure }
         if own != rerun.specification.language {
-            let code: Failure.Code? = rerun.reason?.code ?? Failure.Code.ofUnreadPages(in: rerun.damage ?? "").first
-            lines.append("\(PageNotes.notRelabelledMark)\(own): \(code?.name ?? "failed")")
+            let code: Failure.Code =
+                rerun.reason?.code ?? Failure.Code.ofUnreadPages(in: rerun.damage ?? "").first ?? .sourceChanged
+            lines.append("\(PageNotes.notRelabelledMark)\(own): \(code.name)")
         }
         pages[0].notes.remark = lines.isEmpty ? nil : lines.joined(separator: "\n")
     }

@@ -107,8 +107,6 @@ package enum Limits {
     /// Epochs of one version and language of a job (`NextEpoch`). There are 262,144 such blocks: a file may change every
     /// minute for half a year.
     package static let epochBlockSize: UInt32 = 1 << 14
-    /// The first epoch within a block that has the result of a second pass.
-    package static let improvedEpochOffset: UInt32 = 2_048
     /// Pages that a file may have whatever is configured.
     package static let filePageCount = 100_000
     /// Pages of the largest file that is one job; pages of each part of a larger one.

@@ -1,5 +1,5 @@
 // Keeps the result of a job while the job runs again, and returns to it if the rerun fails, is cancelled or reads less
-// (docs/internals/completeness.md#earlier-results). A result that has been delivered is kept by its sink instead.
+// (docs/internals/completeness.md#earlier-results). Of a delivered result it keeps the stub, and the sink the text.
 //
 // Every replica decides alone, in the transaction that ends the rerun. They all derive the same record.
 
@@ -38,14 +38,16 @@ extension Coordinator {
         guard new.epoch > 0 else { return effect }
 
         let kept: EarlierResult? = try ledger.earlierResult(new.key)
-        var earlier: EarlierResult? = kept.flatMap { $0.isDisplaced(by: new) ? $0 : nil }
-        if let loser, loser.isDisplaced(by: new), earlier.map({ $0.epoch < loser.epoch }) ?? true {
-            let isDelivered: Bool =
-                try ledger.batch(new.specification.batch)?.sink != nil
+        var earlier: EarlierResult? = kept
+        if let loser, loser.isDisplaced(by: new), kept.map({ $0.epoch < loser.epoch }) ?? true {
+            // The stub of a result that its sink has lost is worth nothing.
+            let hasSink: Bool = try ledger.batch(new.specification.batch)?.sink != nil
+            let mayBeLost: Bool =
+                hasSink && !NextEpoch.isCommanded(new.epoch, after: loser.epoch)
                 && configuration.makeStub(loser.result) == loser.result
-            earlier = isDelivered ? nil : loser
+            earlier = mayBeLost ? nil : loser
         }
-        let waiting: EarlierResult? = new.outcome == .pending ? earlier : nil
+        let waiting: EarlierResult? = earlier.flatMap { new.outcome == .pending && $0.isDisplaced(by: new) ? $0 : nil }
         if waiting != kept { try ledger.setEarlierResult(waiting, of: new.key) }
         guard let earlier,
             earlier.replaces(new, rerun: try ledger.result(new.key), decode: configuration.decodeSummary)

@@ -16,7 +16,7 @@ package enum NextEpoch {
 
     /// Languages are told apart by a hash.
     private static let languageCount: UInt32 = 1_021
-    private static let firstQuality: UInt32 = Limits.improvedEpochOffset
+    private static let firstQuality: UInt32 = 2_048
     /// The epochs reserved for each quality value. A hash of the language picks one of them.
     private static let epochsPerQuality: UInt32 = 8
 
@@ -24,6 +24,14 @@ package enum NextEpoch {
 
     /// Of a job that has no result: whoever has one meanwhile is right.
     package static func retry(after epoch: UInt32) -> UInt32 { sum(epoch, 1) }
+
+    /// The sink has lost the job's result. It skips an epoch, so that replicas can tell this from a retry.
+    package static func repetition(after epoch: UInt32) -> UInt32 { sum(epoch, 2) }
+
+    /// Whether `retry` or `relabel` may lead from one epoch to another, as opposed to a `repetition`.
+    static func isCommanded(_ epoch: UInt32, after earlier: UInt32) -> Bool {
+        epoch == retry(after: earlier) || block(of: epoch) > earlier
+    }
 
     /// The file has changed since it was submitted.
     package static func changedFile(after epoch: UInt32) -> UInt32 { sum(block(of: epoch), blockSize) }
@@ -45,8 +53,11 @@ package enum NextEpoch {
 
     /// The job returns to the result of an earlier epoch. If that was improved, the new epoch still says so.
     package static func returning(to earlier: UInt32, after epoch: UInt32) -> UInt32 {
-        max(sum(epoch, 1), sum(block(of: epoch), UInt32(SinkInventory.improvement(ofEpoch: earlier))))
+        max(sum(epoch, 1), isImproved(earlier) ? sum(block(of: epoch), earlier % blockSize) : 0)
     }
+
+    /// Whether a done job in this epoch has the result of a second pass.
+    package static func isImproved(_ epoch: UInt32) -> Bool { epoch % blockSize >= firstQuality }
 
     /// Whether a job in this epoch has restarted with another file or language than it first had.
     package static func hasRestarted(_ epoch: UInt32) -> Bool { epoch >= blockSize }

@@ -17,6 +17,7 @@ extension ResultCodec {
     @Sendable package static func keeping(_ earlier: EarlierResult, after rerun: Record) -> StoredResult? {
         guard var result = try? decode(earlier.result.body) else { return nil }
         result.keep(from: earlier.language, after: rerun)
-        return try? encode(result)
+        guard let kept = try? encode(result) else { return nil }
+        return segment(of: earlier.result.body).map { locating(kept, in: $0) } ?? kept
     }
 }

@@ -175,5 +175,6 @@ extension StoredResult {
 
     var hasText: Bool { body.count >= Self.textByteCount }
     var stub: StoredResult { hasText ? StoredResult(digest: digest, body: Array(body[Self.textByteCount...])) : self }
+    var whole: StoredResult { StoredResult(digest: digest, body: digest.bytes + stub.body) }
     var filePageCount: Int? { stub.body.first.map(Int.init) }
 }

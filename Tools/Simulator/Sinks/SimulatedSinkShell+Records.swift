@@ -84,10 +84,9 @@ extension SimulatedSinkShell {
         let entries: [Submission] = lines.map { line in
             var job: JobSpecification = line.latest.specification
             job.batch = id
-            let stub: StoredResult = line.earlier.result.stub
             return SinkReconciler.restoration(
                 of: line, as: (JobRegistry.key(id, job.source, job.pages), job),
-                result: StoredResult(digest: stub.digest, body: stub.digest.bytes + stub.body), keep: { _, _ in nil },
+                result: line.earlier.result.whole, keep: { _, _ in nil },
                 damage: { _, _ in nil })
         }
         admit(entries, then: next)

@@ -132,6 +132,13 @@ struct SimulatedSinkShell {
         case .survey(let reply): survey { answer(reply($0)) }
         case .restoreAbsent(let reply): restoreAbsent(indexed) { answer(reply($0)) }
         case .restoreDisplaced(let reply): restore(indexed.displaced) { answer(reply(())) }
+        case .redeliver(let records, let reply):
+            let kept: [JobKey: StoredResult] = records.filter { $0.epoch > 0 }
+                .reduce(into: [:]) { $0[$1.key] = indexed.result(of: $1) }
+            let entries: [Submission] = SinkReconciler.repetitions(
+                of: records.filter { kept[$0.key] != nil }, kept: kept)
+            guard !entries.isEmpty else { return answer(reply(0)) }
+            admit(entries) { answer(reply(entries.count)) }
         case .compare(let outcomes, let adopts, let reply):
             compare(outcomes, with: indexed, adopts: adopts) { answer(reply($0)) }
         case .improvements(let records, let reply): askPeers { answer(reply(improvements(of: records))) }

@@ -162,8 +162,7 @@ struct SimulatedIndex {
     var totals: SinkTotals {
         SinkTotals(
             counts: counts,
-            epochs: newest.filter { $0.kind != .journalled }.reduce(into: [:]) { $0[$1.record.epoch, default: 0] += 1 },
-            doneCount: newest.count { $0.record.outcome == .done },
+            epochs: epochSum, doneCount: newest.count { $0.record.outcome == .done },
             hasDisplaced: !displaced.isEmpty)
     }
 
@@ -177,10 +176,15 @@ struct SimulatedIndex {
     }
 
     func remains(in earlier: SimulatedIndex, of batch: BatchID) -> SinkRemains {
-        sources.flatMap(jobs).map(\.record.specification).reduce(into: SinkRemains()) { remains, job in
-            remains.add(
-                JobRegistry.key(batch, job.source, job.pages), pages: job.pages, among: earlier.jobs(of: job.source))
+        sources.flatMap(jobs).map(\.record).reduce(into: SinkRemains()) { remains, record in
+            let job: JobSpecification = record.specification
+            remains.add(JobRegistry.key(batch, job.source, job.pages), record, among: earlier.jobs(of: job.source))
         }
+    }
+
+    /// The whole result of a done job, if some line has it.
+    func result(of record: Record) -> StoredResult? {
+        lines[record.specification.source]?.first { $0.record.resultDigest == record.resultDigest }?.stub?.whole
     }
 
     func jobs(of source: SourceReference) -> [SinkEntry] { SinkEntry.states(of: winners[source] ?? []) }

@@ -46,7 +46,7 @@ extension KeyTally {
     /// Whether the keys of this tally are among some others. Among many, they are found only if they are consecutive.
     ///
     /// - Parameter hashes: the checksum of each candidate.
-    package func isFound(among hashes: [UInt64]) -> Bool {
+    func isFound(among hashes: [UInt64]) -> Bool {
         hashes.count <= Self.subsetLimit ? Self.hasSubset(of: hashes, xor: checksum) : Self.hasRun(in: hashes, self)
     }
 

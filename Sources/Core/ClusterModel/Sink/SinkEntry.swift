@@ -110,23 +110,36 @@ package struct SinkRemains: Sendable {
     package private(set) var keys: KeyTally = KeyTally()
     /// How many of those jobs were submitted, without the further parts of their files.
     package private(set) var fileCount: Int = 0
-    /// See `SinkInventory.improvements`.
-    package private(set) var improvements: Int = 0
-    /// The checksums of the other jobs' keys.
-    package private(set) var laterKeys: [UInt64] = []
+    /// The sum of their epochs, including those that the journal would restore.
+    package private(set) var epochs: Int = 0
+    /// The checksums of the other jobs' keys, and of those among them that have run again.
+    private var laterKeys: [UInt64] = []
+    private var repeatedKeys: [UInt64] = []
 
     package init() {}
 
     /// Takes the sink's next job, in the order of sources.
     ///
     /// - Parameter states: those of its source in the inventory's objects.
-    package mutating func add(_ key: JobKey, pages: PageRange, among states: [SinkEntry]) {
-        guard let state = states.first(where: { $0.record.specification.pages == pages }) else {
-            return laterKeys.append(KeyTally(key).checksum)
+    package mutating func add(_ key: JobKey, _ job: Record, among states: [SinkEntry]) {
+        let pages: PageRange = job.specification.pages
+        let own: Record? = states.first { $0.record.specification.pages == pages }?.record
+        // The journal has only the first part of a changed file, which restarts the others.
+        let restart: UInt32 = (states.first?.record.epoch ?? 0) / Limits.epochBlockSize * Limits.epochBlockSize
+        epochs += Int(max(own?.epoch ?? 0, restart))
+        if own == nil {
+            laterKeys.append(KeyTally(key).checksum)
+            if job.epoch > 0 { repeatedKeys.append(KeyTally(key).checksum) }
+        } else {
+            keys += KeyTally(key)
+            if pages == .all { fileCount += 1 }
         }
-        keys += KeyTally(key)
-        improvements += SinkInventory.improvement(ofEpoch: state.record.epoch)
-        if pages == .all { fileCount += 1 }
+    }
+
+    /// Whether the other jobs can be shown to include those that are missing from a tally.
+    package func areCompleted(to whole: KeyTally) -> Bool {
+        let lost = KeyTally(count: whole.count - keys.count, checksum: whole.checksum ^ keys.checksum)
+        return lost.isFound(among: laterKeys) || lost.isFound(among: repeatedKeys)
     }
 }
 

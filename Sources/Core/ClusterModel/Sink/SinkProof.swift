@@ -63,8 +63,6 @@ package struct SinkInventory: SinkFile, Hashable {
     package var reopening: UInt32?
     /// The sum of the epochs of their newest lines, which falls if one is lost and an older one remains. Nil before 0.3.
     package var epochs: Int?
-    /// The part of `epochs` that second passes have added, which no journal entry and no rerun restores. Nil before 0.4.
-    package var improvements: Int?
     /// The `Batch.identity` of the cluster that wrote it; nil before version 0.4.
     package var identity: String?
     /// `KeyTally.checksum`, hexadecimal; nil where a node of an earlier release answered for some jobs.
@@ -82,12 +80,6 @@ package struct SinkInventory: SinkFile, Hashable {
     /// Whether a listing may lack some of the objects that this inventory was made of.
     package func hasLostObjects(_ now: SinkListing) -> Bool {
         listing.map { !$0.hashes.isSubset(of: now.hashes) } ?? (segments != now.untagged)
-    }
-
-    /// What a line adds to `improvements`.
-    package static func improvement(ofEpoch epoch: UInt32) -> Int {
-        let offset: UInt32 = epoch % Limits.epochBlockSize
-        return offset >= Limits.improvedEpochOffset ? Int(offset) : 0
     }
 
     /// The ranks of lines and of summary entries begin with it.

@@ -7,6 +7,7 @@
 // - A sink is proved only by an index, or by an inventory and a listing that are unchanged since an index proved them.
 
 package import ClusterModel
+internal import Coordination
 
 extension SinkLifecycle {
     /// The token of an inventory that is written while a watch keeps the sink open.
@@ -101,9 +102,7 @@ extension SinkLifecycle {
         if let difference = try reconcile(state, label, survey, totals, check, token: token, ask) { return difference }
         if totals.hasDisplaced {
             if check.repairs { try ask(SinkRequest.restoreDisplaced) }
-            return .refuted(
-                "\(location) has text that jobs lost when they ran again; "
-                    + (check.repairs ? "restoring it" : "`node wait` restores it"))
+            return displaced(check)
         }
         if let closed = header.proof.inventory, check != .accept,
             let loss = try inheritedLoss(since: closed, label, listing, totals, state, ask)
@@ -113,7 +112,7 @@ extension SinkLifecycle {
         inventory = SinkInventory(of: state.batch, survey, token: token, measuredAs: nil)
         (inventory.files, inventory.epochs) = (totals.counts.files, totals.epochs)
         (inventory.segments, inventory.listing) = (listing.segments, listing)
-        (inventory.improvements, inventory.identity) = (totals.improvements, state.batch.identity)
+        inventory.identity = state.batch.identity
         if !closes {
             try ask { [inventory] in .remember({ $0.verified = inventory }, $0) }
             guard check.writes, state.isRecorded else { return proved }
@@ -132,6 +131,12 @@ extension SinkLifecycle {
         try ask { .write(inventory, $0) }
         try ask { .remember({ $0.opened = nil }, $0) }
         return proved
+    }
+
+    private func displaced(_ check: SinkCheck) -> Finding {
+        .refuted(
+            "\(location) has text that jobs lost when they ran again; "
+                + (check.repairs ? "restoring it" : "`node wait` restores it"))
     }
 
     private static func unfinished(_ state: SinkBatchState) -> Finding {
@@ -170,6 +175,7 @@ extension SinkLifecycle {
             try ask { .index(label, $0) }
             let lost: [Record] = try ask { .stillLost(differences.lost, $0) }
             guard !lost.isEmpty else { return Self.unfinished(state) }
+            if check.repairs, try ask({ .redeliver(lost, $0) }) > 0 { return displaced(check) }
             let isAll: Bool = differences.lost.count < SinkDifferences.lostLimit
             return try repeatLost(lost, isAll: isAll, state, check, token: token, ask)
         }
@@ -189,7 +195,7 @@ extension SinkLifecycle {
         let kept: [JobKey: StoredResult] = state.hasSecondPasses ? try ask { .improvements(lost, $0) } : [:]
         // A rerun must not replace a loss that restoring the segment would repair with a failure or with worse text.
         let rerun: [Record] = lost.filter { $0.outcome == .done && kept[$0.key] == nil }
-        if check != .accept, rerun.contains(where: { SinkInventory.improvement(ofEpoch: $0.epoch) > 0 }) {
+        if check != .accept, rerun.contains(where: { NextEpoch.isImproved($0.epoch) }) {
             return try unrecoverable(
                 "\(loss), some of them from a second pass that was removed", count: lost.count, state, ask)
         }
@@ -263,6 +269,6 @@ extension SinkInventory {
             submissions: SinkSubmission.listed(survey.submissions))
         reopening = survey.reopening
         (files, segments, epochs, listing) = (measured?.files, measured?.segments, measured?.epochs, measured?.listing)
-        (improvements, identity) = (measured?.improvements, measured?.identity)
+        identity = measured?.identity
     }
 }

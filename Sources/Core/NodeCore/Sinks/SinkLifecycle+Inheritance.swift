@@ -1,5 +1,5 @@
-// Proves that a sink still has what another cluster recorded in its inventory, before that inventory is replaced. A cluster
-// cannot find such a loss by comparing the sink with its own records.
+// Proves that a sink still has what its inventory records, before that inventory is replaced. A new cluster, or one
+// whose disks were rolled back, cannot find such a loss by comparing the sink with its own records.
 //
 // Totals cannot prove it either, because new work makes up for what is lost. The objects that the inventory lists are
 // therefore counted apart from all later ones.
@@ -16,21 +16,18 @@ extension SinkLifecycle {
     ) throws -> (text: String, count: Int)? {
         func shortfall(files: Int, jobs: Int) -> Int { max(0, closed.files.map { $0 - files } ?? closed.jobs - jobs) }
         var lostCount: Int = shortfall(files: totals.counts.files, jobs: totals.counts.jobs)
-        var lacksImprovements: Bool = closed.jobs <= totals.counts.jobs && totals.epochs < closed.epochs ?? 0
+        var lacksLines: Bool = closed.jobs <= totals.counts.jobs && totals.epochs < closed.epochs ?? 0
         // Earlier releases record neither their identity nor their objects.
         let isForeign: Bool = closed.identity.map { $0 != state.batch.identity } ?? (label.resumed == true)
-        if isForeign, closed.hasLostObjects(listing) {
+        if isForeign || closed.listing != nil, closed.hasLostObjects(listing) {
             let remains: SinkRemains = try ask { .remains(of: closed, label, $0) }
-            lostCount = shortfall(files: remains.fileCount, jobs: remains.keys.count)
-            if lostCount > 0, let checksum = closed.checksum.flatMap({ UInt64($0, radix: 16) }),
-                KeyTally(count: closed.jobs - remains.keys.count, checksum: checksum ^ remains.keys.checksum)
-                    .isFound(among: remains.laterKeys)
-            {
-                lostCount = 0
-            }
-            if remains.improvements < closed.improvements ?? 0 { lacksImprovements = true }
+            let isCompleted: Bool? = closed.checksum.flatMap { UInt64($0, radix: 16) }
+                .map { remains.areCompleted(to: KeyTally(count: closed.jobs, checksum: $0)) }
+            lostCount = isCompleted == true ? 0 : shortfall(files: remains.fileCount, jobs: remains.keys.count)
+            // The cluster that wrote such lines has delivered them again by now.
+            if isForeign, remains.epochs < closed.epochs ?? 0 { lacksLines = true }
         }
         if lostCount > 0 { return ("files that it had when it was last complete (\(lostCount))", lostCount) }
-        return lacksImprovements ? ("results that had replaced earlier ones", 1) : nil
+        return lacksLines ? ("results that had replaced earlier ones", 1) : nil
     }
 }

@@ -42,11 +42,11 @@ package enum SinkReconciler {
 
     /// What has lost jobs delivered again, each in a new epoch. A done one must run, unless the cluster still has its text.
     ///
-    /// - Parameter kept: the whole results of those that a second pass has improved, whose own jobs keep them.
-    static func repetitions(of lost: [Record], kept: [JobKey: StoredResult]) -> [Submission] {
+    /// - Parameter kept: the whole results of those that need not run, because a second pass or an earlier line has them.
+    package static func repetitions(of lost: [Record], kept: [JobKey: StoredResult]) -> [Submission] {
         lost.map { record in
             var next: Record = record
-            next.epoch = NextEpoch.retry(after: record.epoch)
+            next.epoch = NextEpoch.repetition(after: record.epoch)
             let result: StoredResult? = kept[record.key]
             return Submission(
                 key: record.key, specification: record.specification, fileEpoch: next.epoch,

@@ -40,6 +40,9 @@ package enum SinkRequest: Sendable {
     case restoreAbsent(SinkReply<Int>)
     /// Admits `SinkReconciler.restoration` for each `DisplacedLine` of the index.
     case restoreDisplaced(SinkReply<Void>)
+    /// Admits `SinkReconciler.repetitions` for those records that have returned to the result of an earlier line, with that
+    /// line's text. Answers with their number.
+    case redeliver([Record], SinkReply<Int>)
     /// Compares the cluster's records with the index; no outcomes stand for all. If `adopts`, it admits the sink's state
     /// of each record for which `SinkReconciler.isBehind` holds. Answers nil if a node cannot send its records.
     case compare([Outcome], adopts: Bool, SinkReply<SinkDifferences?>)
@@ -153,19 +156,15 @@ package struct SinkHeader: Sendable {
 /// What the index of a sink adds up to.
 package struct SinkTotals: Sendable {
     package let counts: SinkCounts
-    /// See `SinkInventory.epochs` and `SinkInventory.improvements`.
+    /// See `SinkInventory.epochs`.
     package let epochs: Int
-    package let improvements: Int
     /// The jobs whose newest state is done.
     package let doneCount: Int
     /// Whether it has a `DisplacedLine`.
     package let hasDisplaced: Bool
 
-    /// - Parameter epochs: how many of the jobs' newest lines have each epoch.
-    package init(counts: SinkCounts, epochs: [UInt32: Int], doneCount: Int, hasDisplaced: Bool) {
-        (self.counts, self.doneCount, self.hasDisplaced) = (counts, doneCount, hasDisplaced)
-        self.epochs = epochs.reduce(0) { $0 + Int($1.key) * $1.value }
-        improvements = epochs.reduce(0) { $0 + SinkInventory.improvement(ofEpoch: $1.key) * $1.value }
+    package init(counts: SinkCounts, epochs: Int, doneCount: Int, hasDisplaced: Bool) {
+        (self.counts, self.epochs, self.doneCount, self.hasDisplaced) = (counts, epochs, doneCount, hasDisplaced)
     }
 }
 

@@ -26,7 +26,7 @@ struct SinkRequestOrder {
             break
         case .agrees, .stillLost, .remains, .compare(_, false, _):
             precondition(hasIndex, "a sink is compared without an index")
-        case .restoreAbsent, .restoreDisplaced, .compare(_, true, _), .admit:
+        case .restoreAbsent, .restoreDisplaced, .redeliver, .compare(_, true, _), .admit:
             precondition(mayChange && hasIndex, "jobs are admitted without an index, or by a dry run")
         case .begin, .inherit: precondition(mayChange && hasHeader, "a sink is changed unread, or by a dry run")
         case .write(let file, _):
@@ -52,7 +52,7 @@ struct SinkRequestOrder {
         case .list: (hasListing, isIndexAfterListing) = (true, false)
         case .index: (hasIndex, isIndexAfterListing) = (true, hasListing)
         case .remember, .makeToken, .begin, .agrees, .stillLost, .restoreAbsent, .compare, .improvements, .haveSources,
-            .admit, .remains, .restoreDisplaced, .inherit, .delegate, .warn:
+            .admit, .remains, .restoreDisplaced, .redeliver, .inherit, .delegate, .warn:
             break
         }
     }

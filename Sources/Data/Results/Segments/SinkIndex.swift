@@ -238,9 +238,10 @@ package final class SinkIndex: Sendable {
         while let last = page.last {
             for found in page {
                 let states: [SinkEntry] = try earlier.jobs(of: found.source)
-                for pages in found.pages {
+                for job in try jobs(of: found.source).map(\.record) {
                     remains.add(
-                        JobKeys.key(batch: batch, source: found.source, pages: pages), pages: pages, among: states)
+                        JobKeys.key(batch: batch, source: found.source, pages: job.specification.pages), job,
+                        among: states)
                 }
             }
             page = try sources(after: last.source, limit: Limits.lookupCount)
@@ -248,14 +249,14 @@ package final class SinkIndex: Sendable {
         return remains
     }
 
-    /// How many of the jobs' newest lines have each epoch other than 0.
-    package func epochs() throws -> [UInt32: Int] {
+    /// See `SinkInventory.epochs`.
+    package func epochSum() throws -> Int {
         try use { database in
             let row = try database.prepare(
                 "SELECT rank FROM jobs WHERE slot = 0 AND file != '' AND rank >= x'00000001'")
-            var counts: [UInt32: Int] = [:]
-            while try row.step() { counts[UInt32(SinkInventory.epoch(ofRank: row.bytes(0))), default: 0] += 1 }
-            return counts
+            var sum: Int = 0
+            while try row.step() { sum += SinkInventory.epoch(ofRank: row.bytes(0)) }
+            return sum
         }
     }
 
@@ -277,13 +278,15 @@ package final class SinkIndex: Sendable {
         }
     }
 
-    /// The segment with the newest line of a job; nil if its newest state is only in the journal.
-    package func segment(of source: SourceReference, pages: PageRange) throws -> String? {
+    /// The segment with a job's result that has a digest, whether in its newest line or in the one that a rerun has displaced.
+    package func segment(of source: SourceReference, pages: PageRange, digest: Bits128) throws -> String? {
         try use { database in
             let (first, last) = Self.columns(of: pages)
+            // The digest follows the epoch and the outcome in a rank.
+            let job: String = "source = ?1 AND first_page = ?2 AND last_page = ?3 AND substr(rank, 6, 16) = ?4"
             let row = try database.query(
-                "SELECT file FROM jobs WHERE source = ? AND first_page = ? AND last_page = ? AND slot = 0 AND file != ''",
-                [source.bytes, first, last])
+                "SELECT file FROM jobs WHERE \(job) AND slot = 0 UNION ALL SELECT file FROM earlier WHERE \(job)",
+                [source.bytes, first, last, digest.bytes])
             defer { row.reset() }
             return try row.step() ? row.text(0) : nil
         }

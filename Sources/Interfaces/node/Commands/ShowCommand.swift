@@ -128,7 +128,9 @@ package struct ShowCommand: AsyncParsableCommand {
                 Output.message("damaged: \(HumanText.printable(damage))")
             }
             for remark in record.result?.pages.compactMap(\.notes.remark) ?? [] {
-                Output.message("remark: \(HumanText.printable(remark))")
+                for line in remark.split(separator: "\n") {
+                    Output.message("remark: \(HumanText.printable(String(line)))")
+                }
             }
             guard record.result?.isWhole != true else { continue }
             let outcome: String =

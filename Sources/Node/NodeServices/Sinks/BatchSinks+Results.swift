@@ -44,9 +44,9 @@ extension BatchSinks {
                 var segments: [String: [Int]] = [:]
                 for number in results.indices where !results[number].isWhole {
                     let name: String? =
-                        if let index {
+                        if let index, let digest = results[number].wholeDigest {
                             try await indexes.queue.run {
-                                try index.segment(of: jobs[number].source, pages: jobs[number].pages)
+                                try index.segment(of: jobs[number].source, pages: jobs[number].pages, digest: digest)
                             }
                         } else {
                             ResultCodec.segment(of: jobs[number].body)
@@ -100,6 +100,19 @@ extension BatchSinks {
                     of: line, as: (JobKeys.key(batch: batch.id, source: job.source, pages: job.pages), job),
                     result: try ResultCodec.encode(result), keep: ResultCodec.keeping, damage: ResultCodec.damage)
             })
+    }
+
+    /// Delivers the text of done jobs again, from the lines that their reruns have displaced.
+    func redeliver(_ records: [Record], of batch: Batch) async throws {
+        let jobs: [Ocr_V1_JobDetail] = try await questions.answered(records.map(\.key), withResult: true)
+            .filter(\.hasResult)
+        var kept: [JobKey: StoredResult] = [:]
+        for (job, result) in zip(jobs, try await wholeResults(of: jobs, in: batch)) {
+            if let key = Bits128(hex: job.line.job).map(JobKey.init) { kept[key] = try ResultCodec.encode(result) }
+        }
+        // A job may have changed meanwhile.
+        let same: [Record] = records.filter { kept[$0.key]?.digest == $0.resultDigest }
+        try await changes.admitAll(SinkReconciler.repetitions(of: same, kept: kept))
     }
 
     /// Has the PDFs that could not be made attempted again, without recognising anything. Returns their number.

@@ -72,7 +72,7 @@ struct SinkShell: ClusterUser {
             return reply(
                 try await query {
                     SinkTotals(
-                        counts: try $0.counts(), epochs: try $0.epochs(), doneCount: try $0.doneCount(),
+                        counts: try $0.counts(), epochs: try $0.epochSum(), doneCount: try $0.doneCount(),
                         hasDisplaced: try !$0.displaced(after: 0, limit: 1).lines.isEmpty)
                 })
         case .agrees(let profile, let language, let hasLabel, let reply):
@@ -96,6 +96,7 @@ struct SinkShell: ClusterUser {
             }
             return reply(count)
         case .restoreDisplaced(let reply): return reply(try await restoreDisplaced())
+        case .redeliver(let records, let reply): return reply(try await redeliver(records))
         case .compare(let outcomes, let adopts, let reply): return reply(try await compare(outcomes, adopts: adopts))
         case .improvements(let records, let reply): return reply(try await sinks.improvements(of: records, in: id))
         case .haveSources(let records, let reply): return reply(try await haveSources(of: records))
@@ -166,6 +167,21 @@ struct SinkShell: ClusterUser {
             position = page.position
             try await sinks.restore(page.lines, of: try await batch())
         }
+    }
+
+    private func redeliver(_ records: [Record]) async throws -> Int {
+        let returned: [Record] = try await query { index in
+            try records.filter { record in
+                let job: JobSpecification = record.specification
+                return try record.epoch > 0
+                    && record.resultDigest.flatMap { try index.segment(of: job.source, pages: job.pages, digest: $0) }
+                        != nil
+            }
+        }
+        for start in stride(from: 0, to: returned.count, by: Self.displacedCount) {
+            try await sinks.redeliver(Array(returned[start...].prefix(Self.displacedCount)), of: try await batch())
+        }
+        return returned.count
     }
 
     // MARK: Sources
