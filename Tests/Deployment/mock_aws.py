@@ -119,6 +119,7 @@ class MockAWS:
         self.urls = PresignedURLs(cleanup)
         self.signals = self.urls.received["signal"]
         self.parameters: dict[str, Any] = {}
+        self.clients: dict[str, Any] = {}
         # The custom resources and wait conditions, in the order of their creation.
         self.pending: list[str] = []
         self.created: list[str] = []
@@ -142,6 +143,8 @@ class MockAWS:
             FakeAutoScalingGroup, replace_autoscaling_group_instances=launch_within_quota, update=update_sizes))
         cleanup.enter_context(
             mock.patch.object(ActionAuthenticatorMixin, "_authenticate_and_authorize_action", authorize))
+        # Loading moto's catalogue of images would take most of the time of a deployment, and of the reset after it.
+        cleanup.enter_context(mock.patch.dict(os.environ, MOTO_EC2_LOAD_DEFAULT_AMIS="false"))
         logging.getLogger("werkzeug").setLevel(logging.ERROR)
         server = ThreadedMotoServer("127.0.0.1", port=0, verbose=False)
         server.start()
@@ -155,15 +158,15 @@ class MockAWS:
             "AWS_ENDPOINT_URL": self.url, "AWS_REGION": REGION, "AWS_EC2_METADATA_DISABLED": "true",
             "AWS_ACCESS_KEY_ID": INSTANCE_KEY, "AWS_SECRET_ACCESS_KEY": "testing", "AWS_CONFIG_FILE": os.devnull,
             "AWS_SHARED_CREDENTIALS_FILE": os.devnull, "NODE_CLOUD_PROVIDER": "none",
-            # Loading moto's catalogue of images would take most of the time of a deployment.
-            "MOTO_EC2_LOAD_DEFAULT_AMIS": "false",
         }
         cleanup.enter_context(mock.patch.dict(os.environ, self.environment, clear=True))
 
     def client(self, service: str) -> Any:
         """An administrator's client."""
-        return boto3.client(
-            service, REGION, endpoint_url=self.url, aws_access_key_id="testing", aws_secret_access_key="testing")
+        if service not in self.clients:
+            self.clients[service] = boto3.client(
+                service, REGION, endpoint_url=self.url, aws_access_key_id="testing", aws_secret_access_key="testing")
+        return self.clients[service]
 
     def authorize(self, request: Any, resource: str) -> None:
         credential = request.headers.get("Authorization", "").partition("Credential=")[2].split("/")
