@@ -3,9 +3,11 @@
 Runs with the Python of .build/moto. NODE_UNDER_TEST names the binary; the default is the debug build.
 """
 
+import functools
 import json
 import os
 import re
+import shlex
 import signal
 import socket
 import subprocess
@@ -43,10 +45,22 @@ TIMEOUT_SECONDS = 300
 POLL_SECONDS = 0.5
 # Stands for the minute between two passes of the boot script's main loop. Each pass starts the AWS CLI.
 LOOP_SECONDS = 4
-# Each attempt may start the AWS CLI, which takes a second.
+# Each attempt may start the AWS CLI.
 TWO_ATTEMPTS = {"in 1 2 3 4 5 6 7 8 9;": "in 1;"}
 # Ends the boot script from a stub that it has called.
 END_SCRIPT = 'kill "$PPID"'
+
+
+@functools.cache
+def aws_command() -> str:
+    """The shell command of the real AWS CLI. Its server ends with this module's tests."""
+    cleanup = unittest.enterModuleContext(ExitStack())
+    folder = cleanup.enter_context(tempfile.TemporaryDirectory())
+    words = [str(Path(__file__).with_name("warm_aws.py")), f"{folder}/aws"]
+    server = cleanup.enter_context(
+        subprocess.Popen([sys.executable, *words], stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+    assert server.stdout and server.stdout.readline(), "the AWS CLI cannot be loaded"
+    return shlex.join([sys.executable, "-IS", *words])
 
 
 def accepts(parameter: str, value: str) -> bool:
@@ -82,7 +96,7 @@ class Instance:
             "apt-get": f'echo "apt-get $*"; case "$*" in *.deb*) {install} ;; esac' if apt_works
             else "echo E: no network; exit 100",
             # Like a snap, which needs privileges that the node's service lacks.
-            "aws": f'[ -z "$IN_NODE_SERVICE" ] && exec "{TOOLS}/aws" "$@"',
+            "aws": f'[ -z "$IN_NODE_SERVICE" ] && exec {aws_command()} "$@"',
             "python3": f'exec "{sys.executable}" "$@"', "journalctl": f"cat {root}/log", "useradd": "", "chown": "",
             "systemctl": "",
             # Retries and polls are fast, and the timer for slow submissions never fires.
@@ -250,7 +264,7 @@ class StackTests(unittest.TestCase):
         """The node's commands in one pass of the main loop. Only the node and `sleep` are stubs."""
         instance.write("var/lib/ocr-fleet.installed", "")
         calls = instance.calls(
-            TWO_ATTEMPTS, ocr_node=node, aws=f'exec "{TOOLS}/aws" "$@"',
+            TWO_ATTEMPTS, ocr_node=node, aws=f'exec {aws_command()} "$@"',
             sleep=sleep or f'case "$1" in 600) exit 1 ;; 60) {END_SCRIPT} ;; esac')
         return [call.split()[1] for call in calls if call.startswith("ocr-node ") and call != "ocr-node status"]
 

@@ -1,11 +1,12 @@
 // A real implementation of the S3 API on loopback: moto's server (scripts/install-packages.sh test-system), filled by the `aws`
-// command as an operator fills it, or by plain requests where it matters only what is there: the command needs a second for
-// each. Nothing here asks any other host.
+// command as an operator fills it, or by plain requests where it matters only what is there, because they are faster.
+// Nothing here asks any other host.
 
 import ClusterModel
 import Foundation
 import Glibc
 import NodeObservation
+import TestHarness
 import Testing
 
 final class MotoServer {
@@ -82,7 +83,24 @@ final class MotoServer {
 
     /// Runs the `aws` command; throws what it printed when it fails.
     @discardableResult
-    func aws(_ words: String...) throws -> String { try run("aws", words) }
+    func aws(_ words: String...) throws -> String { try run("python", ["-IS"] + Self.warmCLI.get().words + words) }
+
+    /// The loaded `aws` command, shared by all servers. It ends when this process closes `lifeline`, by exiting.
+    private static let warmCLI: Result<(words: [String], lifeline: Pipe), any Error> = Result {
+        let words: [String] = [
+            TestPaths.repository + "/Tests/Deployment/warm_aws.py", NSTemporaryDirectory() + "aws-\(UUID())",
+        ]
+        let (server, lifeline, output) = (Process(), Pipe(), Pipe())
+        _ = fcntl(lifeline.fileHandleForWriting.fileDescriptor, F_SETFD, FD_CLOEXEC)
+        server.executableURL = URL(filePath: try #require(find("python")))
+        server.arguments = words
+        server.environment = TestEnvironment.inherited.merging(["AWS_EC2_METADATA_DISABLED": "true"]) { $1 }
+        (server.standardInput, server.standardOutput, server.standardError) = (lifeline, output, output)
+        try server.run()
+        let greeting = String(decoding: output.fileHandleForReading.availableData, as: UTF8.self)
+        try #require(greeting.hasPrefix("ready"), "the AWS CLI cannot be loaded: \(greeting)")
+        return (words, lifeline)
+    }
 
     @discardableResult
     private func run(_ program: String, _ words: [String]) throws -> String {
@@ -94,8 +112,7 @@ final class MotoServer {
         _ = FileManager.default.createFile(atPath: name, contents: nil)
         command.standardOutput = FileHandle(forWritingAtPath: name)
         command.standardError = FileHandle(forWritingAtPath: name)
-        try command.run()
-        command.waitUntilExit()
+        try command.runUntilExit()
         let output = String(decoding: FileManager.default.contents(atPath: name) ?? Data(), as: UTF8.self)
         guard command.terminationStatus == 0 else {
             throw TimedOut(description: "\(program) \(words.joined(separator: " ")): \(output)")
