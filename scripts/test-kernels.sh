@@ -2,6 +2,8 @@
 # Compiles the kernels of the networks (Sources/Recognition/CFastEngine/kernel*) with each compiler that is here, and compares
 # them with plain code: for this processor, and for 64-bit ARM with and without dot products where a cross compiler
 # and QEMU are installed. Takes about half a minute, needs no package, and says what it left out.
+#
+#     scripts/test-kernels.sh [NETWORK_COUNT]
 set -euo pipefail
 cd "$(dirname "$0")/.."
 PATH="$PATH:/opt/swift/usr/bin"
@@ -27,7 +29,7 @@ found=no
 for compiler in clang++ g++; do
     command -v "$compiler" >/dev/null || continue
     found=yes
-    if compile "$compiler"; then run "$compiler" "$build/test"; else status=1; fi
+    if compile "$compiler"; then run "$compiler" "$build/test" "$@"; else status=1; fi
 done
 if [ "$found" = no ]; then echo "skipped: neither clang++ nor g++ is here"; fi
 
@@ -37,7 +39,7 @@ if [ "$(uname -m)" != aarch64 ]; then
         echo "skipped: 64-bit ARM (apt-get install g++-aarch64-linux-gnu qemu-user-static)"
     elif compile aarch64-linux-gnu-g++ -static; then
         for processor in max cortex-a72; do
-            run "64-bit ARM, $processor" "$emulator" -cpu "$processor" "$build/test"
+            run "64-bit ARM, $processor" "$emulator" -cpu "$processor" "$build/test" "$@"
         done
     else
         status=1

@@ -25,7 +25,8 @@ import Testing
     @Test func `the benchmark harness`() throws { try ExternalSuite.unittest("python3", in: "Benchmarks/tests") }
 
     @Test(.computes) func `the kernels with each compiler, and on arm64`() throws {
-        try ExternalSuite.run("scripts/test-kernels.sh")
+        // The shapes of the networks repeat after 30.
+        try ExternalSuite.run("scripts/test-kernels.sh", Tier.isLong ? "200" : "30")
     }
 
     @Test func `the model of a fleet`() throws { try ExternalSuite.unittest(APIModules.python, in: "Tests/Fleet") }

@@ -10,6 +10,7 @@
 #include <cstdio>
 #include <cstring>
 #include <random>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -312,7 +313,7 @@ bool normalises_exactly(const Kernel &kernel, unsigned seed) {
 
 }  // namespace
 
-int main() {
+int main(int count, char **arguments) {
     const Kernel reference = plain::kernel("plain code");
     std::vector<Kernel> others;
     for (const Kernel *kernel : kernels()) others.push_back(*kernel);
@@ -321,7 +322,7 @@ int main() {
     if (__builtin_cpu_supports("avx512bw") && __builtin_cpu_supports("avx512dq") && __builtin_cpu_supports("avx512vl"))
         others.push_back(emulated_avx512_vnni::kernel("AVX-512 VNNI, its instruction written out"));
 #endif
-    constexpr unsigned networks = 200;
+    const unsigned networks = count > 1 ? std::stoul(arguments[1]) : 200;
     bool is_equal = true;
     for (const Kernel &kernel : others) {
         unsigned different = 0;
