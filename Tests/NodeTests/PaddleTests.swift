@@ -11,7 +11,8 @@ struct PaddleTests {
     @Test func `is installed, reads a page, and betters a batch, and its text passes a server with faults`()
         async throws
     {
-        let node = try RunningNode()
+        // Most of what pip would compile is never imported.
+        let node = try RunningNode(environment: ["PIP_NO_COMPILE": "false"])
         let installed = node.command("readers", "install", "paddle")
         try #require(installed.exitCode == 0, "\(installed.errors)")
         let image = TestPaths.repository + "/Tests/Fixtures/formats/eng_harbour_small.png"
