@@ -23,5 +23,6 @@ if [ -z "${TMPDIR-}${OCR_LONG-}" ] && findmnt -bno AVAIL,OPTIONS /dev/shm | awk 
 fi
 
 .build/quick/debug/ocr-clusterPackageTests.xctest --testing-library swift-testing ${filter:+--filter "$filter"} 2>&1 </dev/null |
-    sed -u 's/\x1b\[[0-9;]*m//g' | tee "$log" | sed -unE 's/^(took [0-9]{2,} s: .*)\/[^/]*$/\1/p; /^✘ Test .* failed /p'
+    stdbuf -oL sed 's/\x1b\[[0-9;]*m//g' | tee "$log" |
+    stdbuf -oL sed -nE 's/^(took [0-9]{2,} s: .*)\/[^/]*$/\1/p; /^✘ Test .* failed /p'
 scripts/summarise-tests.sh "$log" "${PIPESTATUS[0]}"

@@ -38,6 +38,7 @@ package enum Lane: CaseIterable, SuiteTrait, TestTrait, TestScoping {
         for test: Test, testCase: Test.Case?, performing function: @Sendable () async throws -> Void
     ) async throws {
         guard !Self.isAdmitted.get() else { return try await function() }
+        ThrowBacktraces.disable()
         let name = String(describing: test.id)
         await withCheckedContinuation { ticket in
             for next in Self.admission.withLock({ $0.enter(self, name: name, ticket: ticket) }) { next.resume() }
