@@ -4,7 +4,7 @@ import OCR
 import TestHarness
 import Testing
 
-/// Pages with ground truth. All of them with OCR_LONG=1, else those that take little time.
+/// Pages with ground truth. All of them with OCR_LONG=1, else ten real ones that take little time.
 @Suite("The corpus", .serialized, .computes)
 struct CorpusTests {
     private struct Page {
@@ -16,11 +16,11 @@ struct CorpusTests {
 
     private static func pages(of corpus: URL) throws -> [Page] {
         let installed = ModelDirectory.installed(in: try #require(Samples.tessdata))
-        return try Samples.manifest(corpus).compactMap { row in
+        let rows = try Samples.manifest(corpus).sorted { Samples.cpuSeconds($0) < Samples.cpuSeconds($1) }
+        let pages: [Page] = try rows.compactMap { row in
             let language = try #require(row["language"])
             let path = try #require(row["path"])
             guard Set(language.split(separator: "+").map(String.init)).isSubset(of: installed) else { return nil }
-            guard Tier.isLong || Samples.cpuSeconds(row) <= 0.3 else { return nil }
             var truth: (String, Double)?
             let rate = Double(row["maximum_cer"] ?? row["cer_tesseract_5_3"] ?? "")
             if let name = row["truth"], !name.isEmpty, let rate {
@@ -28,6 +28,7 @@ struct CorpusTests {
             }
             return Page(path: corpus.appendingPathComponent(path).path, language: language, truth: truth)
         }
+        return Tier.isLong || corpus == Samples.corpus ? pages : Array(pages.prefix(10))
     }
 
     @Test("is judged by a distance that counts insertions, deletions and substitutions up to its limit")
@@ -86,7 +87,8 @@ struct HostileFileTests {
     /// NodeTests runs the real files in every `make test`.
     @Test("each end as they should", arguments: Tier.isLong ? Samples.hostileCorpora : [Samples.hostile])
     func all(directory: URL) throws {
-        let recogniser = Recogniser(tessdata: try #require(Samples.tessdata))
+        let pooled = try PooledRecogniser()
+        let recogniser: Recogniser = pooled.recogniser
         let good = try Samples.fixture("eng_simple.gif")
         let expected = try recognise(recogniser, good).get()
         for row in try Samples.manifest(directory) {
@@ -118,7 +120,8 @@ struct HostileFileTests {
     @Test("never give the text of another file, nor pass for an empty page")
     func codes() throws {
         let directory = Samples.hostile
-        let recogniser = Recogniser(tessdata: try #require(Samples.tessdata))
+        let pooled = try PooledRecogniser()
+        let recogniser: Recogniser = pooled.recogniser
         func result(_ name: String) throws -> Result<Recognition, Failure> {
             recognise(recogniser, try Data(contentsOf: directory.appendingPathComponent("files/" + name)))
         }
@@ -138,7 +141,8 @@ struct HostileFileTests {
     @Test("that take too long stop at the deadline")
     func slow() throws {
         let directory = Samples.hostile
-        let recogniser = Recogniser(tessdata: try #require(Samples.tessdata))
+        let pooled = try PooledRecogniser()
+        let recogniser: Recogniser = pooled.recogniser
         let image = try Data(
             contentsOf: directory.appendingPathComponent("files/slow-144-megapixels.tif"))
         #expect(code(recognise(recogniser, image)) == .tooManyPixels)

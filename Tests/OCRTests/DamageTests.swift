@@ -207,9 +207,10 @@ struct UnusualImageTests {
 
 @Suite("A page without a word", .serialized, .computes)
 struct WordlessPageTests {
-    private let recogniser: Recogniser
+    private let pooled: PooledRecogniser
+    private var recogniser: Recogniser { pooled.recogniser }
 
-    init() throws { recogniser = Recogniser(tessdata: try #require(Samples.tessdata, "no Tesseract models installed")) }
+    init() throws { pooled = try PooledRecogniser() }
 
     @Test("is empty only if nothing is on it")
     func ink() throws {

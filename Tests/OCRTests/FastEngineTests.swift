@@ -52,20 +52,24 @@ import Testing
         }
     }
 
+    /// The quickest page of each language, and then the next ones.
+    private static func sample(of corpus: URL) throws -> [(path: String, language: String)] {
+        var wanted: [(path: String, language: String)] = []
+        var rest: [(path: String, language: String)] = []
+        for page in try pages(of: corpus).sorted(by: { ($0.cpuSeconds, $0.path) < ($1.cpuSeconds, $1.path) }) {
+            // The generated corpus has the languages of the slower pages, too.
+            guard Tier.isLong || page.cpuSeconds <= 0.3 else { continue }
+            let isNew = !wanted.contains { $0.language == page.language }
+            if isNew { wanted.append((page.path, page.language)) } else { rest.append((page.path, page.language)) }
+        }
+        return wanted + rest.prefix(max(0, 10 - wanted.count))
+    }
+
     @Test(
         "gives the same text, TSV, hOCR, ALTO, words and confidences as the library, in every language of the corpus",
         arguments: Samples.corpora)
     func languages(corpus: URL) throws {
-        // The quickest page of each language, and then the next ones.
-        var wanted: [(path: String, language: String)] = []
-        var rest: [(path: String, language: String)] = []
-        for page in try Self.pages(of: corpus).sorted(by: { ($0.cpuSeconds, $0.path) < ($1.cpuSeconds, $1.path) }) {
-            // The generated corpus has the languages of the slower pages, too.
-            guard Tier.isLong || page.cpuSeconds <= 0.6 else { continue }
-            let isNew = !wanted.contains { $0.language == page.language }
-            if isNew { wanted.append((page.path, page.language)) } else { rest.append((page.path, page.language)) }
-        }
-        wanted += rest.prefix(max(0, 10 - wanted.count))
+        let wanted = try Self.sample(of: corpus)
         let found = try Self.compare(wanted)
         #expect(found.engine == "fast")
         #expect(found.pages >= wanted.count)
@@ -73,11 +77,14 @@ import Testing
     }
 
     @Test(
-        "gives the same bytes for the whole corpus", .systemTier,
+        "gives the same bytes for the rest of the corpus", .systemTier,
         arguments: Tier.isLong ? Samples.corpora : [Samples.corpus])
     func whole(corpus: URL) throws {
-        let found = try Self.compare(try Self.pages(of: corpus).map { ($0.path, $0.language) })
+        let compared: Set<String> = Tier.isLong ? [] : Set(try Self.sample(of: corpus).map(\.path))
+        let rest = try Self.pages(of: corpus).filter { !compared.contains($0.path) }
+        let found = try Self.compare(rest.map { ($0.path, $0.language) })
         #expect(found.engine == "fast")
+        #expect(found.pages >= max(1, rest.count))
         #expect(found.different == 0)
     }
 
@@ -105,6 +112,18 @@ import Testing
         #expect(status == 0)
     }
 
+    /// What `engine-faults` prints: the engine's state, and its result.
+    private static func lines(_ fault: String) throws -> (first: String, rest: String) {
+        let image = Samples.root.appendingPathComponent("Samples/eng_letter.png").path
+        let (status, output) = try run("engine-faults", [fault, try #require(Samples.tessdata), "eng", image])
+        try #require(status == 0)
+        let text = String(decoding: output, as: UTF8.self)
+        let end = try #require(text.firstIndex(of: "\n"))
+        return (String(text[..<end]), String(text[end...]))
+    }
+
+    private static let faultless: Result<(first: String, rest: String), any Error> = Result { try lines("none") }
+
     @Test(
         "leaves a library that is not as expected to itself, says why, and the text is right",
         arguments: [
@@ -113,16 +132,7 @@ import Testing
             ("member", "fast, networks by the library"), ("result", "results differ from the library's"),
         ])
     func faults(fault: String, reason: String) throws {
-        let image = Samples.root.appendingPathComponent("Samples/eng_letter.png").path
-        let tessdata = try #require(Samples.tessdata)
-        func lines(_ fault: String) throws -> (first: String, rest: String) {
-            let (status, output) = try Self.run("engine-faults", [fault, tessdata, "eng", image])
-            try #require(status == 0)
-            let text = String(decoding: output, as: UTF8.self)
-            let end = try #require(text.firstIndex(of: "\n"))
-            return (String(text[..<end]), String(text[end...]))
-        }
-        let (well, faulty) = (try lines("none"), try lines(fault))
+        let (well, faulty) = (try Self.faultless.get(), try Self.lines(fault))
         #expect(well.first == "fast")
         #expect(faulty.first == reason)
         #expect(faulty.rest == well.rest)

@@ -8,9 +8,10 @@ import Testing
 /// What a profile asks for besides the text says the same as the text.
 @Suite("Outputs", .serialized, .computes)
 struct OutputTests {
-    let recogniser: Recogniser
+    private let pooled: PooledRecogniser
+    private var recogniser: Recogniser { pooled.recogniser }
 
-    init() throws { recogniser = Recogniser(tessdata: try #require(Samples.tessdata, "no Tesseract models installed")) }
+    init() throws { pooled = try PooledRecogniser() }
 
     private static let all = Profile(outputs: Profile.Output.allCases)
 
@@ -24,11 +25,11 @@ struct OutputTests {
         ]
         scans += ["ara", "heb", "jpn"].map { ("\(Samples.corpus.path)/images/\($0)_library.png", $0) }
         if let corpus = Samples.realCorpus?.appendingPathComponent("images").path {
-            scans += [("\(corpus)/eng_tyger.jpg", "eng"), ("\(corpus)/heb_typo_scan.jpg", "heb")]
+            scans += [("\(corpus)/heb_typo_scan.jpg", "heb")]
             if Tier.isLong {
                 scans += [
                     ("\(corpus)/deu_bebel_multipage_g4.tif", "deu"), ("\(corpus)/ara_arabic_1bit.png", "ara"),
-                    ("\(corpus)/lat_cat_035.jpg", "lat"),
+                    ("\(corpus)/lat_cat_035.jpg", "lat"), ("\(corpus)/eng_tyger.jpg", "eng"),
                 ]
             }
         }

@@ -37,7 +37,8 @@ enum Tool {
 struct OutputToolTests {
     /// One kind of output of a scan, with what stands around it in a file.
     private func file(_ kind: Profile.Output, _ index: Int, _ body: (String, Recognition) throws -> Void) throws {
-        let recogniser = Recogniser(tessdata: try #require(Samples.tessdata))
+        let pooled = try PooledRecogniser()
+        let recogniser: Recogniser = pooled.recogniser
         let recognition = try OutputTests.recognition(of: index, by: recogniser)
         let bytes = try #require(recognition.outputs.first { $0.kind == kind }).bytes
         let reader = OutputReader([kind: String(decoding: bytes, as: UTF8.self)])

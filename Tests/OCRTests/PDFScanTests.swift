@@ -51,7 +51,8 @@ struct PDFScanTests {
 
     @Test("is recognised as the image is, also under a layer of text that nobody sees")
     func text() throws {
-        let recogniser = Recogniser(tessdata: try #require(Samples.tessdata, "no Tesseract models installed"))
+        let pooled = try PooledRecogniser()
+        let recogniser: Recogniser = pooled.recogniser
         let image = try Self.scan()
         let file = PDFBuilder.scan(
             image, Self.jpeg, mediaBox: "0 0 360 230.4", above: "BT 3 Tr /F1 12 Tf 20 20 Td (old text) Tj ET")
@@ -177,7 +178,8 @@ struct PDFScanTests {
             "eng_report_g4.tif", "eng_harbour.jpg",
         ])
     func ours(name: String) throws {
-        let recogniser = Recogniser(tessdata: try #require(Samples.tessdata, "no Tesseract models installed"))
+        let pooled = try PooledRecogniser()
+        let recogniser: Recogniser = pooled.recogniser
         let image = try Samples.fixture(name)
         let result = try recognise(recogniser, image, profile: Profile(outputs: [.text, .pdf])).get()
         let file = Data(try #require(result.outputs.first).bytes)
@@ -190,7 +192,8 @@ struct PDFScanTests {
 
     @Test("of unknown resolution, or of other greys than usual, is written as a sheet of paper")
     func sheets() throws {
-        let recogniser = Recogniser(tessdata: try #require(Samples.tessdata, "no Tesseract models installed"))
+        let pooled = try PooledRecogniser()
+        let recogniser: Recogniser = pooled.recogniser
         func size(_ bytes: Data) throws -> (width: Double, corner: UInt32) {
             let result = try recognise(recogniser, bytes, profile: Profile(outputs: [.text, .pdf])).get()
             let file = try #require(result.outputs.first).bytes

@@ -8,9 +8,10 @@ import Testing
 
 @Suite("A PDF", .computes)
 struct PDFTests {
-    private let recogniser: Recogniser
+    private let pooled: PooledRecogniser
+    private var recogniser: Recogniser { pooled.recogniser }
 
-    init() throws { recogniser = Recogniser(tessdata: try #require(Samples.tessdata, "no Tesseract models installed")) }
+    init() throws { pooled = try PooledRecogniser() }
 
     private static func pages(
         _ file: [UInt8], _ range: PageRange = .all, resolution: Int = 300,

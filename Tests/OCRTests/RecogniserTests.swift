@@ -7,9 +7,10 @@ import Testing
 
 @Suite("A recogniser", .serialized, .computes)
 struct RecogniserTests {
-    let recogniser: Recogniser
+    private let pooled: PooledRecogniser
+    private var recogniser: Recogniser { pooled.recogniser }
 
-    init() throws { recogniser = Recogniser(tessdata: try #require(Samples.tessdata, "no Tesseract models installed")) }
+    init() throws { pooled = try PooledRecogniser() }
 
     @Test("gives text, confidence, words and what made them")
     func everything() throws {
@@ -167,7 +168,8 @@ struct RecogniserTests {
     }
 }
 
-@Suite("A process that runs out of memory", .computes)
+// These run last: after the first exit test, a thread of Swift Testing spins whenever another test's child awaits reaping.
+@Suite("A process that runs out of memory", .runsAlone)
 struct OutOfMemoryTests {
     /// Lets the address space grow by at most this much from now on.
     static func limitGrowth(to byteCount: UInt) {

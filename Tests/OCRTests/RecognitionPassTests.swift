@@ -9,10 +9,11 @@ import Testing
 /// Further recognition passes over a page, as selected by `Profile.quality` and `Profile.shrinks`.
 @Suite("A page that may get further recognition passes", .serialized, .computes)
 struct RecognitionPassTests {
-    let recogniser: Recogniser
+    private let pooled: PooledRecogniser
+    private var recogniser: Recogniser { pooled.recogniser }
 
     init() throws {
-        recogniser = Recogniser(tessdata: try #require(Samples.tessdata, "no Tesseract models installed"))
+        pooled = try PooledRecogniser()
         try #require(ModelDirectory.hasOrientationModel(in: recogniser.tessdata), "install tesseract-ocr-osd")
     }
 

@@ -59,11 +59,10 @@ struct RotatedCorpusTests {
         }
     }
 
-    private let recogniser: Recogniser
+    private let pooled: PooledRecogniser
+    private var recogniser: Recogniser { pooled.recogniser }
 
-    init() throws {
-        recogniser = Recogniser(tessdata: try #require(Samples.tessdata, "no Tesseract models installed"))
-    }
+    init() throws { pooled = try PooledRecogniser() }
 
     private func errors(
         in image: Data, of page: Page, language: String? = nil, rotatesPages: Bool = false

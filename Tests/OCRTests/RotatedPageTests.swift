@@ -8,10 +8,11 @@ import Testing
 /// Detection of a page's orientation, skew and language before it is recognised.
 @Suite("A rotated or skewed page", .serialized, .computes)
 struct RotatedPageTests {
-    let recogniser: Recogniser
+    private let pooled: PooledRecogniser
+    private var recogniser: Recogniser { pooled.recogniser }
 
     init() throws {
-        recogniser = Recogniser(tessdata: try #require(Samples.tessdata, "no Tesseract models installed"))
+        pooled = try PooledRecogniser()
         try #require(ModelDirectory.hasOrientationModel(in: recogniser.tessdata), "install tesseract-ocr-osd")
     }
 

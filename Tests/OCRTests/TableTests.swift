@@ -9,11 +9,10 @@ import Testing
 @Suite("Tables", .serialized, .computes)
 struct TableTests {
     static let names = ["plain", "leaders", "grid", "ruled_leaders", "list"]
-    let recogniser: Recogniser
+    private let pooled: PooledRecogniser
+    private var recogniser: Recogniser { pooled.recogniser }
 
-    init() throws {
-        recogniser = Recogniser(tessdata: try #require(Samples.tessdata, "no Tesseract models installed"))
-    }
+    init() throws { pooled = try PooledRecogniser() }
 
     private static func file(_ name: String) throws -> Data {
         try Data(contentsOf: Samples.root.appendingPathComponent("Tests/Fixtures/tables/\(name)"))
