@@ -107,8 +107,15 @@ struct TransferTests {
         #expect(server.requests.first?.headers["authorization"] == nil)
     }
 
-    @Test("that breaks off is resumed where it was, with the same ETag, listed or not", arguments: [true, false])
-    func resumes(isListed: Bool) async throws {
+    @Test("that breaks off is resumed where it was, with the same ETag, listed or not")
+    func resumes() async throws {
+        // Together, because each waits for three stalls.
+        async let listed: Void = resume(isListed: true)
+        try await resume(isListed: false)
+        try await listed
+    }
+
+    private func resume(isListed: Bool) async throws {
         let server = try ScriptedServer { [bytes] request, number in
             Store.part(request, of: bytes, ending: number < 4 ? .stall(after: 70_000) : .whole)
         }

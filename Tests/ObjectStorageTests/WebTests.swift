@@ -151,16 +151,21 @@ struct WebTests {
         #expect(try await Store.read(stores(options), server.address + "/a") == bytes)
         #expect(server.requests.count == 2 && (1...30_000).contains(server.requests[1].offset))
         #expect(server.requests.last?.headers["if-range"] == "\"1\"")
-        for headers in [[], [("ETag", "W/\"1\""), ("Accept-Ranges", "bytes")], [("ETag", "\"1\"")]] {
-            let other = try ScriptedServer { [bytes] _, _ in
-                .init(200, headers, body: bytes, ending: .stall(after: 500))
+        // Together, because each waits for a stall.
+        try await withThrowingDiscardingTaskGroup { group in
+            for headers in [[], [("ETag", "W/\"1\""), ("Accept-Ranges", "bytes")], [("ETag", "\"1\"")]] {
+                group.addTask {
+                    let other = try ScriptedServer { [bytes] _, _ in
+                        .init(200, headers, body: bytes, ending: .stall(after: 500))
+                    }
+                    #expect(
+                        try await failure(other.address + "/a", options: options)
+                            == Failure(
+                                .sourceUnreachable,
+                                "\(other.address)/a: read timed out after 500 bytes, and its server does not support "
+                                    + "resuming"))
+                }
             }
-            #expect(
-                try await failure(other.address + "/a", options: options)
-                    == Failure(
-                        .sourceUnreachable,
-                        "\(other.address)/a: read timed out after 500 bytes, and its server does not support "
-                            + "resuming"))
         }
     }
 
