@@ -269,13 +269,14 @@ struct CoordinatorTests {
     func window() throws {
         var world = try World(slots: 1)
         try world.open()
-        for start in stride(from: 0, to: 20_000, by: 1_000) { try world.submit(start..<(start + 1_000)) }
+        let count = Tier.isLong ? 20_000 : 6_000
+        for start in stride(from: 0, to: count, by: 1_000) { try world.submit(start..<(start + 1_000)) }
         #expect(world.coordinator.snapshot.waiting <= 2 * Limits.queueWindowCount)
         var done = 0
         while !world.running.isEmpty {
             try world.end()
             done += 1
         }
-        #expect(done == 20_000)
+        #expect(done == count)
     }
 }

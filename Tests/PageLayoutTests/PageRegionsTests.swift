@@ -3,7 +3,7 @@ import TestHarness
 import Testing
 
 @Suite(.computes) struct PageRegionsTests {
-    static let seeds = Tier.seeds(30, system: 60, long: 500)
+    static let seeds = Tier.seeds(12, system: 24, long: 500)
 
     @Test(.bothTiers, arguments: seeds)
     func `lines that run across gutters are cut and come out column by column`(seed: UInt64) throws {

@@ -21,12 +21,12 @@ import Testing
 
     @Test(.bothTiers)
     func `no drawn fault loses anything, and everything finishes after healing`() {
-        for seed in Tier.seeds(10, system: 20, long: 1_000) { expectNothing(of: ClusterPlan(seed: seed)) }
+        for seed in Tier.seeds(5, system: 10, long: 1_000) { expectNothing(of: ClusterPlan(seed: seed)) }
     }
 
     @Test(.bothTiers)
     func `what people and machines do to a cluster loses nothing, and holds no slot`() {
-        for seed in Tier.seeds(10, system: 20, long: 1_000) {
+        for seed in Tier.seeds(5, system: 10, long: 1_000) {
             var plan = ClusterPlan(seed: seed)
             plan.hasOperatorErrors = true
             expectNothing(of: plan)
@@ -35,7 +35,7 @@ import Testing
 
     @Test func `a fleet that loses any number of disks never calls an answer complete that lacks jobs`() {
         var (short, complete) = (0, 0)
-        for seed in 1...(Tier.isLong ? 1_000 : 25) as ClosedRange<UInt64> {
+        for seed in 1...(Tier.isLong ? 1_000 : 15) as ClosedRange<UInt64> {
             var plan = ClusterPlan(seed: seed)
             plan.isFleet = true
             let outcome = expectNothing(of: plan)
@@ -69,7 +69,7 @@ import Testing
 
     @Test func `watches that are begun, stopped and taken over under faults are the same everywhere afterwards`() {
         var watchCount = 0
-        for seed in 1...(Tier.isLong ? 500 : 25) as ClosedRange<UInt64> {
+        for seed in 1...(Tier.isLong ? 500 : 15) as ClosedRange<UInt64> {
             var plan = ClusterPlan(seed: seed)
             plan.startsWatches = true
             watchCount += expectNothing(of: plan).watchCount
@@ -79,7 +79,7 @@ import Testing
 
     @Test(.bothTiers)
     func `texts leave the ledgers only when the sink has them, and in the end it has all`() {
-        for seed in Tier.seeds(10, system: 20, long: 1_000) {
+        for seed in Tier.seeds(5, system: 10, long: 1_000) {
             var plan = ClusterPlan(seed: seed)
             plan.writesToSinks = true
             expectNothing(of: plan)
@@ -89,7 +89,7 @@ import Testing
     @Test(.bothTiers)
     func `all kinds of fault together lose nothing, and the cluster comes to rest`() {
         var faults: [String] = []
-        for seed in Tier.seeds(10, system: 30, long: 5_000) {
+        for seed in Tier.seeds(6, system: 16, long: 5_000) {
             var plan = ClusterPlan(seed: seed)
             plan.enableEverything()
             faults += expectNothing(of: plan).faults
@@ -131,7 +131,7 @@ import Testing
 
     @Test func `a second pass under faults betters results and loses none`() {
         var improvedCount = 0
-        for seed in 1...(Tier.isLong ? 500 : 25) as ClosedRange<UInt64> {
+        for seed in 1...(Tier.isLong ? 500 : 15) as ClosedRange<UInt64> {
             var plan = ClusterPlan(seed: seed)
             plan.requestsSecondPasses = true
             let outcome = plan.run()

@@ -177,7 +177,7 @@ import Testing
 
     @Test func `a manifest is read as its entries are taken, whatever its length`() throws {
         let line = Array("/tmp/some/folder/with/a/long/name/page.png,eng\n".utf8)
-        let lineCount = 200_000
+        let lineCount = Tier.isLong ? 200_000 : 30_000
         var given = 0
         var header = Array("source,language\n".utf8)
         let source = ByteSource {

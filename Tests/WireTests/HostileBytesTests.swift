@@ -15,7 +15,7 @@ import WireDecoders
         let samples = (0..<64).map { _ in decoder.sample(using: &generator) }
         for sample in samples { #expect(decoder.run(sample)) }
         var refused = 0
-        let rounds = Tier.isLong ? 1_000_000 : 10_000
+        let rounds = Tier.isLong ? 1_000_000 : 4_000
         for round in 0..<rounds {
             let other = samples[Int.random(in: 0..<samples.count, using: &generator)]
             let bytes = Mutation.mutated(samples[round % samples.count], splicing: other, using: &generator)
