@@ -5,6 +5,7 @@ from __future__ import annotations
 import gzip
 import io
 import json
+import math
 import random
 import tarfile
 import zipfile
@@ -134,10 +135,45 @@ class PDFContentTests(DocumentTest):
         for number, (text, content) in enumerate(cases.items()):
             self.assertEqual(self.ocr("run", self.write(f"{number}.pdf", content)).stdout.split(), text.split())
 
-    def test_slanted_text_that_is_not_recognised_leaves_a_remark(self) -> None:
-        drawing = "BT /F 12 Tf 12 180 Td (The anchor is here) Tj 0.7 0.7 -0.7 0.7 200 20 Tm (January sales) Tj ET"
-        (row,) = self.rows(self.write("in.pdf", pdf(drawing, size="288 200")))
-        self.assertEqual((words_in(row["text"]), "slanted" in row["remark"]), (["anchor"], True))
+    def test_slanted_text_is_extracted_at_any_angle_on_any_page(self) -> None:
+        drawing = "BT /F 12 Tf 12 285 Td (The anchor is here) Tj ET"
+        angles = {"IO01-l1O0": 0.4, "Kjrgrd": 20, "Zlc": 45, "Dvrk": -70, "Mnz": 160}
+        for number, (word, degrees) in enumerate(angles.items()):
+            cosine, sine = math.cos(math.radians(degrees)), math.sin(math.radians(degrees))
+            turn = f"{cosine:f} {sine:f} {-sine:f} {cosine:f} {20 + 95 * number} 140"
+            drawing += f" q {turn} cm BT /F 11 Tf ({word} sold) Tj ET Q"
+        for rotation in (0, 90):
+            text = self.ocr("run", self.write("in.pdf", pdf(drawing, size="500 300", page=f"/Rotate {rotation}"))).stdout
+            self.assertCountEqual(filter(None, text.splitlines()),
+                                  ["The anchor is here", *(f"{word} sold" for word in angles)])
+
+    def test_text_is_kept_if_it_is_seen_whatever_lies_under_it_or_over_it(self) -> None:
+        def line(text: str, state: str = "", x: int = 12) -> str:
+            return f"q {state} BT /F 12 Tf {x} 40 Td ({text}) Tj ET Q "
+
+        own = line("Kjrgrd IO01-l1O0")
+        icon = b"<</Subtype/Text/Rect[14 32 38 56]/Contents(note)/F 4>>"
+        cases = {
+            "a second stamp": (pdf(own + line("Filed 02/03/11", x=15)), ["Filed", "02/03/11"]),
+            "underscores": (pdf(line("_" * 20) + own), ["_" * 20]),
+            "white-out": (pdf(line("Kept secret words") + "q 1 g 0 30 288 30 re f Q " + own), []),
+            "white text": (pdf(own + line("secret words", "1 g", x=15)), []),
+            "clipped descenders": (pdf("0 40 288 30 re W n " + own), []),
+            "the same grey": (pdf("q 0 0.51 0 rg 0 30 288 30 re f Q 1 0 0 rg " + own), []),
+            "an icon": (pdf(own, icon, page="/Annots[5 0 R]"), []),
+        }
+        for name, (content, others) in cases.items():
+            with self.subTest(name):
+                text = self.ocr("run", self.write("in.pdf", content)).stdout
+                self.assertCountEqual(text.split(), ["Kjrgrd", "IO01-l1O0", *others])
+
+    def test_a_page_that_must_be_rendered_keeps_its_visible_text(self) -> None:
+        drawing = "BT /F 14 Tf 12 44 Td (The anchor is here) Tj 0 -25 Td (barrel) Tj ET 0 10 99 25 re f"
+        field = b"<</FT/Sig/T(Signature)/V<</Type/Sig/ByteRange[0 1 2 3]/Contents<00>>>>>"
+        signed = self.write("signed.pdf", pdf(drawing, field, catalog="/AcroForm<</SigFlags 3/Fields[5 0 R]>>"))
+        source = self.write("in.pdf", tool("qpdf", "--encrypt", "", "owner", "256", "--", signed, "-"))
+        self.assertIn("rendered", self.ocr("run", source, "-o", "out.pdf").stderr)
+        self.assertEqual(tool("pdftotext", self.folder / "out.pdf", "-").split(), b"The anchor is here".split())
 
     def test_text_on_a_scan_is_read_or_leaves_a_remark(self) -> None:
         keys = "/Subtype/Image/Width 800/Height 200/ColorSpace/DeviceRGB/BitsPerComponent 8/Filter/DCTDecode"

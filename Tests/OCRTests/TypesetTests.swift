@@ -45,6 +45,27 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         #expect(texts(TypesetWord.assembled(letters)) == ["NOTICE", "OF"])
     }
 
+    @Test func `letters in cells stay apart`() throws {
+        let cells = try zip("BIWNIW", [24.0, 12, 36, 26, 12, 36]).enumerated().map { index, letter in
+            let box = PageBox(left: 44 * Double(index), top: 0, right: 44 * Double(index) + letter.1, bottom: 40)
+            let glyph = TypesetWord.Glyph(scalar: try #require(letter.0.unicodeScalars.first), box: box)
+            return try #require(TypesetWord([glyph], size: 40))
+        }
+        #expect(TypesetWord.assembled(cells).count == cells.count)
+    }
+
+    @Test func `digits on different baselines are different numbers`() throws {
+        let pieces = [try typeset("7", x: -12, y: -4, size: 24, spaceAfter: false), try typeset("1841")]
+        #expect(texts(TypesetWord.assembled(pieces)) == ["7", "1841"])
+    }
+
+    @Test func `a word loses the glyphs that are not seen, and the signs of covered letters`() throws {
+        var (clipped, covered) = (try typeset("141,157"), try typeset("Fenwick,"))
+        clipped.noteInk { _, box in box.left < 60 }
+        covered.noteInk { index, _ in index == 7 }
+        #expect(texts(clipped.seenParts + covered.seenParts) == ["141"])
+    }
+
     @Test func `stacked characters become columns from the right`() throws {
         let pieces = try zip("北港橋町", [(0, 0), (70, 0), (0, 40), (70, 40)]).map {
             try typeset(String($0), x: Double($1.0), y: Double($1.1))
@@ -54,7 +75,7 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
 
     @Test(arguments: [true, false]) func `lam and alef are a ligature only where their ink joins`(joins: Bool) throws {
         var word = try typeset("\u{644}\u{627}")
-        word.orderLigatures { _ in joins }
+        word.orderLigatures { joins || abs($0.left - 18) > 1 ? 255 : 20 }
         #expect(word.scalars == (joins ? ["\u{627}", "\u{644}"] : ["\u{644}", "\u{627}"]))
     }
 }
@@ -64,61 +85,46 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         separator: " "
     ).map(String.init)
 
-    /// The trust in each word, where the glyph of a character claims `claim` of it and a perfect engine reads the samples.
-    private func trusts(of shown: [String] = shown, claim: (Unicode.Scalar) -> Unicode.Scalar, confidence: Float = 95)
-        throws
-        -> [TypesetWord.Trust]
-    {
-        let words = try shown.enumerated().map { row, text in
-            var word = try typeset(
-                String(String.UnicodeScalarView(text.unicodeScalars.map(claim))), y: 100 * Double(row))
-            word.noteInk { index, glyph in glyph.shape = Int(Array(text.unicodeScalars)[index].value) }
-            return word
-        }
+    /// The trust in each word, where the glyph of a character claims `claim` of it, and an engine makes `read` of each sample.
+    private func trusts(
+        of shown: [String] = shown, claim: (Unicode.Scalar) -> Unicode.Scalar = \.self, confidence: Float = 95,
+        read: (String) -> String = \.self
+    ) throws -> [TypesetWord.Trust] {
+        let words = try shown.map { try typeset(String(String.UnicodeScalarView($0.unicodeScalars.map(claim)))) }
         var check = FontCheck(words, sorter: GlyphSorter(languages: ["eng"]))
         while case let samples = check.nextSamples(), !samples.isEmpty {
-            for sample in samples {
-                let text = shown[Int(sample.box.top / 100)].dropFirst(Int(sample.box.left / 20)).prefix(
-                    Int(sample.box.width / 20))
-                check.take(FontCheck.Reading(text: String(text), confidence: confidence, isKnown: true), of: sample)
-            }
+            check.take(
+                samples.map { FontCheck.Reading(text: read(shown[$0.word]), confidence: confidence, isKnown: true) })
         }
         return check.verdicts().words.map(\.trust)
     }
 
-    @Test(arguments: 0..<60 as Range<UInt64>) func `exactly the words with a wrong character are refuted`(seed: UInt64)
-        throws
-    {
-        var chance = SeededGenerator(seed: seed)
-        let wrong = Set(
-            Set(Self.shown.joined().unicodeScalars).sorted().filter(\.isAlphanumeric).shuffled(using: &chance).prefix(
-                Int(seed % 3)))
-        let found = try trusts { wrong.contains($0) ? "k" : $0 }
-        #expect(found == Self.shown.map { $0.unicodeScalars.contains(where: wrong.contains) ? .refuted : .sound })
+    @Test(arguments: "aefhinoprst".unicodeScalars) func `only the words with a wrong glyph are in doubt`(
+        wrong: Unicode.Scalar
+    ) throws {
+        let found = try trusts { $0 == wrong ? "k" : $0 }
+        #expect(found == Self.shown.map { $0.unicodeScalars.contains(wrong) ? .suspect : .sound })
     }
 
-    @Test func `a wrong digit is not trusted even if its reading has little confidence`() throws {
-        let found = try trusts(claim: { $0 == "4" ? "9" : $0 }, confidence: 40)
-        #expect(found == Self.shown.map { $0 == "4,870" ? .refuted : .sound })
+    @Test(arguments: shown) func `one misread word leaves its font sound`(misread: String) throws {
+        let found = try trusts(read: { $0 == misread ? "k" + $0.dropFirst() : $0 })
+        #expect(found.count { $0 != .sound } <= 1 && !found.contains(.refuted))
     }
 
-    @Test(arguments: [0x4E00, 0xE000] as [UInt32]) func `Latin glyphs that claim another script are refuted`(
+    @Test func `wrong digits are in doubt even if their reading has little confidence`() throws {
+        let found = try trusts(claim: { "4870".unicodeScalars.contains($0) ? "5" : $0 }, confidence: 40)
+        #expect(found == Self.shown.map { $0 == "4,870" ? .suspect : .sound })
+    }
+
+    @Test(arguments: [3, 0x4E00, 0xE000] as [UInt32]) func `glyphs that all claim other characters are refuted`(
         offset: UInt32
     ) throws {
         #expect(try trusts { Unicode.Scalar($0.value + offset) ?? $0 }.allSatisfy { $0 == .refuted })
     }
 
-    @Test func `a script without a model is extracted`() throws {
-        #expect(
-            try trusts(of: ["Москва", "столица", "России"], claim: { $0 }, confidence: 30) == [.sound, .sound, .sound])
-    }
-
-    @Test func `a word without ink is hidden, and one that lacks some is left to recognition`() throws {
-        var words = [try typeset("Fenwick"), try typeset("141,157", y: 100)]
-        words[0].noteInk { _, glyph in glyph.hasCore = false }
-        words[1].noteInk { index, glyph in (glyph.hasInk, glyph.hasCore) = (index < 4, index < 4) }
-        var check = FontCheck(words, sorter: GlyphSorter(languages: ["eng"]))
-        #expect(check.verdicts().words.map(\.trust) == [.hidden, .refuted])
+    @Test func `a font that cannot be read is not refuted`() throws {
+        #expect(try trusts(confidence: 30, read: { _ in "xq" }).allSatisfy { $0 == .suspect })
+        #expect(try trusts(of: ["Москва", "столица", "России"], confidence: 30) == [.sound, .sound, .sound])
     }
 
     @Test func `a ligature that claims too few letters differs`() {
@@ -139,27 +145,39 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
             placed: PositionedWord(text: text, box: box(x, text, y: y), isTypeset: true), trust: trust, phrase: Int(y))
     }
 
-    private func overlaid(_ words: [WordOverlay.Word], on read: [(String, Double, Float)]) -> [String] {
+    private func overlaid(
+        _ words: [WordOverlay.Word], on read: [(String, Double, Float)], rest: WordOverlay.Rest = WordOverlay.Rest()
+    ) -> [String] {
         let line = PositionedLine(
             words: read.map { PositionedWord(text: $0, box: box($1, $0), confidence: $2) },
             box: PageBox(left: 0, top: 0, right: 900, bottom: 40), baseline: 31, height: 40)
-        return WordOverlay(words, on: [line]).lines.map { $0.words.map(\.text).joined(separator: " ") }
+        return WordOverlay(words, on: [line], rest: rest).lines.map { $0.words.map(\.text).joined(separator: " ") }
     }
 
     @Test func `typeset words replace their readings, and outlined ones keep their position`() {
         let lines = overlaid(
             [word("Łódź", 0), word("liable", 200), word("footer", 0, y: 500)],
-            on: [("todz", 0, 90), ("NOT", 110, 20), ("llable", 200, 90)])
+            on: [("todz", 0, 90), ("NOT", 110, 90), ("llable", 200, 90)])
         #expect(lines == ["Łódź NOT liable", "footer"])
     }
 
-    @Test func `a reading with more letters than the typeset word stays`() {
-        #expect(overlaid([word("nal", 40)], on: [("final", 0, 90)]) == ["final"])
+    @Test func `a reading with more letters stays only where a glyph has no character`() {
+        let ligature = WordOverlay.Rest(marks: [], glyphs: [box(0, "fi")])
+        #expect(overlaid([word("nal", 40)], on: [("final", 0, 90)], rest: ligature) == ["final"])
+        let tick = WordOverlay.Rest(marks: [box(100, "4")], glyphs: [])
+        #expect(overlaid([word("0.300", 0)], on: [("0.3004", 0, 90)], rest: tick) == ["0.300"])
+    }
+
+    @Test func `boxes and rules are no words, but a doubtful name among confident words is`() {
+        let read: [(String, Double, Float)] = [
+            ("O", 0, 95), ("|", 100, 95), ("PY", 200, 60), ("signed", 400, 95), ("Kjar", 540, 30), ("today", 640, 95),
+        ]
+        #expect(overlaid([], on: read) == ["signed Kjar today"])
     }
 
     @Test(arguments: [(90, "read"), (20, "text")] as [(Float, String)])
-    func `an unconfirmed word yields only to a confident reading`(confidence: Float, kept: String) {
-        #expect(overlaid([word("text", 0, .unconfirmed)], on: [("read", 0, confidence)]) == [kept])
+    func `a suspect word yields only to a confident reading`(confidence: Float, kept: String) {
+        #expect(overlaid([word("text", 0, .suspect)], on: [("read", 0, confidence)]) == [kept])
     }
 
     @Test func `a reading stays only where the page has a mark that no typeset word explains`() {
@@ -167,7 +185,9 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
             PositionedWord(text: $0, box: box($1, $0), confidence: 90)
         }
         let line = PositionedLine(words: read, box: box(0, String(repeating: "x", count: 30)), baseline: 31, height: 40)
-        let overlay = WordOverlay([word("item", 100), word("Wkh", 500, .refuted)], on: [line], marks: [box(300, "l")])
+        let overlay = WordOverlay(
+            [word("item", 100), word("Wkh", 500, .refuted)], on: [line],
+            rest: WordOverlay.Rest(marks: [box(300, "logo")], glyphs: []))
         #expect(overlay.lines[0].words.map(\.text) == ["item", "logo"] && overlay.hasLoss)
     }
 

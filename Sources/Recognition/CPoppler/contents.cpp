@@ -28,8 +28,6 @@ constexpr size_t operator_byte_limit = 4 << 20;
 constexpr int form_limit = 2000;
 constexpr int depth_limit = 12;
 constexpr int annotation_limit = 1000;
-// Text that rises by more is slanted: poppler cuts its lines into pieces.
-constexpr double level_slope = 0.003;
 // Units by which an image may fall short of the sheet that it covers.
 constexpr double cover_slack = 1;
 
@@ -75,7 +73,10 @@ struct State {
     bool is_special = false;
     int text_mode = 0;
     bool is_fill_transparent = false;
-    // In a form that can be switched off, or in an annotation, whose place is not followed.
+    int font = 0;
+    // The last operators that have set the fill colour, the other parameters of graphics, and the clip.
+    std::string colour, graphics, clip_path;
+    // In a form that can be switched off, or in an annotation.
     bool is_optional = false;
     bool is_annotation = false;
 };
@@ -100,6 +101,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
 
     void handleObject(QPDFObjectHandle object) override {
         if (object.isInlineImage()) {
+            findings.run_style.clear();
             findings.has_other = true;
             return;
         }
@@ -127,11 +129,13 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
             auto box = bounds.getArrayAsRectangle();
             inner.clip = inner.clip.common(box_of(inner.place, box.llx, box.lly, box.urx, box.ury));
         }
+        findings.run_style.clear();
         auto own = dictionary.getKey("/Resources");
         Follower follower(scratch, findings, object, own.isDictionary() ? own : resources, inner, depth + 1);
         const bool is_followed = follower.follow_all(
             [&](Pipeline &pipe) { object.pipeStreamData(&pipe, nullptr, 0, qpdf_dl_specialized, true, false); });
         findings.has_other = findings.has_other || !is_followed;
+        findings.run_style.clear();
     }
 
   private:
@@ -162,6 +166,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
         } else if (name == "m" || name == "l" || name == "c" || name == "v" || name == "y") {
             path_count += 2;
         } else if (name == "W" || name == "W*") {
+            state.clip_path = path_count == 1 ? "" : std::to_string(text_count);
             if (path_count == 1) {
                 state.clip = state.clip.common(path);
             } else {
@@ -172,6 +177,13 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
         } else if (is_painting(name)) {
             path_count = 0;
             findings.has_other = true;
+            findings.run_style.clear();
+        } else if (name == "g" || name == "rg" || name == "k" || name == "sc" || name == "scn") {
+            state.colour.clear();
+            for (auto &operand : operands) state.colour += operand.unparse() + " ";
+        } else if (name == "Tf" && !operands.empty()) {
+            operands.pop_back();
+            state.font = findings.fonts.emplace(resource("/Font").unparse(), findings.fonts.size()).first->second;
         } else if (name == "Tr") {
             state.text_mode = static_cast<int>(std::clamp(number(0), 0.0, 7.0));
         } else if (name == "BT") {
@@ -179,27 +191,35 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
         } else if (name == "Tm") {
             text_matrix = QPDFMatrix(number(0), number(1), number(2), number(3), 0, 0);
         } else if (pdf::shows_text(name)) {
-            findings.texts.push_back({form, text_count++, text_kind()});
-            if (findings.texts.back().kind != PDF_TEXT_HIDDEN) findings.has_other = true;
+            show_text();
         } else if (name == "gs") {
+            state.graphics = operands.empty() ? "" : operands.back().unparse();
             check(resource("/ExtGState"));
         } else if (name == "BDC" || name == "BMC") {
             if (marks.size() < 256) marks.push_back(!operands.empty() && operands[0].isNameAndEquals("/OC"));
         } else if (name == "EMC") {
+            if (!marks.empty() && marks.back()) findings.run_style.clear();
             if (!marks.empty()) marks.pop_back();
         } else if (name == "Do") {
+            findings.run_style.clear();
             draw(resource("/XObject"));
         }
     }
 
-    unsigned text_kind() const {
+    void show_text() {
         const bool is_unpainted = state.text_mode == 3 || (state.text_mode == 0 && state.is_fill_transparent);
-        if (is_unpainted && !state.is_annotation) return PDF_TEXT_HIDDEN;
-        QPDFMatrix place = state.place;
-        place.concat(text_matrix);
-        const double across = std::abs(place.a), up = std::abs(place.b);
-        const unsigned lie = std::min(across, up) > level_slope * std::max(across, up) ? PDF_TEXT_SLANTED : PDF_TEXT_LEVEL;
-        return lie & (is_optional() ? PDF_TEXT_OPTIONAL : PDF_TEXT_IN_FRONT);
+        const unsigned kind = is_unpainted && !state.is_annotation ? PDF_TEXT_HIDDEN : is_optional() ? PDF_TEXT_OPTIONAL : PDF_TEXT_IN_FRONT;
+        QPDFMatrix line = findings.shown;
+        line.concat(state.place);
+        line.concat(text_matrix);
+        const double degrees = std::round(std::atan2(line.b, line.a) * 1800 / M_PI) / 10;
+        const double numbers[] = {
+            degrees, 1.0 * kind, 1.0 * state.font, 1.0 * state.text_mode, state.clip.left, state.clip.bottom, state.clip.right, state.clip.top};
+        std::string style = std::string(reinterpret_cast<const char *>(numbers), sizeof numbers) + state.colour + state.graphics + state.clip_path;
+        if (style != findings.run_style) findings.runs.push_back({kind, state.font, std::isfinite(degrees) ? degrees : 0});
+        findings.run_style = std::move(style);
+        findings.texts.push_back({form, text_count++, kind, findings.runs.size() - 1, state.place});
+        if (kind != PDF_TEXT_HIDDEN) findings.has_other = true;
     }
 
     static bool is_painting(const std::string &name) {
@@ -244,7 +264,8 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
         for (auto text = findings.texts.rbegin(); is_certain && text != findings.texts.rend(); ++text) {
             if (!is_cover && (text->kind & PDF_TEXT_BEHIND) != 0) break;
             if (is_cover) text->kind = PDF_TEXT_HIDDEN;
-            if ((text->kind & PDF_TEXT_IN_FRONT) != 0) text->kind *= PDF_TEXT_BEHIND / PDF_TEXT_IN_FRONT;
+            if (text->kind == PDF_TEXT_IN_FRONT) text->kind = PDF_TEXT_BEHIND;
+            findings.runs[text->run].kind = text->kind;
         }
         if (findings.images.size() < 1000) findings.images.push_back({object, state.place, box});
         if (state.is_special || !state.clip.contains(box) || !is_certain) findings.is_special = true;
@@ -266,12 +287,21 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     int text_count = 0;
 };
 
+// The matrix that fits an appearance into the rectangle of its annotation (ISO 32000-1 §12.5.5).
+QPDFMatrix place_of(QPDFObjectHandle annotation, QPDFObjectHandle appearance) {
+    auto matrix = appearance.getDict().getKey("/Matrix");
+    const auto bounds = appearance.getDict().getKey("/BBox").getArrayAsRectangle(), to = annotation.getKey("/Rect").getArrayAsRectangle();
+    const Box from = box_of(matrix.isMatrix() ? QPDFMatrix(matrix.getArrayAsMatrix()) : QPDFMatrix(), bounds.llx, bounds.lly, bounds.urx, bounds.ury);
+    if (from.area() <= 0) return {};
+    const double across = (to.urx - to.llx) / from.width(), up = (to.ury - to.lly) / from.height();
+    return {across, 0, 0, up, to.llx - across * from.left, to.lly - up * from.bottom};
+}
+
 void follow_annotations(QPDF &scratch, Findings &findings, QPDFObjectHandle page) {
     auto annotations = page.getKey("/Annots");
     if (!annotations.isArray()) return;
     State state;
     state.is_optional = state.is_annotation = true;
-    Follower follower(scratch, findings, QPDFObjectHandle::newNull(), QPDFObjectHandle::newNull(), state, 0);
     for (int index = 0; index < std::min(annotations.getArrayNItems(), annotation_limit); index++) {
         auto annotation = annotations.getArrayItem(index);
         if (!annotation.isDictionary()) continue;
@@ -279,10 +309,15 @@ void follow_annotations(QPDF &scratch, Findings &findings, QPDFObjectHandle page
         if (kind.isNameAndEquals("/Link") || kind.isNameAndEquals("/Popup")) continue;
         findings.has_other = true;
         auto appearance = QPDFAnnotationObjectHelper(annotation).getAppearanceStream("/N");
-        if (appearance.isStream()) follower.enter(appearance);
+        if (annotation.isIndirect() && (kind.isNameAndEquals("/Text") || kind.isNameAndEquals("/FileAttachment") || kind.isNameAndEquals("/Sound"))) {
+            findings.icons.insert(annotation.getObjGen());
+        } else if (appearance.isStream()) {
+            state.place = place_of(annotation, appearance);
+            Follower(scratch, findings, QPDFObjectHandle::newNull(), QPDFObjectHandle::newNull(), state, 0).enter(appearance);
+        }
         // A viewer may draw these from their values, for which no operator stands.
         if (kind.isNameAndEquals("/Widget") || kind.isNameAndEquals("/FreeText")) {
-            findings.texts.push_back({annotation, -1, PDF_TEXT_OPTIONAL & PDF_TEXT_LEVEL});
+            findings.texts.push_back({annotation, -1, PDF_TEXT_OPTIONAL, 0, {}});
         }
     }
 }
@@ -329,10 +364,9 @@ Box box_of(QPDFObjectHandle rectangle) {
 
 // Where a box of a page is in its layer, in shares of the sides.
 Box in_layer(QPDFObjectHandle page, const Box &box) {
-    const QPDFMatrix m = pdf::layer_matrix(page);
-    const double scale = 1 / (m.a * m.d - m.b * m.c) / static_cast<double>(PDF_LAYER_SIDE);
-    const QPDFMatrix back(
-        m.d * scale, -m.b * scale, -m.c * scale, m.a * scale, (m.c * m.f - m.d * m.e) * scale, (m.b * m.e - m.a * m.f) * scale);
+    QPDFMatrix back;
+    back.scale(1.0 / static_cast<double>(PDF_LAYER_SIDE), 1.0 / static_cast<double>(PDF_LAYER_SIDE));
+    back.concat(pdf::inverse(pdf::layer_matrix(page)));
     return box_of(back, box.left, box.bottom, box.right, box.top);
 }
 
@@ -371,6 +405,9 @@ bool pdf::follow(pdf_contents &contents, int index) {
     Findings &findings = contents.findings;
     findings = Findings();
     findings.sheet = shown_box(page);
+    const QPDFMatrix square = layer_matrix(page);
+    findings.shown.scale(std::hypot(square.a, square.b), std::hypot(square.c, square.d));
+    findings.shown.concat(inverse(square));
     State state;
     state.clip = findings.sheet;
     QPDF scratch;
@@ -433,6 +470,7 @@ bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
         look->missing_share = std::min(findings.missing_area / findings.sheet.area(), 1.0);
         look->has_other = findings.has_other;
         for (const pdf::Text &text : findings.texts) look->text_kinds |= text.kind;
+        if (!findings.icons.empty()) look->text_kinds |= PDF_TEXT_ICON;
         look->is_one_image = findings.images.size() == 1 && findings.missing_count == 0 && !findings.has_other
                              && !findings.is_special && covered >= 0.5 && is_opaque(findings.images[0].object)
                              && turns_of(findings.images[0].place) >= 0;
@@ -451,6 +489,16 @@ bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
         return true;
     } catch (...) {
         return false;
+    }
+}
+
+size_t pdf_contents_runs(pdf_contents *contents, int index, const pdf_run **runs) {
+    try {
+        if (index < 0 || static_cast<size_t>(index) >= contents->pages.size() || !follow(*contents, index)) return 0;
+        *runs = contents->findings.runs.data();
+        return contents->findings.runs.size();
+    } catch (...) {
+        return 0;
     }
 }
 

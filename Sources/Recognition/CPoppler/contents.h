@@ -48,6 +48,9 @@ struct Text {
     int index = 0;
     // One bit of PDF_TEXT_*.
     unsigned kind = 0;
+    size_t run = 0;
+    // From the coordinates of the operator to those of the page.
+    QPDFMatrix place;
 };
 
 // What the operators of a page draw.
@@ -55,6 +58,13 @@ struct Findings {
     Box sheet;
     std::vector<Image> images;
     std::vector<Text> texts;
+    std::vector<pdf_run> runs;
+    // What the operators of the last run have in common; empty once something else was painted.
+    std::string run_style;
+    std::map<std::string, int> fonts;
+    // From the coordinates of the page to units from its upper left corner as it is shown.
+    QPDFMatrix shown;
+    std::set<QPDFObjGen> icons;
     // The images and forms that are drawn.
     std::set<QPDFObjGen> drawn;
     int missing_count = 0;
@@ -93,6 +103,12 @@ Box shown_box(QPDFObjectHandle page);
 
 // From the square of `PDF_LAYER_SIDE` to the coordinates of a page.
 QPDFMatrix layer_matrix(QPDFObjectHandle page);
+
+// Not finite where there is none.
+inline QPDFMatrix inverse(const QPDFMatrix &m) {
+    const double area = m.a * m.d - m.b * m.c;
+    return {m.d / area, -m.b / area, -m.c / area, m.a / area, (m.c * m.f - m.d * m.e) / area, (m.b * m.e - m.a * m.f) / area};
+}
 
 inline bool shows_text(const std::string &name) { return name == "Tj" || name == "TJ" || name == "'" || name == "\""; }
 

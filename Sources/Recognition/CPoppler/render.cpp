@@ -41,7 +41,9 @@ void note(const std::string &message, void *) {
     }
     // These mean that text is not drawn, which the caller must hear of.
     const bool loses_text = message.find("Missing language pack") != std::string::npos || message.find("Couldn't find a font") != std::string::npos;
-    if (first_message.empty() || loses_text) first_message = message.substr(0, 300);
+    // OpenJPEG's own messages end a line. They may be mere warnings, so poppler's count before them.
+    const bool follows_codec = first_message.size() >= 4 && first_message.compare(first_message.size() - 4, 4, "<0a>") == 0;
+    if (first_message.empty() || loses_text || follows_codec) first_message = message.substr(0, 300);
 }
 
 void begin() {

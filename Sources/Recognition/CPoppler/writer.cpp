@@ -88,10 +88,11 @@ struct pdf_writer {
     int form_count = 0;
 
     // The only page of a document that is rendered and thrown away.
-    void copy_excerpt(pdf_contents &contents, int index, unsigned removed_text) {
+    void copy_excerpt(pdf_contents &contents, int index, unsigned removed_text, const std::vector<pdf_move> &moves) {
         use(contents);
-        replaced = pdf::without_text(contents, index, removed_text);
-        omits_values = (removed_text & PDF_TEXT_OPTIONAL & PDF_TEXT_LEVEL) != 0;
+        replaced = pdf::without_text(contents, index, removed_text, moves);
+        omits_values = (removed_text & PDF_TEXT_OPTIONAL) != 0;
+        if ((removed_text & PDF_TEXT_ICON) != 0) omitted = contents.findings.icons;
         Object page = contents.pages.at(static_cast<size_t>(index)), root = contents.document.getRoot();
         Object resources = QPDFPageObjectHelper(page).getAttribute("/Resources", false);
         if (resources.isDictionary() && resources.getKey("/XObject").isDictionary()) {
@@ -307,10 +308,11 @@ bool pdf_writer_copy_page(pdf_writer *writer, pdf_contents *contents, int index)
     return pdf::attempt([&] { writer->copy_page(*contents, index); });
 }
 
-bool pdf_contents_write_excerpt(pdf_contents *contents, int index, unsigned removed_text, pdf_sink sink) {
+bool pdf_contents_write_excerpt(
+    pdf_contents *contents, int index, unsigned removed_text, const pdf_move *moves, size_t move_count, pdf_sink sink) {
     return pdf::attempt([&] {
         pdf_writer writer(sink, false);
-        writer.copy_excerpt(*contents, index, removed_text);
+        writer.copy_excerpt(*contents, index, removed_text, {moves, moves + move_count});
         writer.finish();
     });
 }

@@ -52,8 +52,8 @@ QPDFObjectHandle add_stream(pdf_contents &contents, const std::string &bytes);
 // Unpacked operators by their form; those of the page itself under 0 0.
 using Operators = std::map<QPDFObjGen, std::string>;
 
-// What changes when a page, from 0, loses the text of some kinds (PDF_TEXT_*).
-Operators without_text(pdf_contents &contents, int index, unsigned kinds);
+// What changes when a page, from 0, loses the text of some kinds (PDF_TEXT_*), and its first runs are moved.
+Operators without_text(pdf_contents &contents, int index, unsigned kinds, const std::vector<pdf_move> &moves = {});
 
 void add_layer(pdf_contents &contents, int index, const pdf_layer &layer);
 

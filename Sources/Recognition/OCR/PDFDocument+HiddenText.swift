@@ -41,7 +41,18 @@ extension PDFDocument {
         let region = pdf_region(
             dpi: 72 * scale, left: 0, top: 0, width: Int32(scale * units.width) + 1,
             height: Int32(scale * units.height) + 1)
-        var pixels = [UInt32](repeating: 0, count: Int(region.width * region.height))
-        return pdf_render_colour(handle, renderedIndex(ofPage: number), region, &pixels) ? pixels : nil
+        return try? colours(region, ofPage: number)
+    }
+
+    /// Renders a part of a page into pixels 0xRRGGBB00.
+    ///
+    /// - Throws: `outOfMemory`, `undecodable`.
+    func colours(_ region: pdf_region, ofPage number: Int) throws(Failure) -> [UInt32] {
+        try ImageDecoder.reserve(4 * Self.neededByteCount(width: Int(region.width), height: Int(region.height)))
+        var pixels = [UInt32](repeating: 0, count: Int(region.width) * Int(region.height))
+        guard pdf_render_colour(handle, renderedIndex(ofPage: number), region, &pixels) else {
+            throw Failure(.undecodable, "PDF: \(Self.complaint ?? "the page cannot be rendered")")
+        }
+        return pixels
     }
 }

@@ -45,7 +45,8 @@ extension PDFDocument {
         // A point is a pixel.
         let document = try PDFDocument(UnsafeRawBufferPointer(copy), resolution: 72, limits: limits, isExamined: false)
         var page = try document.render(page: 1, limits: limits)
-        if let complaint { throw Failure(.undecodable, complaint) }
+        // OpenJPEG's messages end a line. Where one is more than a warning, poppler adds its own.
+        if let complaint, !complaint.hasSuffix("<0a>") { throw Failure(.undecodable, complaint) }
         page.setResolution(across: 0, down: 0)
         return page
     }

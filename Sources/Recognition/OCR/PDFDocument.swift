@@ -161,14 +161,25 @@ final class PDFDocument {
             return scan
         }
         let rendering = try rendering(ofPage: number, pageInfo, limits: limits)
-        var page = try draw(page: number, rendering)
+        var page = try draw(page: number, rendering, limits: limits)
         page.damage = try damage(ofPage: number, pageInfo, complaint: Self.complaint, limits: limits)
         return page
     }
 
-    private func draw(page number: Int, _ rendering: Rendering) throws(Failure) -> DecodedPage {
-        var page = try DecodedPage(
-            image: try grey(rendering.region, ofPage: number, resolution: rendering.resolution), orientation: .upright)
+    private func draw(page number: Int, _ rendering: Rendering, limits: RecognitionLimits) throws(Failure)
+        -> DecodedPage
+    {
+        let withoutIcons: OpaquePointer? =
+            !textKinds(ofPage: number).contains(.icon)
+            ? nil
+            : try? withExcerpt(ofPage: number, limits: limits) { copy throws(Failure) in
+                try copy.grey(rendering.region, ofPage: 1, resolution: rendering.resolution)
+            }
+        let image: OpaquePointer =
+            if let withoutIcons { withoutIcons } else {
+                try grey(rendering.region, ofPage: number, resolution: rendering.resolution)
+            }
+        var page = try DecodedPage(image: image, orientation: .upright)
         if resolution == nil { Self.enlargeFilm(&page, inches: max(rendering.inches.width, rendering.inches.height)) }
         // Its pixels were rounded up.
         try page.setPlacement(

@@ -1,5 +1,6 @@
 // Writing PDFs: a new one page by page, or an existing one with text layers.
 
+import CPageText
 import CPoppler
 import CTesseract
 import ClusterModel
@@ -113,12 +114,15 @@ extension PDFDocument {
         return isIncomplete
     }
 
-    /// A page, counted from 1, as a document of its own without some of its text.
-    func excerpt(ofPage number: Int, without kinds: TextKinds) throws(Failure) -> [UInt8] {
+    /// A page, counted from 1, as a document of its own without some of its text and with its runs moved.
+    func excerpt(ofPage number: Int, without kinds: TextKinds, moving maps: [PageMap]) throws(Failure) -> [UInt8] {
         var bytes: [UInt8] = []
         let output = ByteSink { bytes += $0 }
         defer { withExtendedLifetime(output) {} }
-        try require(pdf_contents_write_excerpt(try writableContents(), Int32(number - 1), kinds.rawValue, output.sink))
+        let moves: [pdf_move] = maps.map { pdf_move(a: $0.a, b: $0.b, c: $0.c, d: $0.d, x: $0.x, y: $0.y) }
+        try require(
+            pdf_contents_write_excerpt(
+                try writableContents(), Int32(number - 1), kinds.rawValue, moves, moves.count, output.sink))
         return bytes
     }
 

@@ -1,8 +1,10 @@
 // What the cluster stores of a page for its searchable PDF (docs/internals/workers.md#text-layers).
 
+import CPageText
 import CPoppler
 import CTesseract
 import ClusterModel
+import PageLayout
 
 /// The invisible text of one page, and how it joins the original. The default leaves a page as it is.
 struct PageLayer: Hashable {
@@ -40,9 +42,35 @@ struct PageLayer: Hashable {
     mutating func setText(_ found: UnsafeMutablePointer<CChar>?, shown: PageMap) {
         guard let found, found.pointee != 0 else { return }
         let map: PageMap = shown.then(.scale(Double(PDF_LAYER_SIDE), Double(PDF_LAYER_SIDE)))
-        operators =
-            [map.a, map.b, map.c, map.d, map.x, map.y].map { Self.text($0) + " " }.joined() + "cm "
-            + String(cString: found)
+        operators = Self.text(map) + "cm " + String(cString: found)
+    }
+
+    /// Adds the words that a page shows as text, and an earlier OCR layer that this one does not replace.
+    ///
+    /// - Throws: `undecodable`, `outOfMemory`, `tooManyPixels`.
+    mutating func addOwnText(ofPage number: Int, of document: PDFDocument, limits: RecognitionLimits) throws(Failure) {
+        let kinds: TextKinds = document.textKinds(ofPage: number)
+        let rendering = try document.rendering(ofPage: number, document.pageInfo(atPage: number), limits: limits)
+        var words: [TypesetWord] = []
+        if !kinds.isDisjoint(with: .painted) {
+            let page: DecodedPage = try document.render(page: number, limits: limits)
+            words = try document.paintedText(ofPage: number, page, rendering, limits: limits)?.visible ?? []
+        }
+        if kinds.contains(.hidden), !replacesHiddenText {
+            words += TypesetWord.assembled(try document.pieces(.hidden, ofPage: number, rendering, limits: limits))
+        }
+        guard !words.isEmpty else { return }
+        let side = Double(PDF_LAYER_SIDE)
+        let toLayer: PageMap = .scale(side / Double(rendering.width), side / Double(rendering.height))
+        let shown: [String] = words.map { word in
+            let (box, units) = (word.levelBox, String(String.UnicodeScalarView(word.scalars)).utf16)
+            // A glyph of the layer's font is half a unit wide, and reaches a fifth below its baseline.
+            let map: PageMap = PageMap.scale(2 * box.width / Double(units.count), -word.size)
+                .then(.shift(box.left, box.bottom - word.size / 5)).then(word.levelToPage).then(toLayer)
+            let codes: String = units.map { String(0x10000 + Int($0), radix: 16).dropFirst() }.joined()
+            return Self.text(map) + "Tm<\(codes)\(word.hasSpaceAfter ? "0020" : "")>Tj "
+        }
+        operators = "BT 3 Tr /OCRLayer 1 Tf \(shown.joined())ET " + operators
     }
 
     /// "WIDTH HEIGHT TURNS SKEW FLAGS OPERATORS", with its line feed.
@@ -50,6 +78,10 @@ struct PageLayer: Hashable {
         let flags: String = "-" + (replacesHiddenText ? "h" : "") + (isRepaired ? "r" : "") + (isArchival ? "a" : "")
         return
             "\(Self.text(width)) \(Self.text(height)) \(quarterTurns) \(Self.text(skewDegrees)) \(flags) \(operators)\n"
+    }
+
+    private static func text(_ map: PageMap) -> String {
+        [map.a, map.b, map.c, map.d, map.x, map.y].map { text($0) + " " }.joined()
     }
 
     /// With at most six decimals and never an exponent, which PDF does not have.

@@ -50,7 +50,8 @@ extension Recogniser {
             if extracts || job.profile.outputs.contains(where: { $0 == .pdf || $0 == .pdfLayer }) {
                 existing = try existingText(ofPage: number, in: document, page, job, used: used)
             }
-            let isReplaced: Bool = existing.map { $0.hasHiddenWords && $0.needsRecognition } ?? false
+            let isReplaced: Bool =
+                existing.map { $0.hasHiddenWords && ($0.needsRecognition || $0.hasPictures) } ?? false
             layer.replacesHiddenText =
                 existing?.hasKeptWords != true && (isReplaced || document.textKinds(ofPage: number).contains(.hidden))
         } else {
@@ -101,7 +102,7 @@ extension Recogniser {
         let hasWords: Bool = existing?.hasVisibleText ?? false
         let (reading, enhancement, remark, survey) = try read(&page, with: engine, job, keepsLayout: hasWords)
         var origin: PageNotes.TextOrigin?
-        var hasLoss: Bool = false
+        var remarks: [String] = []
         if hasWords, let existing {
             let extracts: Bool = job.profile.existingText != .ignore
             let overlay: WordOverlay = existing.overlay(on: try reading.lines(), of: page, isUncovered: extracts)
@@ -109,20 +110,12 @@ extension Recogniser {
             if extracts, let survey {
                 try reading.arrange(by: survey, of: page, number: job.number, profile: job.profile)
             }
-            let words: [PositionedWord] = overlay.lines.flatMap(\.words)
-            if extracts, words.contains(where: \.isTypeset) {
-                origin = words.allSatisfy(\.isTypeset) ? existing.origin : .mixed
-            }
-            hasLoss = extracts && overlay.hasLoss
+            if extracts { (origin, remarks) = (existing.origin(of: overlay), overlay.remarks) }
         }
         var result: PageResult = reading.result(of: page, job.profile.coordinates)
         (result.findings, result.notes.enhancement) = (prepared.findings, enhancement.isNone ? nil : enhancement)
         (result.notes.remark, result.notes.textOrigin) = (remark, origin)
-        if hasLoss {
-            result.notes.add(
-                remark: "page \(job.number): text may be missing where the PDF's embedded text is slanted or unreliable"
-            )
-        }
+        for remark in remarks { result.notes.add(remark: "page \(job.number): \(remark)") }
         return ReadText(reading: reading, result: result, original: origin == nil ? original : nil)
     }
 
@@ -143,21 +136,35 @@ extension Recogniser {
         )
     }
 
-    /// Lays the typeset words on the page's layout, and recognises nothing. Nil where they are not all that the page shows,
-    /// or may be a table, whose cells only recognition finds.
+    /// Lays the typeset words on the page's layout, and recognises only its pictures. Nil where the words are in doubt, where
+    /// they may be a table, whose cells only recognition finds, and where pictures need more than a plain reading.
     private func extract(
         _ existing: ExistingText, _ page: borrowing DecodedPage, _ job: PageJob, used: (Engine) -> Void
     )
         throws(Failure) -> ReadText?
     {
-        guard !existing.needsRecognition else { return nil }
+        let isPlain: Bool =
+            job.profile.quality == .plain && !job.profile.rotatesPages
+            && !LanguageSpecification.isAutomatic(job.language)
+        guard !existing.needsRecognition, isPlain || !existing.hasPictures else { return nil }
         let engine: Engine = try self.engine(for: sampleLanguage(job, for: existing.words), in: job.directory)
         used(engine)
         let survey: PageSurvey? =
             job.profile.quality == .plain ? nil : try PageSurvey(page, seeksColumns: engine.seeksColumns(job.profile))
         if survey?.proposesTables == true { return nil }
         let reading: PageReading = try engine.analyse(page, job)
-        let overlay: WordOverlay = existing.overlay(on: try reading.lines(), of: page, isUncovered: true)
+        var pictures: [PositionedLine] = []
+        if existing.hasPictures {
+            guard let image = existing.pictures() else {
+                throw Failure(.outOfMemory, "no memory for a copy of the page")
+            }
+            pictures = try engine.read(
+                image, of: page, number: job.number, profile: job.profile,
+                remaining: ProcessorClock.now.duration(to: job.deadline), pass: ocr_look()
+            ).lines()
+        }
+        let overlay: WordOverlay = existing.overlay(
+            on: try reading.lines(), of: page, isUncovered: true, pictures: pictures)
         try reading.replace(overlay.lines, of: page, job, judgesInk: existing.hasKeptWords, isLayerOnly: false)
         guard !reading.page.has_ink else { return nil }
         if let survey, let regions = survey.regions {
@@ -165,7 +172,8 @@ extension Recogniser {
             try reading.arrange(by: survey, of: page, number: job.number, profile: job.profile)
         }
         var result: PageResult = reading.result(of: page, job.profile.coordinates)
-        result.notes.textOrigin = result.isBlank ? nil : existing.origin
+        result.notes.textOrigin = existing.origin(of: overlay)
+        for remark in overlay.remarks { result.notes.add(remark: "page \(job.number): \(remark)") }
         if LanguageSpecification.isAutomatic(job.language) {
             let names: [String] = LanguageCandidates.names(job.language, in: job.directory)
             let best = zip(names, FunctionWords.scores(of: result.text, among: names)).max { $0.1 < $1.1 }

@@ -171,6 +171,12 @@ package final class SearchablePDF {
                     }
                     return
                 }
+                // The layer leaves out the page's own text, which its picture no longer has.
+                do throws(Failure) {
+                    try layer.addOwnText(ofPage: number, of: document, limits: limits)
+                } catch {
+                    warn("page \(page) may have lost its own text: \(error.detail)")
+                }
                 let (pixels, rendering) = try document.picture(ofPage: number, limits: limits)
                 (layer.width, layer.height) = (72 * rendering.inches.width, 72 * rendering.inches.height)
                 image = try encoded(

@@ -97,15 +97,28 @@ void pdf_contents_close(pdf_contents *contents);
 
 /// Kinds of operators that show text, as bits. They choose what to try without; only a rendering tells what is seen.
 enum {
-    /// Painted text is level or slanted. It lies in front, before an image that may cover it, or in an annotation or a layer.
-    PDF_TEXT_LEVEL = 1 | 4 | 16,
-    PDF_TEXT_SLANTED = 2 | 8 | 32,
-    PDF_TEXT_IN_FRONT = 1 | 2,
-    PDF_TEXT_BEHIND = 4 | 8,
-    PDF_TEXT_OPTIONAL = 16 | 32,
+    /// Painted text lies in front, before an image that may cover it, or in an annotation or a layer.
+    PDF_TEXT_IN_FRONT = 1,
+    PDF_TEXT_BEHIND = 2,
+    PDF_TEXT_OPTIONAL = 4,
     /// Not painted, or under an opaque image of the whole sheet: mostly an earlier OCR layer.
-    PDF_TEXT_HIDDEN = 64,
+    PDF_TEXT_HIDDEN = 8,
+    /// The icon of a comment or an attachment, which hides the page only until it is moved.
+    PDF_TEXT_ICON = 16,
 };
+
+/// Text operators in a row that have one font, angle, colour and clip, with nothing painted between them.
+typedef struct pdf_run {
+    /// One of PDF_TEXT_*.
+    unsigned kind;
+    /// From 0, and equal for the runs of one font object.
+    int font;
+    /// Of the baseline on the page as it is shown, clockwise.
+    double degrees;
+} pdf_run;
+
+/// The runs of a page, from 0, which live until another page is looked at. Returns their number.
+size_t pdf_contents_runs(pdf_contents *contents, int index, const pdf_run **runs);
 
 /// Whether an entry of the page tree, from 0, is a page. poppler skips those that are not.
 bool pdf_contents_is_page(pdf_contents *contents, int index);
@@ -196,8 +209,15 @@ bool pdf_contents_add_layer(pdf_contents *contents, int index, int page_count, p
 /// or encrypted.
 bool pdf_contents_write(pdf_contents *contents, const uint8_t *bytes, size_t byte_count, pdf_sink sink);
 
-/// Writes one page, from 0, as a document of its own that renders alike, without the text of some kinds. Changes nothing.
-bool pdf_contents_write_excerpt(pdf_contents *contents, int index, unsigned removed_text, pdf_sink sink);
+/// An affine map of the page as it is shown, in units from the upper left corner.
+typedef struct pdf_move {
+    double a, b, c, d, x, y;
+} pdf_move;
+
+/// Writes one page, from 0, as a document of its own that renders alike, without the text of some kinds. Its first `move_count`
+/// runs are moved. Changes nothing.
+bool pdf_contents_write_excerpt(
+    pdf_contents *contents, int index, unsigned removed_text, const pdf_move *moves, size_t move_count, pdf_sink sink);
 
 /// A new document. Each page goes to the sink when it is added.
 typedef struct pdf_writer pdf_writer;

@@ -23,43 +23,24 @@ typedef struct ocr_text_ink ocr_text_ink;
 ocr_text_ink *ocr_text_ink_create(const ocr_image *with_text, const ocr_image *without_text);
 void ocr_text_ink_free(ocr_text_ink *ink);
 
-// A character, and what it leaves in the rendering.
-typedef struct ocr_glyph {
-    ocr_box box;
-    // Only glyphs with equal keys can have the same shape.
-    uint64_t key;
-    // Set by `ocr_text_ink_measure`: whether there is ink in its box, and in the middle half of its height.
-    bool has_ink, has_core;
-    // Grey levels by which it differs from its ground.
-    int contrast;
-    // From 0, and equal for glyphs that look alike; -1 without ink.
-    int shape;
-} ocr_glyph;
-
-typedef struct ocr_word_ink {
-    // It changes pixels, but too little to be seen.
-    bool is_faint;
-    // The page has other marks there, such as the letters of a scan.
-    bool is_over_ink;
-} ocr_word_ink;
-
-// Measures the glyphs of one word. False if out of memory.
-bool ocr_text_ink_measure(ocr_text_ink *ink, ocr_glyph *glyphs, size_t count, int quarter_turns, ocr_word_ink *word);
-// Whether the text has strong ink in a box.
-bool ocr_text_ink_is_in(const ocr_text_ink *ink, ocr_box box);
-// Finds the marks that may be text besides the words in these boxes: rules, frames and bullets are none. Returns their number,
+// The grey levels by which the text differs from its ground in a box, counted up to about `enough`.
+int ocr_text_ink_contrast(const ocr_text_ink *ink, ocr_box box, int enough);
+// Whether the page has other marks in a box, such as the letters of a scan.
+bool ocr_text_ink_is_over_marks(const ocr_text_ink *ink, ocr_box box);
+// Finds the marks of the page without text that may be text too: rules, frames and bullets are none. Returns their number,
 // at most `capacity`, which it also returns if out of memory.
-size_t ocr_text_ink_rest(const ocr_text_ink *ink, const ocr_box *words, size_t count, ocr_box *marks, size_t capacity);
+size_t ocr_text_ink_other_marks(const ocr_text_ink *ink, ocr_box *marks, size_t capacity);
+// Finds the marks of the text that lie outside the boxes of its words, and returns their number likewise.
+size_t ocr_text_ink_unclaimed(const ocr_text_ink *ink, const ocr_box *words, size_t count, ocr_box *marks, size_t capacity);
 // Gives a box of the rendering with text the pixels that it has without.
 void ocr_text_ink_erase(const ocr_text_ink *ink, ocr_image *page, ocr_box box);
 
 // Some glyphs, and what an engine makes of their ink.
 typedef struct ocr_sample {
-    ocr_box box;
-    // Of the font, in pixels.
-    double size;
-    // Clockwise, by which the text is turned.
-    int quarter_turns;
+    // The upper left corner as they are read, and the unit vector along their line.
+    double x, y, along_x, along_y;
+    // Of their box, and of the font, in pixels.
+    double length, height, size;
     // Set by `ocr_text_ink_read`: UTF-8, the least confidence of its words, and whether they are numbers or in the dictionary.
     char text[256];
     float confidence;

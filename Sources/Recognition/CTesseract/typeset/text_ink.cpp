@@ -1,9 +1,7 @@
 // What the text of a PDF's page leaves in its rendering. No exception leaves the C functions.
 
-#include <array>
 #include <cmath>
 #include <cstring>
-#include <unordered_map>
 
 #include "../reading/strip_reader.h"
 #include "layout/other_ink.h"
@@ -13,47 +11,22 @@ using namespace ocr;
 
 namespace {
 
-// Grey levels by which a pixel must change to be seen, and by which it is more than rounding.
-constexpr int least_contrast = 12, least_change = 3;
-// A shape is the ink of a glyph in a grid around its centre of gravity. The height of its box is so many cells.
-constexpr int shape_columns = 8, shape_rows = 10;
-constexpr float cells_in_height = 7;
-// Equal shapes differ by at most this share of their ink in the cells, and in its amount.
-constexpr float shape_tolerance = 0.14f, amount_tolerance = 0.3f;
-// Shapes of one character that are compared; further ones count as new.
-constexpr size_t shape_limit = 32;
+// Grey levels by which a pixel must change to be seen.
+constexpr int least_contrast = 12;
 // Steps of so many grey levels along the rows of a word, this often, are marks under it.
 constexpr int mark_step = 48, least_mark_steps = 60;
 // Shares of the font's size and of a box's height.
 constexpr double capital_share = 0.7, baseline_share = 0.78, sample_margin = 0.1;
-
-struct Shape {
-    std::array<float, shape_columns * shape_rows> cells{};
-    float amount = 0;
-    int number = 0;
-
-    bool resembles(const Shape &other) const {
-        float distance = 0;
-        for (size_t index = 0; index < cells.size(); index++) distance += std::fabs(cells[index] - other.cells[index]);
-        return distance <= shape_tolerance && std::fabs(amount - other.amount) <= amount_tolerance * amount;
-    }
-};
 
 Rectangle within(const ocr_box &box, Pix *pix) {
     const int width = pixGetWidth(pix), height = pixGetHeight(pix);
     return {std::clamp(box.left, 0, width), std::clamp(box.top, 0, height), std::clamp(box.right, 0, width), std::clamp(box.bottom, 0, height)};
 }
 
-// Without the ends of a box along its line, into which the neighbours may reach.
-Rectangle without_ends(const Rectangle &box, bool is_sideways) {
-    const int end = std::min(box.width(), box.height()) / 6;
-    return is_sideways ? Rectangle{box.left, box.top + end, box.right, box.bottom - end} : Rectangle{box.left + end, box.top, box.right - end, box.bottom};
-}
-
-// The first of the two cells that share a place, and the part that the second gets.
-std::pair<int, float> cell_at(float offset, int count) {
-    const float place = std::clamp(offset + static_cast<float>(count - 1) / 2, 0.0f, static_cast<float>(count - 1) - 0.001f);
-    return {static_cast<int>(place), place - std::floor(place)};
+size_t copied(const std::vector<Rectangle> &found, ocr_box *marks, size_t capacity) {
+    const size_t count = std::min(found.size(), capacity);
+    for (size_t index = 0; index < count; index++) marks[index] = {found[index].left, found[index].top, found[index].right, found[index].bottom};
+    return count;
 }
 
 }  // namespace
@@ -73,12 +46,10 @@ struct ocr_text_ink {
     PixOwner without;
     // Black on white, whatever the colours of the text and its ground.
     PixOwner text;
-    std::unordered_map<uint64_t, std::vector<Shape>> shapes;
-    int shape_count = 0;
 
-    int peak(const Rectangle &box) const {
+    int peak(const Rectangle &box, int enough = 255) const {
         int darkest = 255;
-        for (int y = box.top; y < box.bottom && darkest > 0; y++) {
+        for (int y = box.top; y < box.bottom && 255 - darkest < enough; y++) {
             const l_uint32 *row = row_of(text.get(), y);
             for (int x = box.left; x < box.right; x++) darkest = std::min<int>(darkest, GET_DATA_BYTE(row, x));
         }
@@ -94,53 +65,6 @@ struct ocr_text_ink {
         return 2 * steps >= least_mark_steps;
     }
 
-    // Ink that is much paler than the glyph's belongs to something else, such as a watermark.
-    void measure(ocr_glyph &glyph, bool is_sideways) {
-        const Rectangle box = within(glyph.box, text.get()), inner = without_ends(box, is_sideways);
-        glyph.contrast = peak(inner);
-        if (glyph.contrast < least_contrast) glyph.contrast = peak(box);
-        if (glyph.contrast < least_contrast) return;
-        const int least = std::max(glyph.contrast / 3, least_change);
-        const int height = is_sideways ? glyph.box.right - glyph.box.left : glyph.box.bottom - glyph.box.top;
-        const int middle = is_sideways ? glyph.box.left + glyph.box.right : glyph.box.top + glyph.box.bottom;
-        dots.clear();
-        float sum = 0, sum_x = 0, sum_y = 0;
-        for (int y = box.top; y < box.bottom; y++) {
-            const l_uint32 *row = row_of(text.get(), y);
-            for (int x = box.left; x < box.right; x++) {
-                const int change = 255 - GET_DATA_BYTE(row, x);
-                if (change < least) continue;
-                const Dot dot{x - box.left, y - box.top, static_cast<float>(change)};
-                dots.push_back(dot);
-                sum += dot.ink;
-                sum_x += dot.ink * static_cast<float>(dot.x);
-                sum_y += dot.ink * static_cast<float>(dot.y);
-                glyph.has_core = glyph.has_core || 2 * std::abs(2 * (is_sideways ? x : y) - middle) < height;
-            }
-        }
-        glyph.has_ink = !dots.empty();
-        if (!glyph.has_ink) return;
-        const float cell = static_cast<float>(height) / cells_in_height;
-        columns.clear();
-        rows.clear();
-        for (int x = 0; x < box.width(); x++) columns.push_back(cell_at((static_cast<float>(x) - sum_x / sum) / cell, shape_columns));
-        for (int y = 0; y < box.height(); y++) rows.push_back(cell_at((static_cast<float>(y) - sum_y / sum) / cell, shape_rows));
-        Shape shape;
-        for (const Dot &dot : dots) {
-            const auto [column, right] = columns[static_cast<size_t>(dot.x)];
-            const auto [row, lower] = rows[static_cast<size_t>(dot.y)];
-            float *cells = &shape.cells[static_cast<size_t>(row * shape_columns + column)];
-            const float below = dot.ink * lower, above = dot.ink - below;
-            cells[0] += above * (1 - right);
-            cells[1] += above * right;
-            cells[shape_columns] += below * (1 - right);
-            cells[shape_columns + 1] += below * right;
-        }
-        for (float &value : shape.cells) value /= sum;
-        shape.amount = sum / static_cast<float>(glyph.contrast) / (cell * cell);
-        glyph.shape = number_of(shape, shapes[glyph.key]);
-    }
-
     // The marks of the text that belong to none of the words.
     std::vector<Rectangle> unclaimed(const ocr_box *words, size_t count) const {
         const PixOwner black = owned(pixThresholdToBinary(text.get(), 256 - least_contrast));
@@ -148,6 +72,9 @@ struct ocr_text_ink {
         for (const ocr_box *word = words; word != words + count; word++) {
             pixRasterop(claimed.get(), word->left, word->top, word->right - word->left, word->bottom - word->top, PIX_SET, nullptr, 0, 0);
         }
+        l_int32 is_all_claimed = 0;
+        pixZero(owned(pixSubtract(nullptr, black.get(), claimed.get())).get(), &is_all_claimed);
+        if (is_all_claimed) return {};
         const auto is_claimed = [&](int x, int y) { return GET_DATA_BIT(row_of(claimed.get(), y), x) != 0; };
         std::vector<Rectangle> marks;
         for (const Rectangle &mark : components(black.get())) {
@@ -160,37 +87,18 @@ struct ocr_text_ink {
 
     // Makes a sample black, and says how it lies.
     Snippet snippet_of(const ocr_sample &sample) {
-        const Rectangle box = within(sample.box, text.get());
-        const bool is_sideways = sample.quarter_turns % 2 == 1;
-        const int contrast = std::max(peak(without_ends(box, is_sideways)), least_contrast);
+        const Band tight{{sample.x, sample.y}, {sample.along_x, sample.along_y}, sample.length, sample.height};
+        const Rectangle around = tight.box({0, 0, sample.length, sample.height});
+        const Rectangle box = within({around.left, around.top, around.right, around.bottom}, text.get());
+        const int contrast = std::max(peak(box), least_contrast);
         for (int y = box.top; y < box.bottom && contrast < 255; y++) {
             l_uint32 *row = row_of(text.get(), y);
             for (int x = box.left; x < box.right; x++) SET_DATA_BYTE(row, x, std::max(255 - (255 - GET_DATA_BYTE(row, x)) * 255 / contrast, 0));
         }
-        const double height = is_sideways ? box.width() : box.height(), margin = sample_margin * height;
-        const double across = is_sideways ? margin : margin / 2, down = is_sideways ? margin / 2 : margin;
-        const Area area{box.left - across, box.top - down, box.right + across, box.bottom + down};
-        return {Band::of(area, Ink(), (4 - sample.quarter_turns) % 4), margin + baseline_share * height, capital_share * sample.size};
+        const double margin = sample_margin * sample.height;
+        const Band band{tight.at(-margin / 2, -margin), tight.along, sample.length + margin, sample.height + 2 * margin};
+        return {band, margin + baseline_share * sample.height, capital_share * sample.size};
     }
-
-  private:
-    struct Dot {
-        int x, y;
-        float ink;
-    };
-
-    int number_of(Shape shape, std::vector<Shape> &known) {
-        for (const Shape &other : known) {
-            if (other.resembles(shape)) return other.number;
-        }
-        shape.number = shape_count++;
-        if (known.size() < shape_limit) known.push_back(shape);
-        return shape.number;
-    }
-
-    // Kept from glyph to glyph for their memory.
-    std::vector<Dot> dots;
-    std::vector<std::pair<int, float>> columns, rows;
 };
 
 extern "C" {
@@ -205,32 +113,19 @@ ocr_text_ink *ocr_text_ink_create(const ocr_image *with_text, const ocr_image *w
 
 void ocr_text_ink_free(ocr_text_ink *ink) { delete ink; }
 
-bool ocr_text_ink_measure(ocr_text_ink *ink, ocr_glyph *glyphs, size_t count, int quarter_turns, ocr_word_ink *word) {
-    *word = ocr_word_ink{};
-    if (count == 0) return true;
-    Rectangle box = within(glyphs[0].box, ink->text.get());
-    for (ocr_glyph *glyph = glyphs; glyph != glyphs + count; glyph++) {
-        *glyph = {glyph->box, glyph->key, false, false, 0, -1};
-        box = box.united(within(glyph->box, ink->text.get()));
-    }
-    const int peak = ink->peak(box);
-    *word = {peak >= least_change && peak < least_contrast, ink->is_over_ink(box)};
-    return peak < least_contrast || OCR_STATUS_DONE == status_of([&] {
-        for (ocr_glyph *glyph = glyphs; glyph != glyphs + count; glyph++) ink->measure(*glyph, quarter_turns % 2 == 1);
-    });
+int ocr_text_ink_contrast(const ocr_text_ink *ink, ocr_box box, int enough) { return ink->peak(within(box, ink->text.get()), enough); }
+
+bool ocr_text_ink_is_over_marks(const ocr_text_ink *ink, ocr_box box) { return ink->is_over_ink(within(box, ink->text.get())); }
+
+size_t ocr_text_ink_other_marks(const ocr_text_ink *ink, ocr_box *marks, size_t capacity) {
+    size_t found = capacity;
+    status_of([&] { found = copied(possible_text(ink->without.get(), capacity), marks, capacity); });
+    return found;
 }
 
-bool ocr_text_ink_is_in(const ocr_text_ink *ink, ocr_box box) { return ink->peak(within(box, ink->text.get())) >= mark_step; }
-
-size_t ocr_text_ink_rest(const ocr_text_ink *ink, const ocr_box *words, size_t count, ocr_box *marks, size_t capacity) {
+size_t ocr_text_ink_unclaimed(const ocr_text_ink *ink, const ocr_box *words, size_t count, ocr_box *marks, size_t capacity) {
     size_t found = capacity;
-    status_of([&] {
-        std::vector<Rectangle> rest = possible_text(ink->without.get(), capacity);
-        if (rest.size() == capacity) return;
-        for (const Rectangle &mark : ink->unclaimed(words, count)) rest.push_back(mark);
-        found = std::min(rest.size(), capacity);
-        for (size_t index = 0; index < found; index++) marks[index] = {rest[index].left, rest[index].top, rest[index].right, rest[index].bottom};
-    });
+    status_of([&] { found = copied(ink->unclaimed(words, count), marks, capacity); });
     return found;
 }
 

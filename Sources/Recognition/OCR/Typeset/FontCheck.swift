@@ -1,17 +1,15 @@
-// Whether the characters of a page's text are those that its glyphs show: chooses samples to recognise, and judges the words
-// by the readings (docs/internals/workers.md#text-of-pdfs).
+// Whether the character map of each font of a page can be trusted: chooses samples to recognise, and judges each font once,
+// by all its readings (docs/internals/workers.md#text-of-pdfs).
 //
-// Invariant: a letter of an alphabet or a digit is trusted by its shape in the rendering, never by its font's name alone.
+// Invariant: the burden of proof is on recognition. What it cannot read, or misreads now and then, stays as the PDF has it.
 
 import PageLayout
 
 struct FontCheck {
-    /// Glyphs of a word that are read together.
+    /// Glyphs of a word, all of one font, that are read together.
     struct Sample {
-        let box: PageBox
-        let size: Double
-        let quarterTurns: Int
-        fileprivate let segment: Int
+        let word: Int
+        let glyphs: Range<Int>
     }
 
     struct Reading {
@@ -22,146 +20,105 @@ struct FontCheck {
         var isKnown: Bool
     }
 
-    /// A run of a word's glyphs that have one direction and colour, and are checked in one way.
-    private struct Segment {
-        enum Way: Hashable { case byShape, asFont, forDisguise }
-
-        let word: Int
-        let glyphs: Range<Int>
-        var way: Way
-        let isRightToLeft: Bool
-        var readingCount: Int = 0
+    /// What a font's map says of one glyph. A ligature may claim the character of another glyph, but not its width.
+    private struct Entry: Hashable {
+        let font: Int
+        let scalar: Unicode.Scalar
+        /// In tenths of the font's size.
+        let width: Int
     }
 
-    /// What the readings say of a shape; the strongest last.
-    private enum Evidence: Comparable { case unread, missed, disputed, contradicted, plausible, confirmed }
-
-    private struct Shape {
-        let font: Int
+    private struct Evidence {
+        let entry: Entry
         let kind: GlyphKind
-        var evidence: Evidence = .unread
-        var segments: [Int] = []
+        /// The samples that have the glyph.
+        var samples: [Int] = []
+        var isConfirmed: Bool = false
+        var doubt: Int = 0
+
+        var isWrong: Bool { !isConfirmed && doubt >= Rules.proof }
     }
 
     private struct Font {
-        var (strictCount, confirmedCount, disputedCount, contradictedCount): (Int, Int, Int, Int) = (0, 0, 0, 0)
-        /// Characters of a large script in confident readings, and those that agree.
-        var (bulkCount, agreeingCount): (Int, Int) = (0, 0)
-        /// Samples of a script without a model, and those that show words of the model's own language.
-        var (foreignCount, disguisedCount): (Int, Int) = (0, 0)
-        /// Its letters outside the basic alphabet, and the others.
-        var (weakLetterCount, otherLetterCount): (Int, Int) = (0, 0)
+        /// Samples whose reading mostly agrees, is another word beyond doubt, or is neither.
+        var (agreeing, contradicting, unclear): (Int, Int, Int) = (0, 0, 0)
+        /// Its distinct glyphs.
+        var kinds: [GlyphKind: Int] = [:]
 
-        var isBroken: Bool {
-            contradictedCount >= Rules.brokenCount && 10 * contradictedCount >= strictCount
-                || strictCount >= Rules.wholeAlphabetCount && 4 * (contradictedCount + disputedCount) >= 3 * strictCount
+        func isMostly(_ kind: GlyphKind) -> Bool { 2 * kinds[kind, default: 0] > kinds.values.reduce(0, +) }
+        func hasAlphabet(of kind: GlyphKind) -> Bool {
+            isMostly(kind) && kinds[kind, default: 0] >= Rules.alphabetCount
         }
-        /// No language is written so: it is another alphabet in the wrong code page.
-        var isGarbled: Bool { weakLetterCount >= Rules.wholeAlphabetCount && weakLetterCount > 3 * otherLetterCount }
-        var isEstablished: Bool { contradictedCount == 0 && 2 * confirmedCount >= strictCount }
-        var isDisguised: Bool { disguisedCount >= 2 && 2 * disguisedCount >= foreignCount }
-        var agrees: Bool { bulkCount > 0 && Double(agreeingCount) >= Rules.agreeingShare * Double(bulkCount) }
+
+        var trust: TypesetWord.Trust {
+            // A model reads a word of its own into another script now and then.
+            if isMostly(.foreign) { return contradicting >= max(agreeing + unclear, 2) ? .refuted : .sound }
+            if contradicting > agreeing && 2 * contradicting >= unclear || hasAlphabet(of: .meaningless) {
+                return .refuted
+            }
+            // No language is written in accented letters alone: it is another alphabet in the wrong code page.
+            return contradicting + unclear > 2 * agreeing || hasAlphabet(of: .weak) ? .suspect : .sound
+        }
     }
 
     private enum Rules {
         static let roundCount: Int = 3
-        /// Samples in each round after the first, and of a font's large or foreign script.
-        static let retryCount: Int = 40
-        static let fontSampleCount: Int = 8
-        /// Segments among which the best sample for a shape is chosen.
+        /// Samples in each round after the first.
+        static let retryCount: Int = 24
+        /// Samples of each font in the first round, whatever its glyphs.
+        static let fontSampleCount: Int = 3
+        /// Samples among which the best for a glyph is chosen.
         static let choiceCount: Int = 16
         static let sampleLength: Int = 24
         /// Readings with less confidence contradict nothing.
         static let confident: Float = 80
-        /// Contradicted shapes from which only the confirmed ones of a font are trusted.
-        static let brokenCount: Int = 3
-        /// Letters of a font from which its shares mean something.
-        static let wholeAlphabetCount: Int = 12
-        static let agreeingShare: Double = 0.85
-        static let leastKnownLength: Int = 4
+        /// That of a longer reading that shares hardly a letter with the alphabet of its sample, as in another language.
+        static let fair: Float = 55
+        /// The doubt from which a glyph is wrong. A reading that differs adds 1.
+        static let proof: Int = 2
+        /// Distinct glyphs from which a font is no set of symbols.
+        static let alphabetCount: Int = 12
+        /// Characters from which a sample says something of its whole font.
+        static let wordLength: Int = 3
     }
 
-    private var words: [TypesetWord]
+    private let words: [TypesetWord]
     private var sorter: GlyphSorter
-    private var segments: [Segment] = []
-    private var shapes: [Int: Shape] = [:]
+    private var samples: [(place: Sample, glyphs: [Int], readingCount: Int)] = []
+    private var glyphs: [Evidence] = []
     private var fonts: [Int: Font] = [:]
+    private var pending: [Int] = []
     /// Rounds of samples so far.
     private(set) var round: Int = 0
 
-    /// - Parameter words: with what the rendering shows of their glyphs.
+    /// - Parameter words: those that are seen.
     init(_ words: [TypesetWord], sorter: GlyphSorter) {
         (self.words, self.sorter) = (words, sorter)
-        for index in words.indices where words[index].trust == .sound {
-            judgeInk(of: index)
-            if self.words[index].trust != .hidden { addSegments(of: index) }
-        }
-    }
-
-    // MARK: Ink
-
-    private mutating func judgeInk(of index: Int) {
-        var (seen, unseen) = (0, Set<Double>())
-        let word: TypesetWord = words[index]
-        var (hasLetter, hasCore) = (false, false)
-        for glyph in word.glyphs {
-            let kind: GlyphKind = sorter.facts(glyph.scalar).kind
-            guard kind != .blank else { continue }
-            let isLetter: Bool = kind == .strict || kind == .bulk || kind == .foreign
-            (hasLetter, hasCore) = (hasLetter || isLetter, hasCore || glyph.hasCore)
-            // Lines above and below reach into a box, but not into its middle.
-            if glyph.hasInk, glyph.hasCore || kind != .strict {
-                seen += 1
-            } else if glyph.box.levelled(quarterTurns: word.quarterTurns).width > word.size / 8, glyph.scalar != "_" {
-                unseen.insert(glyph.box.left + glyph.box.top)
+        var numbers: [Entry: Int] = [:]
+        for (index, word) in words.enumerated() {
+            var start: Int = 0
+            while start < word.glyphs.count {
+                let font: Int = word.glyphs[start].font
+                let own = word.glyphs[start...].prefix(Rules.sampleLength).prefix { $0.font == font }
+                let found: [Int] = own.map { glyph in
+                    let width: Double = glyph.box.levelled(quarterTurns: word.quarterTurns).width / word.size
+                    let entry = Entry(font: font, scalar: glyph.scalar, width: width < 9 ? Int(10 * width + 0.37) : 0)
+                    if let number = numbers[entry] { return number }
+                    let kind: GlyphKind = self.sorter.facts(glyph.scalar).kind
+                    numbers[entry] = glyphs.count
+                    glyphs.append(Evidence(entry: entry, kind: kind))
+                    if kind != .blank { fonts[font, default: Font()].kinds[kind, default: 0] += 1 }
+                    return glyphs.count - 1
+                }
+                // Beside others of its font, a glyph without a character is no bullet.
+                let isWord: Bool = found.contains { glyphs[$0].kind == .strict }
+                for number in found {
+                    if glyphs[number].samples.last != samples.count { glyphs[number].samples.append(samples.count) }
+                    if isWord, glyphs[number].kind == .meaningless { glyphs[number].doubt = Rules.proof }
+                }
+                samples.append((Sample(word: index, glyphs: own.indices), found, 0))
+                start = own.endIndex
             }
-        }
-        if seen == 0 || hasLetter && !hasCore {
-            words[index].trust = .hidden
-        } else if !unseen.isEmpty, sorter.areForeign([word]) {
-            words[index].keepGlyphs { !unseen.contains($0.box.left + $0.box.top) }
-            words[index].trust = .flawed
-        } else if !unseen.isEmpty {
-            words[index].trust = .refuted
-        }
-    }
-
-    private mutating func addSegments(of index: Int) {
-        let word: TypesetWord = words[index]
-        guard word.trust != .refuted else { return }
-        var own: [Segment] = []
-        for (position, glyph) in word.glyphs.enumerated() {
-            let facts: GlyphSorter.Facts = sorter.facts(glyph.scalar)
-            let way: Segment.Way = facts.kind == .bulk ? .asFont : facts.kind == .foreign ? .forDisguise : .byShape
-            if facts.isLetter, facts.kind == .weak { fonts[glyph.font, default: Font()].weakLetterCount += 1 }
-            if facts.isLetter, facts.kind != .weak { fonts[glyph.font, default: Font()].otherLetterCount += 1 }
-            let isNeutral: Bool = facts.kind == .blank || facts.kind == .meaningless
-            let before: Int = word.glyphs[max(position - 1, 0)].contrast
-            let isLikeLast: Bool = 2 * min(before, glyph.contrast) >= max(before, glyph.contrast)
-            if let last = own.last, last.glyphs.count < Rules.sampleLength,
-                isNeutral || last.way == way && last.isRightToLeft == facts.isRightToLeft && isLikeLast
-            {
-                own[own.count - 1] = Segment(
-                    word: index, glyphs: last.glyphs.lowerBound..<(position + 1), way: last.way,
-                    isRightToLeft: last.isRightToLeft)
-            } else {
-                own.append(
-                    Segment(
-                        word: index, glyphs: position..<(position + 1), way: way, isRightToLeft: facts.isRightToLeft))
-            }
-        }
-        for var segment in own {
-            let kinds: [GlyphKind] = word.glyphs[segment.glyphs].map { sorter.facts($0.scalar).kind }
-            if segment.way == .byShape, kinds.count(where: { $0 == .weak }) > kinds.count(where: { $0 == .strict }) {
-                segment.way = .forDisguise
-            }
-            for (glyph, kind) in zip(word.glyphs[segment.glyphs], kinds)
-            where segment.way == .byShape && kind != .blank && glyph.shape >= 0 {
-                shapes[glyph.shape, default: Shape(font: glyph.font, kind: kind)].segments.append(segments.count)
-                // Alone, it is a bullet of a symbol font.
-                if kind == .meaningless, word.glyphs.count > 1 { shapes[glyph.shape]?.evidence = .contradicted }
-            }
-            segments.append(segment)
         }
     }
 
@@ -170,187 +127,129 @@ struct FontCheck {
     /// The samples of the next round; none when the check is over.
     mutating func nextSamples() -> [Sample] {
         guard round < Rules.roundCount else { return [] }
-        countShapes()
-        let chosen: [Int] =
-            round == 0 ? coveringSegments() + fontSegments() : Array(coveringSegments().prefix(Rules.retryCount))
+        pending = round == 0 ? withFontSamples(coveringSamples()) : Array(coveringSamples().prefix(Rules.retryCount))
         round += 1
         // Similar neighbours keep the line that they are set on even.
-        return chosen.sorted { (segments[$0].isRightToLeft ? 1 : 0, $0) < (segments[$1].isRightToLeft ? 1 : 0, $1) }.map
-        {
-            let word: TypesetWord = words[segments[$0].word]
-            let boxes: [PageBox] = word.glyphs[segments[$0].glyphs].map(\.box)
-            return Sample(
-                box: boxes.reduce(boxes[0]) { $0.union($1) }, size: word.size, quarterTurns: word.quarterTurns,
-                segment: $0)
+        let rightToLeft: Set<Int> = Set(pending.filter { isRightToLeft($0) })
+        pending.sort { (rightToLeft.contains($0) ? 1 : 0, $0) < (rightToLeft.contains($1) ? 1 : 0, $1) }
+        return pending.map { samples[$0].place }
+    }
+
+    private func isRightToLeft(_ sample: Int) -> Bool {
+        samples[sample].glyphs.contains { BidiOrder.isRightToLeft(glyphs[$0].entry.scalar) }
+    }
+
+    private func font(of sample: Int) -> Int { glyphs[samples[sample].glyphs[0]].entry.font }
+
+    /// Single glyphs are misread with confidence, and so are words that lie on others or stand in a column.
+    private func isLegible(_ sample: Int) -> Bool {
+        let word: TypesetWord = words[samples[sample].place.word]
+        return samples[sample].glyphs.count > 1 && !word.isOverlapped && !word.isVertical
+    }
+
+    /// Few samples that have every letter and digit which is still in question, the rarest first.
+    private func coveringSamples() -> [Int] {
+        let checked: Set<Int> = Set(fonts.filter { !$1.isMostly(.foreign) && $1.trust != .refuted }.keys)
+        var open: [Bool] = glyphs.map {
+            // An accented letter is read once, in case it is a ligature.
+            ($0.kind == .strict || $0.kind == .weak && round == 0) && !$0.isConfirmed
+                && checked.contains($0.entry.font) && (round < 2 || $0.doubt > 0)
         }
-    }
-
-    private func glyphs(of segment: Int) -> ArraySlice<TypesetWord.Glyph> {
-        words[segments[segment].word].glyphs[segments[segment].glyphs]
-    }
-
-    /// Few segments that have every shape which is still in question, the rarest first.
-    private func coveringSegments() -> [Int] {
-        var open: Set<Int> = Set(
-            shapes.filter { _, shape in
-                guard shape.kind != .meaningless else { return false }
-                if fonts[shape.font]?.isBroken == true { return shape.evidence == .missed && shape.kind == .strict }
-                return shape.evidence < .plausible && (shape.evidence != .missed || shape.kind == .strict)
-            }.keys)
         var chosen: [Int] = []
-        for number in open.sorted(by: { (shapes[$0]?.segments.count ?? 0, $0) < (shapes[$1]?.segments.count ?? 0, $1) })
-        {
-            guard open.contains(number), let shape = shapes[number] else { continue }
-            func worth(_ segment: Int) -> Double {
-                let own: ArraySlice<TypesetWord.Glyph> = glyphs(of: segment)
-                let gain = Double(Set(own.lazy.map(\.shape).filter(open.contains)).count) / Double(own.count + 3)
-                let isOverlapped: Bool = words[segments[segment].word].isOverlapped
-                return gain - Double(segments[segment].readingCount + (isOverlapped ? 1 : 0))
-            }
-            let choices: [(segment: Int, worth: Double)] = shape.segments.prefix(Rules.choiceCount)
-                .filter { segments[$0].readingCount < 2 }.map { ($0, worth($0)) }
-            guard let best = choices.max(by: { $0.worth < $1.worth })?.segment else { continue }
+        for number in glyphs.indices.sorted(by: { glyphs[$0].samples.count < glyphs[$1].samples.count })
+        where open[number] {
+            let choices: [(sample: Int, worth: Double)] = glyphs[number].samples.lazy.filter(isLegible)
+                .prefix(Rules.choiceCount).filter { samples[$0].readingCount < 2 }.map { sample in
+                    let own: [Int] = samples[sample].glyphs
+                    let gain = Double(Set(own.filter { open[$0] }).count) / Double(own.count + 3)
+                    return (sample, gain - Double(samples[sample].readingCount))
+                }
+            guard let best = choices.max(by: { $0.worth < $1.worth })?.sample else { continue }
             chosen.append(best)
-            open.subtract(glyphs(of: best).map(\.shape))
+            for glyph in samples[best].glyphs { open[glyph] = false }
         }
         return chosen
     }
 
-    /// The longest segments of each font's large and foreign scripts.
-    private func fontSegments() -> [Int] {
-        var counts: [[Int]: Int] = [:]
-        let candidates: [Int] = segments.indices.filter {
-            segments[$0].way != .byShape && !words[segments[$0].word].isVertical
-                && !words[segments[$0].word].isOverlapped
+    /// Adds the most varied samples of the fonts that have too few.
+    private func withFontSamples(_ chosen: [Int]) -> [Int] {
+        var (chosen, counts) = (chosen, [Int: Int]())
+        for sample in chosen where isWord(sample) { counts[font(of: sample), default: 0] += 1 }
+        let others: [(sample: Int, variety: Int)] = samples.indices.filter {
+            counts[font(of: $0), default: 0] < Rules.fontSampleCount && isLegible($0) && isWord($0)
+                && !chosen.contains($0)
+        }.map { ($0, Set(samples[$0].glyphs).count) }
+        for (sample, _) in others.sorted(by: { $0.variety > $1.variety })
+        where counts[font(of: sample), default: 0] < Rules.fontSampleCount {
+            counts[font(of: sample), default: 0] += 1
+            chosen.append(sample)
         }
-        return candidates.sorted { (-segments[$0].glyphs.count, $0) < (-segments[$1].glyphs.count, $1) }.filter {
-            let isBulk: Bool = segments[$0].way == .asFont
-            guard isBulk || segments[$0].glyphs.count >= Rules.leastKnownLength else { return false }
-            let key: [Int] = [font(of: $0), isBulk ? 1 : 0]
-            counts[key, default: 0] += 1
-            return counts[key, default: 0] <= Rules.fontSampleCount
-        }
+        return chosen
     }
 
-    private func font(of segment: Int) -> Int { glyphs(of: segment).first?.font ?? 0 }
+    /// Leaders and lines to write on are none.
+    private func isWord(_ sample: Int) -> Bool { Set(samples[sample].glyphs).count >= Rules.wordLength }
 
-    /// Takes what was read of a sample.
-    mutating func take(_ reading: Reading, of sample: Sample) {
-        segments[sample.segment].readingCount += 1
-        let segment: Segment = segments[sample.segment]
-        let own: [TypesetWord.Glyph] =
-            segment.isRightToLeft ? glyphs(of: sample.segment).reversed() : Array(glyphs(of: sample.segment))
-        let text: [(glyph: TypesetWord.Glyph, letter: Unicode.Scalar)] = own.flatMap { glyph in
-            sorter.facts(glyph.scalar).folded.map { (glyph, $0) }
+    /// Takes what was read of the latest samples, in their order.
+    mutating func take(_ readings: [Reading]) {
+        for (reading, sample) in zip(readings, pending) { take(reading, of: sample) }
+    }
+
+    private mutating func take(_ reading: Reading, of sample: Int) {
+        samples[sample].readingCount += 1
+        let own: [Int] = isRightToLeft(sample) ? samples[sample].glyphs.reversed() : samples[sample].glyphs
+        let text: [(glyph: Int, letter: Unicode.Scalar)] = own.flatMap { number in
+            sorter.facts(glyphs[number].entry.scalar).folded.map { (number, $0) }
         }
         let read: [Unicode.Scalar] = reading.text.unicodeScalars.filter { $0 != " " }.flatMap {
             sorter.facts($0).folded
         }
         let matches: [GlyphAlignment.Match] = GlyphAlignment.matches(of: text.map(\.letter), in: read)
-        let isConfident: Bool = reading.confidence >= Rules.confident
-        let isWord: Bool = isConfident && reading.isKnown && read.count { $0 != "." } >= Rules.leastKnownLength
+        let isCertain: Bool = reading.confidence >= Rules.confident && reading.isKnown
+        let letterCount: Int = read.count { $0 != "." }
+        // In a word that is mostly wrong, a letter agrees by chance.
         let agreeing: Int = matches.count { $0 <= .similar }
-        switch segment.way {
-        case .asFont:
-            guard isConfident else { return }
-            fonts[own[0].font, default: Font()].bulkCount += max(text.count, read.count)
-            fonts[own[0].font, default: Font()].agreeingCount += agreeing
-        case .forDisguise:
-            fonts[own[0].font, default: Font()].foreignCount += 1
-            if isWord, 2 * agreeing < text.count { fonts[own[0].font, default: Font()].disguisedCount += 1 }
-        case .byShape:
-            var worst: [Int: GlyphAlignment.Match] = [:]
-            for (part, match) in zip(text, matches) {
-                worst[part.glyph.shape] = max(worst[part.glyph.shape] ?? .equal, match)
-            }
-            // A model that lacks a letter reads others for it, such as "ii" for "ü", and its neighbours get the blame.
-            let hasWeak: Bool = worst.keys.contains { shapes[$0]?.kind == .weak }
-            let hidesLigature: Bool = isWord && read.count { $0 == "f" } > text.count { $0.letter == "f" }
-            for (number, match) in worst {
-                guard let shape = shapes[number], shape.kind != .meaningless else { continue }
-                let isBlamed: Bool = !hasWeak || (shape.kind == .weak ? hidesLigature : read.count == text.count)
-                // Formulas and single letters are often misread with confidence.
-                let isCertain: Bool =
-                    isConfident && reading.isKnown && read.count { $0 != "." } > 1 && !words[segment.word].isOverlapped
-                let evidence: Evidence =
-                    switch match {
-                    // In a word that is mostly wrong, a letter agrees by chance.
-                    case .equal, .similar:
-                        2 * agreeing < text.count ? .missed : match == .equal ? .confirmed : .plausible
-                    case .missing: .missed
-                    case .different:
-                        !isBlamed ? .missed : isCertain ? .contradicted : shape.kind == .strict ? .disputed : .missed
-                    }
-                shapes[number]?.evidence = max(shape.evidence, evidence)
-            }
+        let agrees: Bool = 2 * agreeing >= text.count
+        let isFair: Bool =
+            reading.confidence >= Rules.fair && letterCount >= 2 * Rules.wordLength && 4 * agreeing < text.count
+            && !own.contains { glyphs[$0].kind == .foreign || glyphs[$0].kind == .bulk }
+        let contradicts: Bool = !agrees && isCertain && letterCount >= Rules.wordLength || isFair
+        if isWord(sample), samples[sample].readingCount == 1 || contradicts {
+            let count: WritableKeyPath<Font, Int> = agrees ? \.agreeing : contradicts ? \.contradicting : \.unclear
+            fonts[font(of: sample), default: Font()][keyPath: count] += 1
+        }
+        // A model that lacks a letter reads others for it, such as "ii" for "ü", and its neighbours get the blame.
+        let lacksLetter: Bool = own.contains { ![.strict, .sign].contains(glyphs[$0].kind) }
+        let showsLigature: Bool = isCertain && read.count { $0 == "f" } > text.count { $0.letter == "f" }
+        let isLonger: Bool = isCertain && letterCount > max(text.count { $0.letter != "." }, Rules.wordLength - 1)
+        for (number, match) in Dictionary(zip(text.map(\.glyph), matches), uniquingKeysWith: max) {
+            if match <= .similar, agrees, glyphs[number].kind != .meaningless { glyphs[number].isConfirmed = true }
+            guard match == .different else { continue }
+            if glyphs[number].kind == .weak, showsLigature { glyphs[number].doubt += Rules.proof }
+            guard glyphs[number].kind == .strict, !lacksLetter else { continue }
+            let isNumber: Bool = !agrees && read.allSatisfy { $0 == "." || ("0"..."9").contains($0) }
+            glyphs[number].doubt += contradicts || isLonger ? Rules.proof : isCertain || isNumber ? 1 : 0
         }
     }
 
     // MARK: Verdicts
 
-    private mutating func countShapes() {
-        for number in fonts.keys {
-            fonts[number]?.strictCount = 0
-            fonts[number]?.confirmedCount = 0
-            fonts[number]?.disputedCount = 0
-            fonts[number]?.contradictedCount = 0
-        }
-        for shape in shapes.values {
-            if shape.evidence == .contradicted { fonts[shape.font, default: Font()].contradictedCount += 1 }
-            guard shape.kind == .strict else { continue }
-            fonts[shape.font, default: Font()].strictCount += 1
-            if shape.evidence == .disputed { fonts[shape.font, default: Font()].disputedCount += 1 }
-            if shape.evidence >= .plausible { fonts[shape.font, default: Font()].confirmedCount += 1 }
-        }
-    }
-
-    /// The words with their trust, and how many of those that count are in a script without a model.
+    /// The words with their trust, and how many of them are in a script without a model.
     mutating func verdicts() -> (words: [TypesetWord], uncheckedCount: Int) {
-        countShapes()
+        let trusts: [Int: TypesetWord.Trust] = fonts.mapValues(\.trust)
         var judged: [TypesetWord] = words
-        for (index, segment) in segments.enumerated() {
-            let trust: TypesetWord.Trust = trust(of: index)
-            if trust != .sound, judged[segment.word].trust != .refuted { judged[segment.word].trust = trust }
+        for (index, sample) in samples.enumerated() where judged[sample.place.word].trust != .refuted {
+            let trust: TypesetWord.Trust = trusts[font(of: index)] ?? .sound
+            if trust != .sound || sample.glyphs.contains(where: { glyphs[$0].isWrong }) {
+                judged[sample.place.word].trust = trust == .refuted ? .refuted : .suspect
+            }
         }
         var uncheckedCount: Int = 0
-        for (index, word) in judged.enumerated() where word.trust != .hidden && word.trust != .kept {
-            let isMeaningless: Bool =
-                word.glyphs.count > 1 && word.glyphs.contains { sorter.facts($0.scalar).kind == .meaningless }
-            let isDisguised: Bool = fonts[word.glyphs[0].font]?.isDisguised ?? false
-            if sorter.areForeign([word]), !isDisguised {
-                if word.trust != .sound || word.isOverlapped || isMeaningless { judged[index].trust = .flawed }
-                if word.glyphs.count > 1 { uncheckedCount += 1 }
-            } else if isMeaningless || word.trust == .unconfirmed && (word.isOverlapped || word.isOverInk) {
-                judged[index].trust = .refuted
-            } else if word.trust == .sound, word.isSpacedOut {
-                judged[index].trust = .unconfirmed
-            }
+        for (index, word) in judged.enumerated() where word.trust != .refuted && sorter.areForeign([word]) {
+            let isFlawed: Bool = word.glyphs.contains { sorter.facts($0.scalar).kind == .meaningless }
+            judged[index].trust = isFlawed || word.trust == .suspect ? .flawed : .sound
+            if word.glyphs.count > 1 { uncheckedCount += 1 }
         }
         return (judged, uncheckedCount)
-    }
-
-    private func trust(of index: Int) -> TypesetWord.Trust {
-        let word: TypesetWord = words[segments[index].word]
-        let font: Font = fonts[font(of: index)] ?? Font()
-        switch segments[index].way {
-        case .asFont: return font.agrees && !word.isVertical && !word.isOverlapped ? .sound : .unconfirmed
-        case .forDisguise: return font.isDisguised || font.isBroken ? .refuted : font.isGarbled ? .unconfirmed : .sound
-        case .byShape:
-            let own: [Shape] = glyphs(of: index).compactMap { shapes[$0.shape] }
-            // A sound font may have the name of a broken one, so a confirmed shape counts even there.
-            let isWrong: Bool = own.contains {
-                $0.evidence == .contradicted || $0.evidence != .confirmed && fonts[$0.font]?.isBroken == true
-            }
-            let hasWrongDigit: Bool = glyphs(of: index).contains {
-                ("0"..."9").contains($0.scalar) && shapes[$0.shape]?.evidence == .disputed
-                    && segments[index].glyphs.count > 1
-            }
-            if isWrong || hasWrongDigit { return .refuted }
-            let open: [Shape] = own.filter { $0.kind == .strict && $0.evidence < .plausible }
-            let isExcused: Bool =
-                3 * open.count <= own.count && !word.isOverlapped
-                && open.allSatisfy { $0.evidence != .disputed && fonts[$0.font]?.isEstablished == true }
-            return open.isEmpty || isExcused ? .sound : .unconfirmed
-        }
     }
 }

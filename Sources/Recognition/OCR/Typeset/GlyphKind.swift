@@ -1,10 +1,9 @@
 // What recognition can tell about a character of a PDF's text, given the scripts of the job's models.
 
-import CFriBidi
 import SystemSupport
 
 enum GlyphKind {
-    /// A digit, or a letter of an alphabet that a model reads well. Each of its shapes is checked.
+    /// A digit, or a letter of an alphabet that a model reads well. Each of its glyphs is checked.
     case strict
     /// Punctuation, which is often misread or missed.
     case sign
@@ -24,8 +23,6 @@ enum GlyphKind {
 struct GlyphSorter {
     struct Facts {
         let kind: GlyphKind
-        let isLetter: Bool
-        let isRightToLeft: Bool
         /// What is compared with a reading: small letters without accents, and `.` for any sign.
         let folded: [Unicode.Scalar]
     }
@@ -54,9 +51,7 @@ struct GlyphSorter {
         if let facts = known[scalar] { return facts }
         let kind: GlyphKind = kind(of: scalar)
         let plain: String.UnicodeScalarView = String(scalar).normalised(.nfkc).folded.unicodeScalars
-        let facts = Facts(
-            kind: kind, isLetter: scalar.properties.isAlphabetic, isRightToLeft: bidi_is_right_to_left(scalar.value),
-            folded: kind == .blank ? [] : plain.map { $0.isAlphanumeric ? $0 : "." })
+        let facts = Facts(kind: kind, folded: kind == .blank ? [] : plain.map { $0.isAlphanumeric ? $0 : "." })
         known[scalar] = facts
         return facts
     }

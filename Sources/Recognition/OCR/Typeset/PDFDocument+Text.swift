@@ -1,5 +1,9 @@
 // The text that the pages of a PDF have already, and those pages without it.
+//
+// poppler tells neither the font object nor the operator of a glyph, and cuts slanted lines into pieces. It is therefore
+// given copies of the page in which runs of text are levelled, moved off the sheet, or marked by a minute change of size.
 
+import CPageText
 import CPoppler
 import ClusterModel
 import PageLayout
@@ -8,77 +12,167 @@ import PageLayout
 struct TextKinds: OptionSet {
     let rawValue: UInt32
 
-    static let level = TextKinds(rawValue: UInt32(PDF_TEXT_LEVEL))
-    static let slanted = TextKinds(rawValue: UInt32(PDF_TEXT_SLANTED))
     static let inFront = TextKinds(rawValue: UInt32(PDF_TEXT_IN_FRONT))
     static let behind = TextKinds(rawValue: UInt32(PDF_TEXT_BEHIND))
+    static let optional = TextKinds(rawValue: UInt32(PDF_TEXT_OPTIONAL))
     static let hidden = TextKinds(rawValue: UInt32(PDF_TEXT_HIDDEN))
-    static let painted: TextKinds = [.level, .slanted]
+    static let icon = TextKinds(rawValue: UInt32(PDF_TEXT_ICON))
+    static let painted: TextKinds = [.inFront, .behind, .optional]
+}
+
+/// A word as poppler finds it, in the units of the page.
+private struct Piece {
+    var glyphs: [TypesetWord.Glyph]
+    let size: Double
+    let quarterTurns: Int
+    let hasSpaceAfter: Bool
 }
 
 extension PDFDocument {
+    /// Moves a run off any sheet, and leaves the text after it in its place.
+    static let offSheet: PageMap = .shift(100_000, 100_000)
+    /// Run n, from 0, is marked by a size that is larger by n + 1 times this share.
+    private static let markStep: Double = 1e-9
+    /// Text that rises by more is slanted.
+    private static let levelDegrees: Double = 0.15
+    /// Units by which a mark may move a glyph along its line.
+    private static let markSlack: Double = 0.2
+
     /// Of a page, counted from 1.
     func textKinds(ofPage number: Int) -> TextKinds { TextKinds(rawValue: pageInfo(atPage: number).text_kinds) }
 
-    /// The words of some kinds on a page, whether they are seen or not. poppler does not tell kinds apart, so it is given a
-    /// copy without the others.
+    /// Of a page, counted from 1, in the order in which they are drawn.
+    func runs(ofPage number: Int) -> [pdf_run] {
+        var start: UnsafePointer<pdf_run>?
+        let count: Int = contents.map { pdf_contents_runs($0, Int32(number - 1), &start) } ?? 0
+        return Array(UnsafeBufferPointer(start: start, count: count))
+    }
+
+    /// The pieces of the words of some kinds on a page, whether they are seen or not.
     ///
     /// - Throws: `undecodable`, `outOfMemory`.
-    func words(_ kinds: TextKinds, ofPage number: Int, _ rendering: Rendering, limits: RecognitionLimits)
+    func pieces(_ kinds: TextKinds, ofPage number: Int, _ rendering: Rendering, limits: RecognitionLimits)
         throws(Failure) -> [TypesetWord]
     {
-        let others: TextKinds = textKinds(ofPage: number).subtracting(kinds)
-        guard others.isEmpty else {
-            return try withExcerpt(ofPage: number, without: others, limits: limits) { $0.words(ofPage: 1, rendering) }
+        let runs: [pdf_run] = runs(ofPage: number)
+        let slants: [Double?] = runs.map { run in
+            let degrees: Double = run.degrees - 90 * (run.degrees / 90).rounded()
+            return kinds.rawValue & run.kind == 0 ? nil : abs(degrees) > Self.levelDegrees ? degrees : 0
         }
-        return words(ofPage: number, rendering)
+        let scale: Double = rendering.unitResolution / 72
+        let (width, height) = (Double(rendering.width), Double(rendering.height))
+        var words: [TypesetWord] = []
+        if kinds.contains(.optional) || slants.contains(0) {
+            let moves: [PageMap] = slants.map { $0 == 0 ? .identity : Self.offSheet }
+            // The values of form fields may have no operator, and so no run.
+            words = try pieces(ofPage: number, runs, moves, limits: limits)
+                .filter { kinds.contains(.optional) || $0.glyphs[0].run != nil }
+                .compactMap { Self.word($0, .scale(scale, scale), slant: nil) }
+        }
+        guard slants.contains(where: { $0 ?? 0 != 0 }) else { return words }
+        // Shrunk, so that no corner leaves the sheet when it is turned around the middle.
+        let share: Double = min(width, height) / (width * width + height * height).squareRoot()
+        let shrink: PageMap = PageMap.scale(share / scale, share / scale).then(
+            .shift(width / scale / 2, height / scale / 2))
+        func toPage(_ degrees: Double) -> PageMap {
+            PageMap.rotation(degrees: degrees).then(.shift(width / 2, height / 2))
+        }
+        let moves: [PageMap] = slants.map { degrees in
+            guard let degrees, degrees != 0 else { return Self.offSheet }
+            return PageMap.scale(scale, scale).then(toPage(degrees).inverse).then(shrink)
+        }
+        let levelled: [(run: Int, word: TypesetWord)] = try pieces(ofPage: number, runs, moves, limits: limits)
+            .compactMap { piece in
+                guard let run = piece.glyphs[0].run, let degrees = slants[run] else { return nil }
+                let slant = TypesetWord.Slant(degrees: degrees, toPage: toPage(degrees))
+                return Self.word(piece, shrink.inverse, slant: slant).map { (run, $0) }
+            }
+        // Lines of different angles may have come to lie among each other.
+        let firstRuns = Dictionary(levelled.map { (slants[$0.run], $0.run) }, uniquingKeysWith: min)
+        return words + levelled.sorted { firstRuns[slants[$0.run]] ?? 0 < firstRuns[slants[$1.run]] ?? 0 }.map(\.word)
     }
 
-    private func words(ofPage number: Int, _ rendering: Rendering) -> [TypesetWord] {
+    private static func word(_ piece: Piece, _ toPixels: PageMap, slant: TypesetWord.Slant?) -> TypesetWord? {
+        var glyphs: [TypesetWord.Glyph] = piece.glyphs
+        for index in glyphs.indices { glyphs[index].box = glyphs[index].box.mapped(toPixels) }
+        return TypesetWord(
+            glyphs, size: toPixels.a * piece.size, quarterTurns: piece.quarterTurns, hasSpaceAfter: piece.hasSpaceAfter,
+            slant: slant)
+    }
+
+    /// The pieces of a page whose runs are moved, with the run and the font of each glyph.
+    private func pieces(ofPage number: Int, _ runs: [pdf_run], _ moves: [PageMap], limits: RecognitionLimits)
+        throws(Failure) -> [Piece]
+    {
+        var own: [Piece] =
+            moves.allSatisfy { $0.a == 1 && $0.x == 0 }
+            ? pieces(ofPage: number)
+            : try withExcerpt(ofPage: number, moving: moves, limits: limits) { $0.pieces(ofPage: 1) }
+        let marks: [PageMap] = moves.enumerated().map { run, move in
+            let factor: Double = 1 + Double(run + 1) * Self.markStep
+            return move.then(.scale(factor, factor))
+        }
+        // These cannot stand for the words, because poppler ends a word wherever the size changes.
+        let marked: [Piece] = try withExcerpt(ofPage: number, moving: marks, limits: limits) { $0.pieces(ofPage: 1) }
+        var places: [UInt32: [(piece: Int, glyph: Int, middle: (x: Double, y: Double))]] = [:]
+        for (index, piece) in own.enumerated() {
+            for (position, glyph) in piece.glyphs.enumerated() {
+                places[glyph.scalar.value, default: []].append((index, position, glyph.box.middle))
+            }
+        }
+        for piece in marked {
+            let first: TypesetWord.Glyph = piece.glyphs[0]
+            let (middle, isSideways) = (first.box.middle, piece.quarterTurns % 2 == 1)
+            let slack = isSideways ? (x: piece.size / 2, y: Self.markSlack) : (x: Self.markSlack, y: piece.size / 2)
+            var best: (piece: Int, glyphs: Range<Int>, run: Int, worth: Int)?
+            for place in places[first.scalar.value] ?? []
+            where abs(place.middle.x - middle.x) < slack.x && abs(place.middle.y - middle.y) < slack.y {
+                let steps: Double = (piece.size / own[place.piece].size - 1) / Self.markStep
+                guard abs(steps - steps.rounded()) < 0.1, steps > 0.5, steps < Double(runs.count) + 0.5 else {
+                    continue
+                }
+                // Words that were written over each other may begin alike.
+                let rest: ArraySlice<TypesetWord.Glyph> = own[place.piece].glyphs[place.glyph...]
+                let count: Int = zip(rest, piece.glyphs).prefix { $0.scalar == $1.scalar }.count
+                let worth: Int = 2 * count + (count == rest.count ? 1 : 0)
+                guard worth > best?.worth ?? 0 else { continue }
+                best = (place.piece, place.glyph..<(place.glyph + count), Int(steps.rounded()) - 1, worth)
+            }
+            guard let best else { continue }
+            for position in best.glyphs {
+                own[best.piece].glyphs[position].run = best.run
+                own[best.piece].glyphs[position].font = Int(runs[best.run].font)
+            }
+        }
+        return own
+    }
+
+    /// Until its run is known, the font of a glyph is a negative number for its name.
+    private func pieces(ofPage number: Int) -> [Piece] {
         var start: UnsafePointer<pdf_word>?
         let count: Int = pdf_page_words(handle, renderedIndex(ofPage: number), &start)
-        let scale: Double = rendering.unitResolution / 72
-        let pieces: [TypesetWord] = UnsafeBufferPointer(start: start, count: count).compactMap { word in
+        return UnsafeBufferPointer(start: start, count: count).filter { $0.character_count > 0 }.map { word in
             let glyphs: [TypesetWord.Glyph] = UnsafeBufferPointer(start: word.characters, count: word.character_count)
                 .map {
-                    let (from, to) = (
-                        (x: scale * $0.box.left, y: scale * $0.box.top),
-                        (x: scale * $0.box.right, y: scale * $0.box.bottom)
-                    )
-                    return TypesetWord.Glyph(
-                        scalar: $0.code == 0 ? "\u{FFFD}" : Unicode.Scalar($0.code) ?? "\u{FFFD}", font: Int($0.font),
-                        box: PageBox(
-                            left: min(from.x, to.x), top: min(from.y, to.y), right: max(from.x, to.x),
-                            bottom: max(from.y, to.y)))
+                    TypesetWord.Glyph(
+                        scalar: $0.code == 0 ? "\u{FFFD}" : Unicode.Scalar($0.code) ?? "\u{FFFD}",
+                        font: -1 - Int($0.font),
+                        box: PageBox(left: $0.box.left, top: $0.box.top, right: $0.box.right, bottom: $0.box.bottom))
                 }
-            return TypesetWord(
-                glyphs, size: scale * word.size, quarterTurns: Int(word.quarter_turns) & 3,
+            return Piece(
+                glyphs: glyphs, size: word.size, quarterTurns: Int(word.quarter_turns) & 3,
                 hasSpaceAfter: word.has_space_after)
         }
-        return TypesetWord.assembled(pieces)
     }
 
-    /// A page as `render` draws it, without some of its text.
-    ///
-    /// - Throws: `undecodable`, `outOfMemory`.
-    func draw(page number: Int, without kinds: TextKinds, _ rendering: Rendering, limits: RecognitionLimits)
-        throws(Failure) -> DecodedPage
-    {
-        let image: OpaquePointer = try withExcerpt(ofPage: number, without: kinds, limits: limits) {
-            copy throws(Failure) in
-            try copy.grey(rendering.region, ofPage: 1, resolution: rendering.resolution)
-        }
-        return try DecodedPage(image: image, orientation: .upright)
-    }
-
-    /// Calls `body` with a document that is only this page, without some of its text.
+    /// Calls `body` with a document that is only this page, without some of its text and with its runs moved.
     ///
     /// - Throws: `undecodable`, `outOfMemory`, and what `body` throws.
     func withExcerpt<Value>(
-        ofPage number: Int, without kinds: TextKinds, limits: RecognitionLimits,
+        ofPage number: Int, without kinds: TextKinds = .icon, moving moves: [PageMap] = [], limits: RecognitionLimits,
         _ body: (PDFDocument) throws(Failure) -> Value
     ) throws(Failure) -> Value {
-        let copy: [UInt8] = try excerpt(ofPage: number, without: kinds)
+        let copy: [UInt8] = try excerpt(ofPage: number, without: kinds, moving: moves)
         return try copy.withUnsafeBytes { bytes in
             Result { () throws(Failure) in
                 try body(PDFDocument(bytes, resolution: nil, limits: limits, isExamined: false))

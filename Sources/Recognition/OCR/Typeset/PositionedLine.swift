@@ -36,10 +36,6 @@ struct PositionedLine {
 }
 
 extension PositionedLine {
-    /// Shares of a word's height by which its pieces may be apart, and differ in their baselines.
-    private static let glue: Double = 0.06
-    private static let step: Double = 0.11
-
     static func rightToLeftShare(_ scalars: some Sequence<Unicode.Scalar>) -> Double {
         let letters: [Unicode.Scalar] = scalars.filter(\.properties.isAlphabetic)
         return Double(letters.count(where: BidiOrder.isRightToLeft)) / Double(max(letters.count, 1))
@@ -47,25 +43,10 @@ extension PositionedLine {
 
     /// Brings the words of a line, and the characters of its typeset ones, into reading order.
     mutating func order(isPageRightToLeft: Bool) {
-        var placed: [(word: PositionedWord, box: PageBox)] = words.map {
-            ($0, $0.box.levelled(quarterTurns: quarterTurns))
+        var words: [PositionedWord] = words.sorted {
+            $0.box.levelled(quarterTurns: quarterTurns).left < $1.box.levelled(quarterTurns: quarterTurns).left
         }
-        placed.sort { $0.box.left < $1.box.left }
-        var words: [PositionedWord] = []
-        for (index, (word, box)) in placed.enumerated() {
-            // poppler cuts the words of a skewed OCR layer wherever the baseline has moved.
-            if index > 0, word.isTypeset, placed[index - 1].word.isTypeset, let last = words.last,
-                case let before = placed[index - 1].box, abs(box.left - before.right) < Self.glue * box.height,
-                max(abs(box.top - before.top), abs(box.bottom - before.bottom)) < Self.step * box.height
-            {
-                words[words.count - 1].text += word.text
-                words[words.count - 1].box = last.box.union(word.box)
-                words[words.count - 1].confidence = min(last.confidence, word.confidence)
-            } else {
-                words.append(word)
-                words[words.count - 1].spaces = 1
-            }
-        }
+        for index in words.indices { words[index].spaces = 1 }
         let scalars = words.lazy.flatMap(\.text.unicodeScalars)
         if scalars.contains(where: BidiOrder.isRightToLeft) {
             let share: Double = Self.rightToLeftShare(scalars)

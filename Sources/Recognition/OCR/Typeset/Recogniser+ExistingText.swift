@@ -1,5 +1,6 @@
 // Which of the text that a page of a PDF has already stands for what the page shows (docs/guides/pdfs.md#existing-text).
 
+import CImages
 import CPoppler
 import CTesseract
 import ClusterModel
@@ -10,23 +11,30 @@ struct ExistingText {
     /// With boxes in the pixels of `rendering`.
     var words: [TypesetWord] = []
     let rendering: PDFDocument.Rendering
-    /// Whether images are most of the page.
-    let isScan: Bool
-    /// Whether the page shows more than the words that count.
+    var rest: WordOverlay.Rest
+    /// Whether the page as a whole must be recognised: it is a scan, or its text is wrong or incomplete.
     var needsRecognition: Bool = false
     /// What was not checked, or left out by a threshold.
     var remarks: [String] = []
     fileprivate var ink: TextInk?
-    /// What else may be text on the page; nil where that is much, or not known.
-    fileprivate var marks: [PageBox]?
-    /// The pieces of slanted text, which is left to recognition.
-    fileprivate var slanted: [TypesetWord] = []
 
-    /// Whether recognition must be compared with it: to take its words, or to notice that some were not read.
-    var hasVisibleText: Bool { !slanted.isEmpty || words.contains { $0.trust != .hidden } }
+    /// Words that are slanted by more cross the lines of the page.
+    private static let steepDegrees: Double = 10
+
+    var isScan: Bool { rest.isScan }
+    /// Whether pictures or drawings beside the text may have words.
+    var hasPictures: Bool { !hasKeptWords && rest.marks?.isEmpty != true }
+    /// Whether recognition must be compared with it.
+    var hasVisibleText: Bool { words.contains { $0.trust != .hidden } }
     var hasHiddenWords: Bool { words.contains { $0.trust == .hidden } }
     var hasKeptWords: Bool { words.contains { $0.trust == .kept } }
-    var origin: PageNotes.TextOrigin { hasKeptWords ? .kept : .extracted }
+
+    /// Nil where no typeset word is left.
+    func origin(of overlay: WordOverlay) -> PageNotes.TextOrigin? {
+        let words: [PositionedWord] = overlay.lines.flatMap(\.words)
+        guard words.contains(where: \.isTypeset) else { return nil }
+        return !words.allSatisfy(\.isTypeset) ? .mixed : hasKeptWords ? .kept : .extracted
+    }
 
     /// The clockwise quarter turns that make most of the words level, unless they only annotate a scan.
     var uprightTurns: Int {
@@ -40,7 +48,7 @@ struct ExistingText {
 
     /// Words that would hide what is under them from recognition.
     private static func isErased(_ word: TypesetWord) -> Bool {
-        word.trust == .sound && word.isOverInk && !word.isOverlapped
+        word.trust == .sound && word.isOverInk
     }
 
     /// Takes stamps and watermarks off the rendering.
@@ -48,10 +56,19 @@ struct ExistingText {
         for word in words where Self.isErased(word) { ink?.erase(word, from: page) }
     }
 
+    /// The rendering without text, turned by `uprightTurns`. The caller owns it.
+    func pictures() -> OpaquePointer? {
+        ink?.bare.shared().flatMap { ocr_image_turned($0, Int32(uprightTurns), false) }
+    }
+
     /// Lays the words on the lines of the page as it lies now.
     ///
-    /// - Parameter isUncovered: whether `uncover` was called.
-    func overlay(on lines: [PositionedLine], of page: borrowing DecodedPage, isUncovered: Bool) -> WordOverlay {
+    /// - Parameters:
+    ///   - isUncovered: whether `uncover` was called.
+    ///   - pictures: what was read of `pictures()`.
+    func overlay(
+        on lines: [PositionedLine], of page: borrowing DecodedPage, isUncovered: Bool, pictures: [PositionedLine] = []
+    ) -> WordOverlay {
         let pixels = (
             across: rendering.inches.width * rendering.resolution, down: rendering.inches.height * rendering.resolution
         )
@@ -64,19 +81,18 @@ struct ExistingText {
             return (side.point(own.left, own.top).x >= 0 ? box.mapped(right) : own).intersection(sheet)
         }
         let placed: [WordOverlay.Word] = words.compactMap { word in
-            guard case let box = moved(word.box), box.area > 0 else { return nil }
-            let isSuspect: Bool = word.trust == .flawed || word.trust == .unconfirmed
+            guard case let box = moved(word.pageBox), box.area > 0 else { return nil }
+            let isSuspect: Bool = word.trust == .flawed || word.trust == .suspect
             return WordOverlay.Word(
                 placed: PositionedWord(
                     text: String(String.UnicodeScalarView(word.scalars)), box: box,
                     confidence: isSuspect ? WordOverlay.suspectWordConfidence : 100, isTypeset: true),
                 trust: word.trust, quarterTurns: (word.quarterTurns + turns) & 3, phrase: word.phrase,
-                isErased: isUncovered && Self.isErased(word))
+                isErased: isUncovered && Self.isErased(word), isSteep: abs(word.slant?.degrees ?? 0) > Self.steepDegrees
+            )
         }
-        let pieces: [PositionedWord] = slanted.map {
-            PositionedWord(text: String(String.UnicodeScalarView($0.scalars)), box: moved($0.box))
-        }
-        return WordOverlay(placed, on: lines, marks: marks?.map(moved), slanted: pieces)
+        let rest = WordOverlay.Rest(marks: rest.marks?.map(moved), glyphs: rest.glyphs?.map(moved), isScan: isScan)
+        return WordOverlay(placed, on: lines, rest: rest, pictures: pictures)
     }
 }
 
@@ -97,7 +113,7 @@ extension Recogniser {
         guard !kinds.isDisjoint(with: keeps ? [.painted, .hidden] : .painted),
             let rendering = try? document.rendering(ofPage: number, pageInfo, limits: job.limits)
         else { return nil }
-        var text = ExistingText(rendering: rendering, isScan: pageInfo.image_share >= 0.5)
+        var text = ExistingText(rendering: rendering, rest: WordOverlay.Rest(isScan: pageInfo.image_share >= 0.5))
         do throws(Failure) {
             if !kinds.isDisjoint(with: .painted) {
                 try check(&text, ofPage: number, in: document, page, job, used: used)
@@ -115,40 +131,38 @@ extension Recogniser {
         _ text: inout ExistingText, ofPage number: Int, in document: PDFDocument, _ page: borrowing DecodedPage,
         _ job: PageJob, used: (Engine) -> Void
     ) throws(Failure) {
-        var taken: TextKinds = .painted
-        var words: [TypesetWord] = try document.words(taken, ofPage: number, text.rendering, limits: job.limits)
-        let language: String = sampleLanguage(job, for: words)
-        var sorter = GlyphSorter(languages: LanguageSpecification.names(in: language) ?? [])
-        if !document.textKinds(ofPage: number).isDisjoint(with: .slanted), !sorter.areForeign(words) {
-            taken = .level
-            text.slanted = try document.words(.slanted, ofPage: number, text.rendering, limits: job.limits)
-            words = try document.words(taken, ofPage: number, text.rendering, limits: job.limits)
-        }
         text.needsRecognition = true
-        guard !words.isEmpty else { return }
-        let ink = try TextInk(
-            page, withoutText: document.draw(page: number, without: taken, text.rendering, limits: job.limits))
-        var faintCount: Int = 0
-        for index in words.indices where try ink.measure(&words[index]) { faintCount += 1 }
-        var check = FontCheck(words, sorter: sorter)
+        guard let painted = try document.paintedText(ofPage: number, page, text.rendering, limits: job.limits) else {
+            return
+        }
+        let language: String = sampleLanguage(job, for: painted.visible)
+        var check = FontCheck(
+            painted.visible, sorter: GlyphSorter(languages: LanguageSpecification.names(in: language) ?? []))
         let engine: Engine = try self.engine(for: language, in: job.directory)
         used(engine)
         while case let samples = check.nextSamples(), !samples.isEmpty {
-            let readings: [FontCheck.Reading] = try ink.read(
-                samples, with: engine, isRaw: check.round % 2 == 1, deadline: job.deadline)
-            for (reading, sample) in zip(readings, samples) { check.take(reading, of: sample) }
+            check.take(
+                try painted.ink.read(
+                    samples, of: painted.visible, with: engine, isRaw: check.round % 2 == 1, deadline: job.deadline))
         }
         let (judged, uncheckedCount) = check.verdicts()
-        (text.words, text.ink) = (judged, ink)
-        if !text.isScan { text.marks = ink.marks(besides: judged.filter { $0.trust != .hidden }) }
+        (text.words, text.ink) = (judged + painted.hidden, painted.ink)
+        text.rest.glyphs = painted.ink.glyphs(outside: judged)
+        if !text.isScan { text.rest.marks = painted.ink.otherMarks() }
         text.needsRecognition =
-            text.marks?.isEmpty != true || judged.contains { $0.trust == .refuted || $0.trust == .unconfirmed }
+            text.isScan || text.rest.glyphs?.isEmpty != true
+            || judged.contains { $0.trust == .refuted || $0.trust == .suspect }
+        if case let dpi = document.pageInfo(atPage: number).dpi, dpi >= 2 * text.rendering.resolution,
+            job.profile.dpi == nil, let wanted = Int(exactly: min(dpi, 2_400).rounded())
+        {
+            text.remarks.append("small print in a picture of \(wanted) dpi may be missing; --dpi \(wanted) reads it")
+        }
         if uncheckedCount > 0 {
             text.remarks.append(
                 "words extracted unchecked, because \(language) does not read their script: \(uncheckedCount)")
         }
-        if faintCount > 0 {
-            text.remarks.append("words left out, because they are too faint to be seen: \(faintCount)")
+        if painted.faintCount > 0 {
+            text.remarks.append("words left out, because they are too faint to be seen: \(painted.faintCount)")
         }
     }
 
@@ -158,7 +172,8 @@ extension Recogniser {
     {
         var layer: [TypesetWord] = text.isScan ? text.words.filter { $0.trust == .hidden } : []
         if document.textKinds(ofPage: number).contains(.hidden) {
-            layer += try document.words(.hidden, ofPage: number, text.rendering, limits: job.limits)
+            layer += TypesetWord.assembled(
+                try document.pieces(.hidden, ofPage: number, text.rendering, limits: job.limits))
         }
         var sorter = GlyphSorter(languages: [])
         let glyphs: [TypesetWord.Glyph] = layer.flatMap(\.glyphs)
@@ -167,8 +182,8 @@ extension Recogniser {
             return
         }
         // A layer over visible text would give each word twice.
-        let seen: [PageBox] = text.words.filter { $0.trust == .sound || $0.trust == .flawed }.map(\.box)
-        layer.removeAll { word in seen.contains { $0.intersection(word.box).area > word.box.area / 2 } }
+        let seen: [PageBox] = text.words.filter { $0.trust == .sound || $0.trust == .flawed }.map(\.pageBox)
+        layer.removeAll { word in seen.contains { $0.intersection(word.pageBox).area > word.pageBox.area / 2 } }
         for index in layer.indices { layer[index].trust = .kept }
         text.words = text.words.filter { $0.trust != .hidden } + layer
         // Whether the layer accounts for the scan shows when its words are laid on it.

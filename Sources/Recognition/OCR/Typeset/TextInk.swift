@@ -1,5 +1,6 @@
 // What the text of a PDF's page leaves in its rendering.
 
+import CPageText
 import CTesseract
 import ClusterModel
 import PageLayout
@@ -7,6 +8,8 @@ import PageLayout
 /// The difference between the renderings of a page with its text and without.
 final class TextInk {
     private let handle: OpaquePointer
+    /// The rendering without text.
+    let bare: DecodedPage
 
     /// Shares of a word's height by which its ink may lie outside its box: along its line, and across.
     private static let overhang: (along: Double, across: Double) = (0.06, 0.25)
@@ -15,46 +18,39 @@ final class TextInk {
     private static var noMemory: Failure { Failure(.outOfMemory, "no memory to compare the renderings of the page") }
 
     /// - Throws: `outOfMemory`.
-    init(_ page: borrowing DecodedPage, withoutText other: borrowing DecodedPage) throws(Failure) {
+    init(_ page: borrowing DecodedPage, withoutText other: consuming DecodedPage) throws(Failure) {
         guard let first = page.image, let second = other.image, let handle = ocr_text_ink_create(first, second) else {
             throw Self.noMemory
         }
         self.handle = handle
+        bare = other
     }
 
     deinit { ocr_text_ink_free(handle) }
 
-    /// Notes what the rendering shows of a word.
-    ///
-    /// - Returns: whether it changes pixels, but too little to be seen.
-    /// - Throws: `outOfMemory`.
-    func measure(_ word: inout TypesetWord) throws(Failure) -> Bool {
-        word.orderLigatures { ocr_text_ink_is_in(handle, ocr_box($0)) }
-        let turns: Int = word.isVertical ? 0 : word.quarterTurns
-        var glyphs: [ocr_glyph] = word.glyphs.map {
-            ocr_glyph(
-                box: ocr_box($0.box), key: UInt64($0.font) << 34 | UInt64(turns) << 32 | UInt64($0.scalar.value),
-                has_ink: false, has_core: false, contrast: 0, shape: -1)
-        }
-        var found = ocr_word_ink()
-        guard ocr_text_ink_measure(handle, &glyphs, glyphs.count, Int32(turns), &found) else { throw Self.noMemory }
-        word.noteInk { index, glyph in
-            (glyph.hasInk, glyph.hasCore) = (glyphs[index].has_ink, glyphs[index].has_core)
-            (glyph.contrast, glyph.shape) = (Int(glyphs[index].contrast), Int(glyphs[index].shape))
-        }
-        word.isOverInk = found.is_over_ink
-        return found.is_faint
+    /// The grey levels by which the text in a box differs from its ground. The count may stop at `enough`.
+    func contrast(in box: PageBox, upTo enough: Int = 255) -> Int {
+        Int(ocr_text_ink_contrast(handle, ocr_box(box), Int32(enough)))
     }
+
+    /// Whether the page has other marks in a box, such as the letters of a scan.
+    func isOverMarks(_ box: PageBox) -> Bool { ocr_text_ink_is_over_marks(handle, ocr_box(box)) }
 
     /// Recognises samples of the text alone, whatever its colour and its ground.
     ///
     /// - Throws: as `Engine.read`.
-    func read(_ samples: [FontCheck.Sample], with engine: Engine, isRaw: Bool, deadline: ProcessorClock.Instant)
-        throws(Failure) -> [FontCheck.Reading]
-    {
+    func read(
+        _ samples: [FontCheck.Sample], of words: [TypesetWord], with engine: Engine, isRaw: Bool,
+        deadline: ProcessorClock.Instant
+    ) throws(Failure) -> [FontCheck.Reading] {
         var own: [ocr_sample] = samples.map {
+            let word: TypesetWord = words[$0.word]
+            let boxes: [PageBox] = word.glyphs[$0.glyphs].map { $0.box.levelled(quarterTurns: word.quarterTurns) }
+            let (box, toPage) = (boxes.reduce(boxes[0]) { $0.union($1) }, word.levelToPage)
             var sample = ocr_sample()
-            (sample.box, sample.size, sample.quarter_turns) = (ocr_box($0.box), max($0.size, 1), Int32($0.quarterTurns))
+            (sample.x, sample.y) = toPage.point(box.left, box.top)
+            (sample.along_x, sample.along_y) = (toPage.a, toPage.b)
+            (sample.length, sample.height, sample.size) = (max(box.width, 1), max(box.height, 1), max(word.size, 1))
             return sample
         }
         try engine.readSample(deadline: deadline) { ocr_text_ink_read(handle, $0, &own, own.count, isRaw, $1) }
@@ -66,23 +62,30 @@ final class TextInk {
         }
     }
 
-    /// The marks that may be text besides these words; nil where there are very many.
-    func marks(besides words: [TypesetWord]) -> [PageBox]? {
+    /// The marks that are not drawn as text, but may be text; nil where there are very many.
+    func otherMarks() -> [PageBox]? { marks { ocr_text_ink_other_marks(handle, $0, $1) } }
+
+    /// The glyphs that belong to none of these words, because they have no character; nil where there are very many.
+    func glyphs(outside words: [TypesetWord]) -> [PageBox]? {
         let boxes: [ocr_box] = words.map { word in
-            let height: Double = word.levelBox.height
-            let (along, across) = (Self.overhang.along * height, Self.overhang.across * height)
-            return ocr_box(word.quarterTurns % 2 == 1 ? word.box.grown(across, along) : word.box.grown(along, across))
+            let box: PageBox = word.levelBox
+            let (along, across) = (Self.overhang.along * box.height, Self.overhang.across * box.height)
+            return ocr_box(box.grown(along, across).mapped(word.levelToPage))
         }
+        return marks { ocr_text_ink_unclaimed(handle, boxes, boxes.count, $0, $1) }
+    }
+
+    private func marks(_ find: (UnsafeMutablePointer<ocr_box>, Int) -> Int) -> [PageBox]? {
         var marks = [ocr_box](repeating: ocr_box(), count: Self.markLimit)
-        let count: Int = ocr_text_ink_rest(handle, boxes, boxes.count, &marks, marks.count)
+        let count: Int = find(&marks, Self.markLimit)
         return count < marks.count ? marks.prefix(count).map(PageBox.init) : nil
     }
 
     /// Takes a word off the rendering with text, and leaves what is under it.
     func erase(_ word: TypesetWord, from page: borrowing DecodedPage) {
         guard let image = page.image else { return }
-        ocr_text_ink_erase(
-            handle, image, ocr_box(word.box.grown(Self.overhang.along * word.size, Self.overhang.along * word.size)))
+        let margin: Double = Self.overhang.along * word.size
+        ocr_text_ink_erase(handle, image, ocr_box(word.pageBox.grown(margin, margin)))
     }
 }
 

@@ -1,32 +1,35 @@
 // The words that a page of a PDF has already, put together from the pieces that poppler finds.
 
+import CPageText
 import PageLayout
 
-/// A word with its box in the pixels of the rendered page.
+/// A word with its box in the pixels of the rendered page. That of a slanted word is turned until the word is level.
 struct TypesetWord {
     struct Glyph {
         var scalar: Unicode.Scalar
-        /// Equal for the fonts of a page that have one name.
+        /// Equal for the glyphs of one font on a page.
         var font: Int = 0
         var box: PageBox
-        /// What the rendering shows: whether there is ink in the box, and in the middle half of its height.
-        var hasInk: Bool = true
-        var hasCore: Bool = true
-        /// Grey levels by which it differs from its ground.
-        var contrast: Int = 255
-        /// Equal for glyphs of one font and character that look alike; negative without ink.
-        var shape: Int = -1
+        /// The `pdf_run` that draws it, if it has one.
+        var run: Int?
+        var isSeen: Bool = true
+    }
+
+    struct Slant {
+        /// Clockwise from the nearest quarter turn.
+        let degrees: Double
+        let toPage: PageMap
     }
 
     /// Whether the word may stand for what the page shows.
     enum Trust {
-        /// It leaves its ink, and recognition agrees with its glyphs or has no model for them.
+        /// Nothing speaks against the character map of its font.
         case sound
         /// It has flaws, but recognition has no model for its script.
         case flawed
-        /// Recognition neither confirms nor contradicts it. It counts where recognition finds nothing better.
-        case unconfirmed
-        /// The page shows something else there, which is left to recognition.
+        /// Its font has a wrong glyph there, or could not be read. It counts unless recognition is confident of another.
+        case suspect
+        /// Its font shows other words than it claims, which are left to recognition.
         case refuted
         /// It leaves no ink.
         case hidden
@@ -42,14 +45,13 @@ struct TypesetWord {
     /// Clockwise, 0...3. Vertical script counts as 1.
     private(set) var quarterTurns: Int
     private(set) var hasSpaceAfter: Bool
+    let slant: Slant?
     /// Its characters stand upright, one below the other.
     private(set) var isVertical: Bool = false
     /// Equal for words that follow each other closely on a line.
     private(set) var phrase: Int = 0
     /// It overlaps another word, so that their ink cannot be told apart.
     private(set) var isOverlapped: Bool = false
-    /// It was put together from the single letters of a spaced-out line, which may also be meant as such.
-    private(set) var isSpacedOut: Bool = false
     /// The page has other marks there, such as the letters of a scan.
     var isOverInk: Bool = false
     var trust: Trust = .sound
@@ -62,11 +64,16 @@ struct TypesetWord {
         static let glued: ClosedRange<Double> = -0.25...0.125
         static let phrase: Double = 1
         static let raised: Double = 0.2
-        static let spacedOut: Double = 0.15
+        static let space: Double = 0.22
+        static let overlap: Double = 0.3
+        /// By which the gaps between spaced-out letters may differ.
+        static let spacedOut: Double = 0.06
     }
 
     /// Single letters in a row that make a spaced-out line.
     private static let spacedOutCount: Int = 4
+    /// Letters of such a line that kerning may bring close enough for poppler to join them.
+    private static let kernedCount: Int = 3
     /// "Allah" with its alef and without, and lam with each alef.
     private static let arabicLigatures: [[Unicode.Scalar]] = ["الله", "لله", "لا", "لأ", "لإ", "لآ"].map {
         Array($0.unicodeScalars)
@@ -75,10 +82,11 @@ struct TypesetWord {
     private static let credibleSizes: ClosedRange<Double> = 0.6...1.2
 
     /// Nil without glyphs, and where a box is not finite.
-    init?(_ glyphs: [Glyph], size: Double = 0, quarterTurns: Int = 0, hasSpaceAfter: Bool = true) {
+    init?(_ glyphs: [Glyph], size: Double = 0, quarterTurns: Int = 0, hasSpaceAfter: Bool = true, slant: Slant? = nil) {
         guard let first = glyphs.first else { return nil }
         box = glyphs.reduce(first.box) { $0.union($1.box) }
         guard (box.width + box.height).isFinite else { return nil }
+        self.slant = slant
         let height: Double = quarterTurns % 2 == 1 ? box.width : box.height
         self.size = Self.credibleSizes.contains(size / height) ? size : 0.9 * height
         (self.glyphs, self.quarterTurns, self.hasSpaceAfter) = (glyphs, quarterTurns, hasSpaceAfter)
@@ -90,17 +98,78 @@ struct TypesetWord {
     /// Its box as if its line were level.
     var levelBox: PageBox { box.levelled(quarterTurns: quarterTurns) }
 
-    /// Notes what the rendering shows of each glyph.
-    mutating func noteInk(_ note: (_ index: Int, _ glyph: inout Glyph) -> Void) {
-        for index in glyphs.indices { note(index, &glyphs[index]) }
+    /// From the coordinates of `levelBox` to the page.
+    var levelToPage: PageMap {
+        let (cosine, sine): (Double, Double) = [(1, 0), (0, 1), (-1, 0), (0, -1)][quarterTurns]
+        return PageMap(a: cosine, b: sine, c: -sine, d: cosine, x: 0, y: 0).then(slant?.toPage ?? .identity)
+    }
+
+    /// The smallest box on the page around it.
+    var pageBox: PageBox { slant.map { box.mapped($0.toPage) } ?? box }
+
+    /// The box on the page in which a glyph must have ink to be seen. Neighbours reach into its own box, and a letter shows at
+    /// the edge of what covers it, but neither in its middle.
+    func core(of glyph: Glyph) -> PageBox {
+        let own: PageBox = glyph.box.levelled(quarterTurns: quarterTurns)
+        let core: PageBox =
+            switch glyph.scalar.properties.generalCategory {
+            case .uppercaseLetter, .lowercaseLetter, .decimalNumber:
+                own.grown(-min(own.width, own.height) / 6, -own.height / 4)
+            // Other scripts have letters that lie below or above the middle.
+            case .otherLetter, .control: own.grown(-min(own.width, own.height) / 8, -own.height / 8)
+            default: own.grown(own.width > size / 8 ? 0 : size / 2, glyph.scalar == "_" ? own.height / 4 : 0)
+            }
+        return slant == nil && quarterTurns == 0 ? core : core.mapped(levelToPage)
+    }
+
+    /// Notes which glyphs the rendering shows.
+    ///
+    /// - Parameter hasInk: told the index of a glyph and its `core`.
+    mutating func noteInk(_ hasInk: (Int, PageBox) -> Bool) {
+        for index in glyphs.indices { glyphs[index].isSeen = hasInk(index, core(of: glyphs[index])) }
+    }
+
+    var hasUnseenGlyphs: Bool { glyphs.contains { !$0.isSeen && !$0.scalar.properties.isWhitespace } }
+
+    /// The word without what is covered or clipped away, and split there. A sign has too little ink to be judged beside
+    /// letters, so it shares their fate.
+    var seenParts: [TypesetWord] {
+        guard glyphs.contains(where: { !$0.isSeen }) else { return [self] }
+        guard glyphs.contains(where: \.scalar.isAlphanumeric) else {
+            return glyphs.contains(where: \.isSeen) ? [self] : []
+        }
+        var own: TypesetWord = self
+        var isSeen: Bool = glyphs.first(where: \.scalar.isAlphanumeric)?.isSeen ?? false
+        for (index, glyph) in glyphs.enumerated() where glyph.scalar.properties.generalCategory != .control {
+            if glyph.scalar.isAlphanumeric, glyph.scalar.properties.generalCategory != .nonspacingMark {
+                isSeen = glyph.isSeen
+            } else {
+                let next: Glyph? = glyphs[(index + 1)...].first(where: \.scalar.isAlphanumeric)
+                own.glyphs[index].isSeen = isSeen && (glyph.isSeen || next?.isSeen != false)
+            }
+        }
+        return own.parts { !$0.isSeen }
+    }
+
+    /// Whether it has a glyph that is seen, and is this one drawn a second time.
+    func repeats(_ glyph: Glyph) -> Bool {
+        glyphs.contains {
+            $0.isSeen && $0.scalar == glyph.scalar && $0.box.intersection(glyph.box).area > 0.7 * glyph.box.area
+        }
     }
 
     /// poppler gives the letters of a ligature in reading order, although all else stands from left to right. It gives them
     /// equal widths, which separate letters may have too, but an alef never joins the letter to its left.
     ///
-    /// - Parameter hasInk: whether the rendering has ink in a box.
-    mutating func orderLigatures(hasInk: (PageBox) -> Bool) {
+    /// - Parameter contrast: that of the text in a box on the page.
+    mutating func orderLigatures(contrast: (PageBox) -> Int) {
         guard glyphs.contains(where: { $0.scalar == "\u{644}" }) else { return }
+        func areJoined(_ first: PageBox, _ second: PageBox) -> Bool {
+            let columns: [Int] = stride(from: first.middle.x, to: second.middle.x, by: max(size / 100, 1)).map {
+                contrast(PageBox(left: $0, top: first.top, right: $0 + 1, bottom: first.bottom).mapped(levelToPage))
+            }
+            return 2 * (columns.min() ?? 0) > columns.max() ?? 0
+        }
         var start: Int = 0
         while start < glyphs.count {
             let ligature: [Unicode.Scalar]? = Self.arabicLigatures.first { letters in
@@ -108,18 +177,20 @@ struct TypesetWord {
                 let boxes: [PageBox] = own.map { $0.box.levelled(quarterTurns: quarterTurns) }
                 return own.map(\.scalar) == letters
                     && boxes.allSatisfy { abs($0.width - boxes[0].width) < size / 1_000 }
-                    && (letters.count > 2
-                        || hasInk(glyphs[start].box.grown(1, 1).intersection(glyphs[start + 1].box.grown(1, 1))))
+                    && (letters.count > 2 || areJoined(boxes[0], boxes[1]))
             }
             for (offset, letter) in (ligature ?? []).reversed().enumerated() { glyphs[start + offset].scalar = letter }
             start += ligature?.count ?? 1
         }
     }
 
-    /// Leaves out the glyphs that are not seen, unless that would leave none.
-    mutating func keepGlyphs(where isKept: (Glyph) -> Bool) {
-        guard let rest = TypesetWord(glyphs.filter(isKept)) else { return }
-        (glyphs, box) = (rest.glyphs, rest.box)
+    private func parts(between isSeparator: (Glyph) -> Bool) -> [TypesetWord] {
+        guard glyphs.contains(where: isSeparator) else { return [self] }
+        return glyphs.split(whereSeparator: isSeparator).compactMap {
+            TypesetWord(
+                Array($0), size: size, quarterTurns: quarterTurns,
+                hasSpaceAfter: hasSpaceAfter || $0.endIndex < glyphs.count, slant: slant)
+        }
     }
 
     private mutating func append(_ other: TypesetWord) {
@@ -133,11 +204,14 @@ extension TypesetWord {
     ///
     /// - Parameter pieces: in poppler's order. It ends a piece at each gap and each change of size or baseline.
     static func assembled(_ pieces: [TypesetWord]) -> [TypesetWord] {
-        let (columns, others) = verticalWords(among: withoutShadows(pieces.flatMap(\.parts)))
+        // poppler does not know all spaces, such as the no-break space.
+        let parts: [TypesetWord] = pieces.flatMap { $0.parts(between: \.scalar.properties.isWhitespace) }
+        let (columns, others) = verticalWords(among: withoutShadows(parts))
         var words: [TypesetWord] = []
         for var piece in others {
             let gap: Double? = words.last.flatMap { $0.gap(to: piece) }
-            if let gap, let last = words.last, Gap.glued.contains(gap), !last.hasSpaceAfter, !piece.isMark(on: last) {
+            if let gap, let last = words.last, Gap.glued.contains(gap), !last.hasSpaceAfter, !last.isApart(from: piece)
+            {
                 words[words.count - 1].append(piece)
                 continue
             }
@@ -150,23 +224,10 @@ extension TypesetWord {
             column.phrase = (words.last?.phrase ?? 0) + 1
             words.append(column)
         }
-        for (first, second) in overlaps(in: words) {
+        for (first, second) in overlaps(in: words, by: Gap.overlap) {
             (words[first].isOverlapped, words[second].isOverlapped) = (true, true)
         }
         return words
-    }
-
-    /// The piece, split at the spaces that poppler does not know, such as the no-break space.
-    private var parts: [TypesetWord] {
-        func isSpace(_ glyph: Glyph) -> Bool {
-            (glyph.scalar.value <= 0x20 || glyph.scalar.value >= 0xA0) && glyph.scalar.properties.isWhitespace
-        }
-        guard glyphs.contains(where: isSpace) else { return [self] }
-        return glyphs.split(whereSeparator: isSpace).compactMap {
-            TypesetWord(
-                Array($0), size: size, quarterTurns: quarterTurns,
-                hasSpaceAfter: hasSpaceAfter || $0.endIndex < glyphs.count)
-        }
     }
 
     /// The distance to a word on the same line, in heights of the lower one; nil for a word on another line, and beside a
@@ -175,30 +236,45 @@ extension TypesetWord {
         let (own, other) = (levelBox, next.levelBox)
         let height: Double = min(own.height, other.height)
         let shared: Double = min(own.bottom, other.bottom) - max(own.top, other.top)
-        guard own.height < Self.initialHeight * other.height || glyphs.count > 1 else { return nil }
+        guard own.height < Self.initialHeight * other.height || glyphs.count > 1, slant?.degrees == next.slant?.degrees
+        else { return nil }
         return quarterTurns == next.quarterTurns && shared >= height / 2 ? (other.left - own.right) / height : nil
     }
 
-    /// Whether it is the raised number of a footnote, which would become a digit of the word before it.
-    private func isMark(on word: TypesetWord) -> Bool {
-        glyphs[0].scalar.properties.numericType != nil
-            && word.levelBox.bottom - levelBox.bottom > Gap.raised * word.levelBox.height
+    /// Whether a piece that touches this one is a word of its own: because either is the raised mark of a footnote, because
+    /// their digits stand on different baselines, or because it lies on this one rather than beside it.
+    private func isApart(from next: TypesetWord) -> Bool {
+        let last: Glyph = glyphs[glyphs.count - 1]
+        let (own, other) = (last.box.levelled(quarterTurns: quarterTurns), next.levelBox)
+        let rise: Double = (own.bottom - other.bottom) / max(own.height, other.height)
+        let areNumbers: [Bool] = [last, next.glyphs[0]].map { $0.scalar.properties.numericType != nil }
+        return areNumbers == [true, true] && abs(rise) > Gap.raised / 4
+            || areNumbers[1] && rise > Gap.raised && next.size < size
+            || areNumbers[0] && -rise > Gap.raised && size < next.size && next.glyphs[0].scalar.isAlphanumeric
+            || other.right <= own.right + size / 20 && other.width > size / 5
     }
 
-    /// Text that is drawn twice for a shadow or for bold type counts once.
+    /// Text that is drawn twice counts once: for a shadow, for bold type, or in parts under different clips.
     private static func withoutShadows(_ pieces: [TypesetWord]) -> [TypesetWord] {
         var pieces: [TypesetWord] = pieces
         var shadows: Set<Int> = []
-        for (first, second) in overlaps(in: pieces) where pieces[first].scalars == pieces[second].scalars {
-            shadows.insert(max(first, second))
-            pieces[min(first, second)].hasSpaceAfter = pieces[first].hasSpaceAfter || pieces[second].hasSpaceAfter
+        for pair in overlaps(in: pieces, by: Gap.overlap) {
+            let isFirstKept: Bool = (pieces[pair.0].glyphs.count, pair.1) > (pieces[pair.1].glyphs.count, pair.0)
+            let (kept, other) = isFirstKept ? pair : (pair.1, pair.0)
+            let (own, copy) = (pieces[kept], pieces[other])
+            let isShadow: Bool = own.scalars == copy.scalars && own.box.intersection(copy.box).area > 0.4 * own.box.area
+            guard own.slant?.degrees == copy.slant?.degrees, isShadow || copy.glyphs.allSatisfy(own.repeats) else {
+                continue
+            }
+            shadows.insert(other)
+            if isShadow { pieces[kept].hasSpaceAfter = own.hasSpaceAfter || copy.hasSpaceAfter }
         }
         return pieces.indices.filter { !shadows.contains($0) }.map { pieces[$0] }
     }
 
-    /// The pairs of words that share half of a height, and half of a letter's width.
-    private static func overlaps(in words: [TypesetWord]) -> [(Int, Int)] {
-        let boxes: [PageBox] = words.map(\.box)
+    /// The pairs of words that share so much of the smaller font's size along their line, and twice that across it.
+    static func overlaps(in words: [TypesetWord], by share: Double) -> [(Int, Int)] {
+        let boxes: [PageBox] = words.map(\.pageBox)
         let order: [Int] = boxes.indices.sorted { (boxes[$0].top, $0) < (boxes[$1].top, $1) }
         var pairs: [(Int, Int)] = []
         for (position, first) in order.enumerated() {
@@ -210,7 +286,7 @@ extension TypesetWord {
                 let (turns, size) = (words[first].quarterTurns, min(words[first].size, words[second].size))
                 let shared: PageBox = own.intersection(other).levelled(quarterTurns: turns)
                 let width: Double = min(words[first].levelBox.width, words[second].levelBox.width)
-                if shared.height > 0.6 * size, shared.width > min(0.3 * size, width / 2) {
+                if shared.height > max(2 * share, 0.3) * size, shared.width > min(share * size, width / 2) {
                     pairs.append((first, second))
                 }
             }
@@ -218,24 +294,31 @@ extension TypesetWord {
         return pairs
     }
 
-    /// Joins runs of single letters, except at gaps that are clearly wider than usual.
+    /// Joins runs of single letters that have equal gaps, except at wider ones. Letters in the cells of a table have equal
+    /// distances instead, so that their gaps vary with their widths.
     private static func withSpacedOutJoined(_ words: [TypesetWord]) -> [TypesetWord] {
         var (joined, rest) = ([TypesetWord](), words[...])
         while let first = rest.first {
             let run: ArraySlice<TypesetWord> = rest.prefix {
-                $0.phrase == first.phrase && $0.glyphs.count == 1 && !$0.glyphs[0].scalar.isEastAsian
+                $0.phrase == first.phrase && $0.glyphs.count <= kernedCount && !$0.glyphs[0].scalar.isEastAsian
             }
             rest = rest.dropFirst(max(run.count, 1))
-            let letterCount: Int = run.count { $0.glyphs[0].scalar.properties.isCased }
-            guard letterCount >= spacedOutCount, 4 * letterCount >= 3 * run.count else {
+            let letters: [TypesetWord] = run.filter { $0.glyphs.count == 1 && $0.glyphs[0].scalar.properties.isCased }
+            let gaps: [Double] = zip(run, run.dropFirst()).map { $0.gap(to: $1) ?? 0 }
+            let usual: Double = gaps.isEmpty ? 0 : gaps.sorted()[gaps.count / 2]
+            guard Set(letters.map(\.scalars)).count >= spacedOutCount, 4 * letters.count >= 3 * run.count,
+                usual < (run.allSatisfy { $0.glyphs.count == 1 } ? Gap.phrase / 2 : Gap.space),
+                3 * gaps.count(where: { abs($0 - usual) < Gap.spacedOut }) >= 2 * gaps.count
+            else {
                 joined += run.isEmpty ? [first] : run
                 continue
             }
-            let gaps: [Double] = zip(run, run.dropFirst()).map { $0.gap(to: $1) ?? 0 }
-            let widest: Double = gaps.sorted()[gaps.count / 2] + Gap.spacedOut
             for (letter, gap) in zip(run, [.infinity] + gaps) {
-                if gap > widest { joined.append(letter) } else { joined[joined.count - 1].append(letter) }
-                joined[joined.count - 1].isSpacedOut = true
+                if gap > usual + Gap.glued.upperBound {
+                    joined.append(letter)
+                } else {
+                    joined[joined.count - 1].append(letter)
+                }
             }
         }
         return joined
@@ -244,7 +327,8 @@ extension TypesetWord {
     /// Joins East Asian characters that were placed one below the other. The columns come from right to left.
     private static func verticalWords(among pieces: [TypesetWord]) -> (columns: [TypesetWord], others: [TypesetWord]) {
         let singles: [Int] = pieces.indices.filter {
-            pieces[$0].glyphs.count == 1 && pieces[$0].quarterTurns == 0 && pieces[$0].glyphs[0].scalar.isEastAsian
+            pieces[$0].glyphs.count == 1 && pieces[$0].quarterTurns == 0 && pieces[$0].slant == nil
+                && pieces[$0].glyphs[0].scalar.isEastAsian
         }
         var columns: [[Int]] = []
         for index in singles.sorted(by: { (pieces[$0].box.top, $0) < (pieces[$1].box.top, $1) }) {

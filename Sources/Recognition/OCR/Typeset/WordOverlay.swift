@@ -1,14 +1,14 @@
 // Puts a page's typeset words into the lines that layout analysis has found, in the place of what was recognised there.
 //
 // Invariants:
-// - Every typeset word that counts is in exactly one line, unless a recognised word that contains it stays.
-// - A recognised word goes only where typeset words cover it, or where the page shows nothing else that may be text.
+// - Every typeset word that counts is in exactly one line, unless a recognised word stays that has replaced or contains it.
+// - A recognised word replaces only words that their font's check has put in doubt, or that lack a character.
 
 import PageLayout
 import SystemSupport
 
 struct WordOverlay {
-    /// A typeset word on the page as it was read.
+    /// A word on the page as it was read: a typeset one, or one that was read in its pictures alone.
     struct Word {
         var placed: PositionedWord
         var trust: TypesetWord.Trust
@@ -16,22 +16,38 @@ struct WordOverlay {
         var phrase: Int = 0
         /// It was removed from the page before recognition, so it covers no recognised word.
         var isErased: Bool = false
+        /// It crosses the lines of the page, and is part of none.
+        var isSteep: Bool = false
 
         fileprivate var box: PageBox { placed.box }
         fileprivate var counts: Bool { trust != .refuted && trust != .hidden }
     }
 
-    /// The confidence given to a flawed or unconfirmed word. It is low enough for a page of such words to be reviewed.
+    /// What the page shows besides its typeset words; nil where that is much, or not known.
+    struct Rest {
+        /// Marks that are not drawn as text.
+        var marks: [PageBox]?
+        /// Glyphs without a character.
+        var glyphs: [PageBox]?
+        /// Whether images are most of the page.
+        var isScan: Bool = false
+
+        /// Whether enough of a reading's box has marks.
+        func mayBeText(_ box: PageBox) -> Bool {
+            guard let marks, let glyphs else { return true }
+            return WordOverlay.span(of: marks + glyphs, in: box) >= Rules.sharedArea
+        }
+    }
+
+    /// The confidence given to a flawed or suspect word. It is low enough for a page of such words to be reviewed.
     static let suspectWordConfidence: Float = 50
 
     /// Shares of a word's height, unless they say otherwise.
     private enum Rules {
-        /// Of the smaller box, for two words to coincide; and of a word's own box, for it to be covered mostly, and
-        /// wholly.
+        /// Of the smaller box, for two words to coincide; and of a word's own box, for it to be covered mostly.
         static let sharedArea: Double = 0.35
         static let coveredArea: Double = 0.5
-        static let wholeArea: Double = 0.8
-        /// Of a reading that replaces an unconfirmed word.
+        /// Of a reading that replaces a suspect word.
         static let confident: Float = 80
         static let descender: Double = 0.22
         static let baselineDistance: Double = 0.5
@@ -44,23 +60,34 @@ struct WordOverlay {
 
     /// Those that were given, in their order and perhaps empty, and then the added ones.
     private(set) var lines: [PositionedLine]
-    /// Whether nothing was recognised in the place of a refuted word, or something else in that of slanted text.
+    /// Whether nothing was recognised in the place of a refuted word.
     private(set) var hasLoss: Bool = false
+    /// Readings with letters that were left out for their low confidence.
+    private var doubtfulCount: Int = 0
     private var words: [Word]
+
+    /// What was left out.
+    var remarks: [String] {
+        (hasLoss ? ["text may be missing where the PDF's embedded text is unreliable"] : [])
+            + (doubtfulCount > 0 ? ["words of pictures left out for their low confidence: \(doubtfulCount)"] : [])
+    }
 
     /// - Parameters:
     ///   - words: in poppler's order.
-    ///   - marks: all else on the page that may be text; nil where that is not known.
-    ///   - slanted: the pieces of text that was left to recognition.
-    init(_ words: [Word], on lines: [PositionedLine], marks: [PageBox]? = nil, slanted: [PositionedWord] = []) {
+    ///   - pictures: what was read of the page without its text, if `lines` have no words.
+    init(_ words: [Word], on lines: [PositionedLine], rest: Rest = Rest(), pictures: [PositionedLine] = []) {
         (self.words, self.lines) = (words.filter { $0.trust != .hidden }, lines)
-        if lines.contains(where: { !$0.words.isEmpty }) { replaceRecognised(marks: marks) }
-        findLoss(slanted: slanted)
+        if lines.contains(where: { !$0.words.isEmpty }) { replaceRecognised(rest) }
+        let recognised: [PageBox] = self.lines.flatMap(\.words).map(\.box)
+        hasLoss = self.words.contains { word in
+            word.trust == .refuted && !recognised.contains { $0.intersection(word.box).area > 0 }
+        }
         self.words.removeAll { !$0.counts }
         joinInitials()
+        add(pictures, rest)
         assignToLines()
         let isRightToLeft: Bool = self.lines.areRightToLeft
-        for index in self.lines.indices where self.lines[index].words.contains(where: \.isTypeset) {
+        for index in self.lines.indices where self.lines[index].rank != nil {
             self.lines[index].order(isPageRightToLeft: isRightToLeft)
             // Layout analysis knows the direction only from its model, and poppler from the text.
             if !isRightToLeft { self.lines[index].rank = nil }
@@ -69,7 +96,7 @@ struct WordOverlay {
 
     // MARK: Recognised words
 
-    private mutating func replaceRecognised(marks: [PageBox]?) {
+    private mutating func replaceRecognised(_ rest: Rest) {
         let boxes: [PageBox] = words.map(\.box)
         let matches: [[[Int]]] = lines.map { line in
             let near: [Int] = boxes.indices.filter { !words[$0].isErased && boxes[$0].intersection(line.box).area > 0 }
@@ -80,36 +107,73 @@ struct WordOverlay {
             }
         }
         verifySuspectWords(Array(zip(lines.flatMap(\.words), matches.joined())))
-        let unread: [PageBox]? = marks.map { $0 + words.filter { !$0.counts }.map(\.box) }
+        var (replacing, added) = (lines.map { _ in [PositionedWord]() }, lines.map { _ in [PositionedWord]() })
         var contained: [Int] = []
         for (index, matches) in matches.enumerated() {
-            let tallest: Double = Rules.headingHeight * lines[index].height
-            lines[index].words = zip(lines[index].words, matches).compactMap { read, own in
+            for (read, own) in zip(lines[index].words, matches) {
                 func share(_ own: [Int]) -> Double {
                     own.reduce(0) { $0 + boxes[$1].intersection(read.box).area } / read.box.area
                 }
-                let counted: [Int] = own.filter { words[$0].counts }
-                let isSuspect: Bool =
-                    counted.count < own.count && share(counted.filter { boxes[$0].height <= tallest }) < Rules.wholeArea
-                let hasInk: Bool = unread?.contains { $0.intersection(read.box).area > 0 } ?? true
-                guard isSuspect || hasInk && !counted.isEmpty && hasMore(read, than: counted) else {
-                    return hasInk && !(share(counted) >= Rules.coveredArea) ? read : nil
-                }
-                contained += counted.filter {
+                let (counted, found) = (own.filter { words[$0].counts }, Self.letters(read.text))
+                let repeated: [Int] = counted.filter {
                     boxes[$0].intersection(read.box).width >= Rules.coveredArea * boxes[$0].width
+                        && found.contains(Self.letters(words[$0].placed.text))
                 }
-                return read
+                let completes: Bool =
+                    !repeated.isEmpty && read.confidence >= Rules.confident
+                    && found.count > repeated.reduce(0) { $0 + Self.letters(words[$1].placed.text).count }
+                    && repeated.count == counted.count && Self.span(of: rest.glyphs ?? [], in: read.box) > 0
+                if completes || share(own.filter { !words[$0].counts }) > share(counted) / 2 {
+                    replacing[index].append(read)
+                    contained += repeated.filter { !Self.letters(words[$0].placed.text).isEmpty }
+                } else if share(counted) < Rules.coveredArea, repeated.isEmpty {
+                    if rest.mayBeText(read.box) { added[index].append(read) }
+                }
             }
         }
         for index in contained { words[index].trust = .hidden }
+        let typesetCount: Int = words.reduce(0) { $0 + $1.placed.text.count }
+        let plausible: [[PositionedWord]] =
+            rest.isScan && added.joined().reduce(0, { $0 + $1.text.count }) > typesetCount
+            ? added : AddedWords.plausible(among: added)
+        doubtfulCount = AddedWords.omittedCount(added, plausible)
+        for index in lines.indices {
+            let staying: [PageBox] = (replacing[index] + plausible[index]).map(\.box)
+            lines[index].words.removeAll { !staying.contains($0.box) }
+        }
     }
 
-    /// Checks suspect typeset words against the recognised text. A word is sound if recognition found it too, and
-    /// refuted if recognition confidently found something else.
+    private mutating func add(_ pictures: [PositionedLine], _ rest: Rest) {
+        // A typeset word that lies on a picture of itself counts once.
+        let read: [[PositionedWord]] = pictures.map { line in
+            line.words.filter { read in
+                rest.mayBeText(read.box)
+                    && !words.contains {
+                        $0.box.intersection(read.box).area > read.box.area / 2
+                            && Self.letters($0.placed.text) == Self.letters(read.text)
+                    }
+            }
+        }
+        let plausible: [[PositionedWord]] = AddedWords.plausible(among: read)
+        doubtfulCount += AddedWords.omittedCount(read, plausible)
+        for (index, own) in plausible.enumerated() {
+            words += own.map {
+                Word(placed: $0, trust: .sound, quarterTurns: pictures[index].quarterTurns, phrase: -1 - index)
+            }
+        }
+    }
+
+    /// The share of a box's width from the first mark in it to the last.
+    private static func span(of marks: [PageBox], in box: PageBox) -> Double {
+        let inside: [PageBox] = marks.map { $0.intersection(box) }.filter { $0.area > 0 }
+        return inside.first.map { inside.reduce($0) { $0.union($1) }.width / box.width } ?? 0
+    }
+
+    /// A word that is in doubt is sound if recognition found it too, and refuted if recognition confidently found another.
     private mutating func verifySuspectWords(_ readings: [(read: PositionedWord, matches: [Int])]) {
         var leads: [Int: Float] = [:]
         for (read, matches) in readings {
-            for index in matches where words[index].trust == .unconfirmed || words[index].trust == .refuted {
+            for index in matches where words[index].trust == .suspect || words[index].trust == .refuted {
                 if words[index].placed.text == read.text {
                     (words[index].trust, words[index].placed.confidence) = (.sound, 100)
                 } else {
@@ -117,60 +181,37 @@ struct WordOverlay {
                 }
             }
         }
-        for (index, lead) in leads where lead >= 0 && words[index].trust == .unconfirmed {
-            words[index].trust = .refuted
-        }
-    }
-
-    private mutating func findLoss(slanted: [PositionedWord]) {
-        let refuted: [PageBox] = words.filter { $0.trust == .refuted }.map(\.box)
-        guard !refuted.isEmpty || !slanted.isEmpty else { return }
-        let recognised: [PositionedWord] = lines.flatMap(\.words)
-        // A covered word has the ink of the one that was written over it.
-        let typeset: [PageBox] = words.filter(\.counts).map(\.box)
-        let uncovered: [PageBox] = refuted.filter { box in
-            !typeset.contains { $0.intersection(box).area >= Rules.sharedArea * box.area }
-        }
-        func readings(in box: PageBox) -> [String] {
-            recognised.filter { $0.box.intersection(box).area > 0 }.map(\.text)
-        }
-        hasLoss =
-            uncovered.contains { $0.area > 0 && readings(in: $0).isEmpty }
-            || slanted.contains { piece in
-                piece.box.area > 0 && !Self.letters(readings(in: piece.box).joined()).contains(Self.letters(piece.text))
-            }
+        for (index, lead) in leads where lead >= 0 && words[index].trust == .suspect { words[index].trust = .refuted }
     }
 
     private static func letters(_ text: String) -> [Unicode.Scalar] {
         text.folded.unicodeScalars.filter(\.isAlphanumeric)
     }
 
-    /// Whether a recognised word has letters beside the typeset ones: outlines, or glyphs without a character.
-    private func hasMore(_ read: PositionedWord, than own: [Int]) -> Bool {
-        let box: PageBox = own.reduce(words[own[0]].box) { $0.union(words[$1].box) }
-        guard read.box.width - read.box.intersection(box).width > 0.2 * box.height else { return false }
-        let (found, typeset) = (Self.letters(read.text), Self.letters(own.map { words[$0].placed.text }.joined()))
-        return found.count > typeset.count && !typeset.isEmpty && found.contains(typeset)
-    }
-
     // MARK: Lines
 
     /// Moves a drop capital onto the first of the lines beside it.
     private mutating func joinInitials() {
+        defer { words.removeAll { !$0.counts } }
         for index in words.indices where words[index].placed.text.count == 1 && words[index].quarterTurns == 0 {
             let (box, letter) = (words[index].box, words[index].placed.text)
             guard letter.allSatisfy(\.isUppercase) else { continue }
-            let beside: [Word] = words.filter {
-                box.height >= TypesetWord.initialHeight * $0.box.height && abs($0.box.left - box.right) < $0.box.height
-                    && $0.box.top >= box.top - $0.box.height / 2 && $0.box.bottom <= box.bottom
+            let beside: [Int] = words.indices.filter {
+                let other: PageBox = words[$0].box
+                return box.height >= TypesetWord.initialHeight * other.height
+                    && abs(other.left - box.right) < other.height && other.top >= box.top - other.height / 2
+                    && other.bottom <= box.bottom
             }
-            guard beside.count > 1, let first = beside.min(by: { $0.box.top < $1.box.top }) else { continue }
+            guard beside.count > 1, let first = beside.min(by: { words[$0].box.top < words[$1].box.top }) else {
+                continue
+            }
+            let next: PageBox = words[first].box
+            words[index].placed.box = PageBox(left: box.left, top: next.top, right: box.right, bottom: next.bottom)
+            words[index].phrase = words[first].phrase
             // These are words by themselves, unless they touch the next.
-            let isWord: Bool = ["A", "I", "O"].contains(letter) && first.box.left - box.right > first.box.height / 5
-            words[index].placed.box = PageBox(
-                left: box.left, top: first.box.top, right: isWord ? box.right : first.box.left, bottom: first.box.bottom
-            )
-            words[index].phrase = first.phrase
+            if ["A", "I", "O"].contains(letter), next.left - box.right > next.height / 5 { continue }
+            words[first].placed.text = letter + words[first].placed.text
+            (words[first].placed.box, words[index].trust) = (next.union(words[index].box), .hidden)
         }
     }
 
@@ -215,7 +256,7 @@ struct WordOverlay {
             }
             var line = PositionedLine(
                 words: phrase.map { words[$0].placed }, box: phrase.reduce(first.box) { $0.union(words[$1].box) },
-                quarterTurns: first.quarterTurns, mayJoin: !isStamp, rank: phrase[0])
+                quarterTurns: first.quarterTurns, mayJoin: !isStamp && !first.isSteep, rank: phrase[0])
             line.beginsBlock = !(added.last.map { Self.continues($0, with: line) } ?? false)
             added.append(line)
         }
@@ -229,7 +270,7 @@ struct WordOverlay {
 
     /// The level line on whose baseline a level word stands, within `reach` of its ends.
     private func line(of word: Word, reach: Double) -> Int? {
-        guard word.quarterTurns == 0 else { return nil }
+        guard word.quarterTurns == 0, !word.isSteep else { return nil }
         let box: PageBox = word.box
         let (middle, baseline) = ((box.left + box.right) / 2, box.bottom - Rules.descender * box.height)
         var best: (index: Int, distance: Double)?

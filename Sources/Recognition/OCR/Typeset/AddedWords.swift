@@ -1,0 +1,75 @@
+// Which readings of the pictures and drawings on a digital page are text. Recognition reads words into rules, boxes, arrows
+// and hatching too, but not several confident letters in a row.
+
+import PageLayout
+
+enum AddedWords {
+    private enum Rules {
+        /// Of the words that make a phrase text, and of those that may then stand at its ends.
+        static let confident: Float = 88
+        static let likely: Float = 75
+        /// Boxes and ticks are read as single characters with less than this.
+        static let certain: Float = 92
+        /// Letters and digits of confident words that make a phrase text.
+        static let phraseCount: Int = 3
+        /// Those from which a phrase is prose, whose doubtful words are names rather than noise.
+        static let proseCount: Int = 20
+        /// Those from which the pictures of a page are text, so that the short cells of a table count too.
+        static let pictureCount: Int = 100
+        /// In heights of a word.
+        static let phraseGap: Double = 1.5
+    }
+
+    /// How many readings that might be words are not among the plausible ones.
+    static func omittedCount(_ lines: [[PositionedWord]], _ plausible: [[PositionedWord]]) -> Int {
+        lines.joined().count(where: isWord) - plausible.joined().count(where: isWord)
+    }
+
+    /// The readings of each line that are plausibly text.
+    static func plausible(among lines: [[PositionedWord]]) -> [[PositionedWord]] {
+        let isPictureOfText: Bool = isText(Array(lines.joined()), from: Rules.pictureCount, share: 0.75)
+        return lines.map { line in
+            phrases(of: line).flatMap { phrase -> [PositionedWord] in
+                guard isPictureOfText || isText(phrase, from: Rules.phraseCount, share: 0.5) else { return [] }
+                let isProse: Bool = isText(phrase, from: Rules.proseCount, share: 0.5)
+                let likely: [Bool] = phrase.map {
+                    $0.confidence >= (letters(of: $0).count > 1 ? Rules.likely : Rules.certain) || isProse && isWord($0)
+                }
+                guard let first = likely.firstIndex(of: true), let last = likely.lastIndex(of: true) else { return [] }
+                return (first...last).filter {
+                    likely[$0] || isProse || isWord(phrase[$0]) || phrase[$0].confidence >= Rules.likely
+                }.map { phrase[$0] }
+            }
+        }
+    }
+
+    /// Without what is read for rules.
+    private static func phrases(of line: [PositionedWord]) -> [[PositionedWord]] {
+        var phrases: [[PositionedWord]] = []
+        for word in line where !word.text.allSatisfy("|_[]".contains) {
+            let last: PageBox? = phrases.last?.last?.box
+            let reach: Double = Rules.phraseGap * max(word.box.height, last?.height ?? 0)
+            if let last, last.grown(reach, reach).intersection(word.box).area > 0 {
+                phrases[phrases.count - 1].append(word)
+            } else {
+                phrases.append([word])
+            }
+        }
+        return phrases.filter { $0.contains { !letters(of: $0).isEmpty } }
+    }
+
+    private static func isText(_ words: [PositionedWord], from least: Int, share: Double) -> Bool {
+        // A row of boxes or circles is read as one letter again and again.
+        let confident: [PositionedWord] = words.filter {
+            $0.confidence >= Rules.confident && Set(letters(of: $0)).count > 1
+        }
+        let count: Int = confident.flatMap(letters).count
+        return count >= least && Double(count) >= share * Double(words.flatMap(letters).count)
+    }
+
+    private static func isWord(_ word: PositionedWord) -> Bool { letters(of: word).count >= Rules.phraseCount }
+
+    private static func letters(of word: PositionedWord) -> [Unicode.Scalar] {
+        word.text.unicodeScalars.filter(\.isAlphanumeric)
+    }
+}

@@ -1,0 +1,146 @@
+// Which glyphs of a page's text are seen: those without which its rendering would differ.
+
+import CPoppler
+import ClusterModel
+import PageLayout
+
+/// The painted text of a page, by what its rendering shows.
+struct PaintedText {
+    var visible: [TypesetWord]
+    var hidden: [TypesetWord]
+    /// Hidden words that change pixels, but too little to be seen.
+    var faintCount: Int
+    let ink: TextInk
+}
+
+extension PDFDocument {
+    /// Levels by which a pixel must change to be seen, and by which it is more than rounding.
+    private static let leastContrast: Int = 12
+    private static let leastChange: Int = 3
+    /// Renderings that tell overlapping runs apart. Further runs share the last.
+    private static let layerLimit: Int = 8
+    /// Of a font's size, by which a word must overlap another to lend it ink.
+    private static let leastOverlap: Double = 0.06
+    /// Of the resolution, for renderings in colour.
+    private static let colourScale: Double = 0.5
+
+    /// Nil where the page has no painted text.
+    ///
+    /// - Parameter page: as the document renders it.
+    /// - Throws: `undecodable`, `outOfMemory`.
+    func paintedText(
+        ofPage number: Int, _ page: borrowing DecodedPage, _ rendering: Rendering, limits: RecognitionLimits
+    ) throws(Failure) -> PaintedText? {
+        var pieces: [TypesetWord] = try pieces(.painted, ofPage: number, rendering, limits: limits)
+        guard !pieces.isEmpty else { return nil }
+        let bare: OpaquePointer = try withExcerpt(ofPage: number, without: [.painted, .icon], limits: limits) {
+            copy throws(Failure) in
+            try copy.grey(rendering.region, ofPage: 1, resolution: rendering.resolution)
+        }
+        let ink = try TextInk(page, withoutText: DecodedPage(image: bare, orientation: .upright))
+        for index in pieces.indices {
+            pieces[index].noteInk { _, box in ink.contrast(in: box, upTo: Self.leastContrast) >= Self.leastContrast }
+        }
+        try measureInColour(&pieces, ofPage: number, rendering, limits: limits)
+        var hidden: [TypesetWord] = TypesetWord.assembled(pieces.filter { $0.seenParts.isEmpty })
+        for index in hidden.indices { hidden[index].trust = .hidden }
+        var visible: [TypesetWord] = TypesetWord.assembled(pieces.flatMap(\.seenParts))
+        for index in visible.indices {
+            visible[index].orderLigatures { ink.contrast(in: $0) }
+            visible[index].isOverInk = ink.isOverMarks(visible[index].pageBox)
+        }
+        let faintCount: Int = hidden.count {
+            (Self.leastChange..<Self.leastContrast).contains(ink.contrast(in: $0.pageBox, upTo: Self.leastContrast))
+        }
+        return PaintedText(visible: visible, hidden: hidden, faintCount: faintCount, ink: ink)
+    }
+
+    /// Measures the pieces again of which the grey rendering of all text says too little: a glyph without ink may only have
+    /// the grey of its ground, and the ink in an overlapped one may be that of the other word.
+    private func measureInColour(
+        _ pieces: inout [TypesetWord], ofPage number: Int, _ rendering: Rendering, limits: RecognitionLimits
+    ) throws(Failure) {
+        var doubtful: Set<Int> = Set(pieces.indices.filter { pieces[$0].hasUnseenGlyphs })
+        var rivals: [Int: Set<Int>] = [:]
+        var neighbours: [Int: [Int]] = [:]
+        for (first, second) in TypesetWord.overlaps(in: pieces, by: Self.leastOverlap) {
+            let (own, other) = (Set(pieces[first].glyphs.map(\.run)), Set(pieces[second].glyphs.map(\.run)))
+            guard own != other else { continue }
+            doubtful.formUnion([first, second])
+            neighbours[first, default: []].append(second)
+            neighbours[second, default: []].append(first)
+            for case let run? in own { rivals[run, default: []].formUnion(other.compactMap(\.self)) }
+            for case let run? in other { rivals[run, default: []].formUnion(own.compactMap(\.self)) }
+        }
+        let sheet = PageBox(left: 0, top: 0, right: Double(rendering.width), bottom: Double(rendering.height))
+        let boxes: [PageBox] = doubtful.map { pieces[$0].pageBox.grown(pieces[$0].size, pieces[$0].size) }
+        guard let first = boxes.first, case let area = boxes.reduce(first, { $0.union($1) }).intersection(sheet),
+            area.area > 0
+        else { return }
+        var layers: [Int: Int] = [:]
+        for run in rivals.keys.sorted() {
+            let taken: Set<Int> = Set(rivals[run, default: []].compactMap { layers[$0] })
+            layers[run] = (0..<Self.layerLimit).first { !taken.contains($0) } ?? Self.layerLimit - 1
+        }
+        let scale: Double = Self.colourScale
+        let region = pdf_region(
+            dpi: scale * rendering.unitResolution, left: Int32(scale * area.left), top: Int32(scale * area.top),
+            width: Int32(scale * area.width) + 1, height: Int32(scale * area.height) + 1)
+        func rendered(without kinds: TextKinds, moving moves: [PageMap] = []) throws(Failure) -> [UInt32] {
+            try withExcerpt(ofPage: number, without: kinds, moving: moves, limits: limits) { copy throws(Failure) in
+                try copy.colours(region, ofPage: 1)
+            }
+        }
+        let (whole, bare) = (try rendered(without: .icon), try rendered(without: [.painted, .icon]))
+        let runs: Range<Int> = runs(ofPage: number).indices
+        let inGrey: [TypesetWord] = pieces
+        for layer in [nil] + Set(layers.values).sorted() {
+            let moves: [PageMap] = runs.map { layers[$0] == layer ? Self.offSheet : .identity }
+            let others: [UInt32] = layer == nil ? bare : try rendered(without: .icon, moving: moves)
+            // White text that is drawn over other text changes pixels too, but only to the colour of the ground.
+            func hasInk(_ box: PageBox) -> Bool {
+                let own: PageBox = box.intersection(area)
+                guard own.area > 0 else { return false }
+                let (width, height) = (Int(region.width), Int(region.height))
+                let (left, top) = (Int(scale * own.left) - Int(region.left), Int(scale * own.top) - Int(region.top))
+                return (top..<min(top + Int(scale * own.height) + 1, height)).contains { row in
+                    (left..<min(left + Int(scale * own.width) + 1, width)).contains { column in
+                        let index: Int = row * width + column
+                        return Self.differ(whole[index], others[index]) && Self.differ(whole[index], bare[index])
+                    }
+                }
+            }
+            for index in doubtful {
+                let glyphs: [TypesetWord.Glyph] = pieces[index].glyphs
+                pieces[index].noteInk { position, core in
+                    let glyph: TypesetWord.Glyph = glyphs[position]
+                    guard glyph.run.flatMap({ layers[$0] }) == layer else { return glyph.isSeen }
+                    return layer == nil && glyph.isSeen || hasInk(core)
+                }
+            }
+        }
+        // A glyph that is drawn twice changes no pixel either time, and poppler may report only the copy that is covered.
+        let inLayers: [TypesetWord] = pieces
+        for (index, others) in neighbours {
+            pieces[index].noteInk { position, core in
+                let glyph: TypesetWord.Glyph = inLayers[index].glyphs[position]
+                guard !glyph.isSeen, inGrey[index].glyphs[position].isSeen else { return glyph.isSeen }
+                return others.contains { inLayers[$0].repeats(glyph) }
+                    || !others.contains { other in
+                        let word: TypesetWord = inLayers[other]
+                        return word.glyphs.contains {
+                            let box: PageBox = $0.box.mapped(word.slant?.toPage ?? .identity)
+                            return $0.isSeen && box.grown(word.size / 8, word.size / 8).intersection(core).area > 0
+                        }
+                    }
+            }
+        }
+    }
+
+    private static func differ(_ one: UInt32, _ other: UInt32) -> Bool {
+        one != other
+            && stride(from: 8, through: 24, by: 8).contains {
+                abs(Int(one >> $0 & 0xFF) - Int(other >> $0 & 0xFF)) >= leastContrast
+            }
+    }
+}
