@@ -168,7 +168,7 @@ class PDFContentTests(DocumentTest):
                 self.assertCountEqual(text.split(), ["Kjrgrd", "IO01-l1O0", *others])
 
     def test_a_page_that_must_be_rendered_keeps_its_visible_text(self) -> None:
-        drawing = "BT /F 14 Tf 12 44 Td (The anchor is here) Tj 0 -25 Td (barrel) Tj ET 0 10 99 25 re f"
+        drawing = "BT /F 14 Tf 12 44 Td (The anchor is here) Tj 0 -25 Td (barrel) Tj 3 Tr (old) Tj ET 0 10 99 25 re f"
         field = b"<</FT/Sig/T(Signature)/V<</Type/Sig/ByteRange[0 1 2 3]/Contents<00>>>>>"
         signed = self.write("signed.pdf", pdf(drawing, field, catalog="/AcroForm<</SigFlags 3/Fields[5 0 R]>>"))
         source = self.write("in.pdf", tool("qpdf", "--encrypt", "", "owner", "256", "--", signed, "-"))

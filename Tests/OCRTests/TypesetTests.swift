@@ -191,6 +191,21 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         #expect(overlay.lines[0].words.map(\.text) == ["item", "logo"] && overlay.hasLoss)
     }
 
+    @Test func `two columns of prose need no layout analysis, but a list with labels does`() {
+        func line(_ x: Double, _ y: Double, count: Int) -> [WordOverlay.Word] {
+            (0..<count).map {
+                var own = word("leaf", x + 100 * Double($0), y: y)
+                own.phrase = Int(x + y)
+                return own
+            }
+        }
+        let left = line(0, 0, count: 6) + line(0, 50, count: 2)
+        let right = line(1_000, 0, count: 6) + line(1_000, 50, count: 6)
+        #expect(ProseLayout.ordered(left + right)?.map(\.placed.box) == (left + right).map(\.placed.box))
+        #expect(ProseLayout.ordered(right + left) == nil)
+        #expect(ProseLayout.ordered(line(0, 0, count: 1) + line(0, 50, count: 1) + right) == nil)
+    }
+
     @Test func `vowel marks follow their letters`() {
         for visual in ["\u{5E8}\u{5B5}\u{5D1}\u{5B0}", "\u{5B5}\u{5E8}\u{5B0}\u{5D1}"] {
             #expect(overlaid([word(visual, 0)], on: []) == ["\u{5D1}\u{5B0}\u{5E8}\u{5B5}"])

@@ -82,7 +82,13 @@ std::vector<pdf_character> characters_of(const poppler::text_box &word, std::map
         // poppler does not check the index of a font.
         if (at.is_empty() && at.left() == 0 && at.top() == 0) break;
         const int font = fonts.emplace(word.get_font_name(static_cast<int>(characters.size())), fonts.size()).first->second;
-        characters.push_back({code, font, {at.left(), at.top(), at.right(), at.bottom()}});
+        // poppler puts the box of vertical script beside the middle of its column, and one glyph too early.
+        const bool is_vertical = word.get_wmode(static_cast<int>(characters.size())) == poppler::text_box::vertical_wmode;
+        const double size = is_vertical ? word.get_font_size() : 0;
+        const int turns = word.rotation() & 3;
+        const double along_x = turns == 0 ? size : turns == 2 ? -size : 0, along_y = turns == 1 ? size : turns == 3 ? -size : 0;
+        const double x = along_x - along_y / 2, y = along_y + along_x / 2;
+        characters.push_back({code, font, {at.left() + x, at.top() + y, at.right() + x, at.bottom() + y}});
     }
     return characters;
 }

@@ -231,7 +231,9 @@ struct pdf_writer {
     std::string keys_of(Object dictionary, bool is_of_stream) {
         std::string text;
         for (auto [key, value] : dictionary.ditems()) {
-            const bool is_value = omits_values && (key == "/V" || key == "/DV" || key == "/Contents" || key == "/RC") && value.isString();
+            const bool is_value = omits_values
+                                  && (((key == "/V" || key == "/DV" || key == "/Opt") && !value.isName())
+                                      || ((key == "/Contents" || key == "/RC" || key == "/CA") && value.isString()));
             if (!is_value && (!is_of_stream || key != "/Length")) text += " " + Object::newName(key).unparse() + " " + text_of(value);
         }
         return text;

@@ -159,11 +159,11 @@ final class Engine {
     /// Finds the lines of a page as `read` does, and reads none of them.
     ///
     /// - Throws: as `read`.
-    func analyse(_ page: borrowing DecodedPage, _ job: PageJob) throws(Failure) -> PageReading {
+    func analyse(_ page: borrowing DecodedPage, _ job: PageJob, findsLines: Bool) throws(Failure) -> PageReading {
         let reading = PageReading()
         let image: OpaquePointer? = page.image
         withRequest(for: page, number: job.number, profile: job.profile, remaining: .zero) {
-            ocr_engine_analyse(handle, image, $0, &reading.page)
+            ocr_engine_analyse(findsLines ? handle : nil, image, $0, &reading.page)
         }
         try Self.check(reading.page.status, page, message: reading.message)
         return reading

@@ -32,6 +32,9 @@ private struct ReadText {
 }
 
 extension Recogniser {
+    /// Tesseract's page segmentation mode for as much text as possible, in no order.
+    private static let sparseTextMode: Int = 11
+
     /// Reads a page of a file.
     ///
     /// - Parameter used: told each engine before it reads.
@@ -105,7 +108,8 @@ extension Recogniser {
         var remarks: [String] = []
         if hasWords, let existing {
             let extracts: Bool = job.profile.existingText != .ignore
-            let overlay: WordOverlay = existing.overlay(on: try reading.lines(), of: page, isUncovered: extracts)
+            let (words, rest) = existing.placed(on: page, isUncovered: extracts)
+            let overlay = WordOverlay(words, on: try reading.lines(), rest: rest)
             try reading.replace(overlay.lines, of: page, job, judgesInk: reading.page.has_ink, isLayerOnly: !extracts)
             if extracts, let survey {
                 try reading.arrange(by: survey, of: page, number: job.number, profile: job.profile)
@@ -152,19 +156,25 @@ extension Recogniser {
         let survey: PageSurvey? =
             job.profile.quality == .plain ? nil : try PageSurvey(page, seeksColumns: engine.seeksColumns(job.profile))
         if survey?.proposesTables == true { return nil }
-        let reading: PageReading = try engine.analyse(page, job)
+        let (words, rest) = existing.placed(on: page, isUncovered: true)
+        let isAutomatic: Bool = engine.mode(of: job.profile) == Profile.standard.pageSegmentationMode
+        let prose: [WordOverlay.Word]? =
+            isAutomatic && !existing.hasPictures && !existing.hasKeptWords ? ProseLayout.ordered(words) : nil
+        let reading: PageReading = try engine.analyse(page, job, findsLines: prose == nil)
         var pictures: [PositionedLine] = []
         if existing.hasPictures {
             guard let image = existing.pictures() else {
                 throw Failure(.outOfMemory, "no memory for a copy of the page")
             }
+            var profile: Profile = job.profile
+            // Layout analysis would pass over scattered labels.
+            if isAutomatic { profile.pageSegmentationMode = Self.sparseTextMode }
             pictures = try engine.read(
-                image, of: page, number: job.number, profile: job.profile,
+                image, of: page, number: job.number, profile: profile,
                 remaining: ProcessorClock.now.duration(to: job.deadline), pass: ocr_look()
             ).lines()
         }
-        let overlay: WordOverlay = existing.overlay(
-            on: try reading.lines(), of: page, isUncovered: true, pictures: pictures)
+        let overlay = WordOverlay(prose ?? words, on: try reading.lines(), rest: rest, pictures: pictures)
         try reading.replace(overlay.lines, of: page, job, judgesInk: existing.hasKeptWords, isLayerOnly: false)
         guard !reading.page.has_ink else { return nil }
         if let survey, let regions = survey.regions {

@@ -54,7 +54,7 @@ ocr_status ocr_text_ink_read(
 // MARK: Layout
 
 // Finds the blocks, paragraphs and lines of `image` as recognition does, and reads none of them: `page` gets a layout without
-// words. The image is not consumed. After any status but DONE the engine is to be freed.
+// words, or without lines if `engine` is null. The image is not consumed. After any status but DONE the engine is to be freed.
 void ocr_engine_analyse(ocr_engine *engine, const ocr_image *image, const ocr_request *request, ocr_page *page);
 // Whether the ink of a page lies like a table. Only reading its cells tells that it is one.
 bool ocr_survey_proposes_tables(ocr_survey *survey);

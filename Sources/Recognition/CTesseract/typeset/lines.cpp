@@ -179,6 +179,12 @@ PageText with_lines(PageText text, const ocr_line *next, const ocr_line *end) {
         added.blocks.back().paragraphs[0].lines.push_back(std::move(line));
     }
     text.tidy();
+    // Without a layout, the added lines are all there is, and their indents and gaps give the paragraphs.
+    for (size_t index = 0; text.blocks.empty() && index < added.blocks.size(); index++) {
+        std::vector<std::pair<Line, bool>> lines;
+        for (const Line &line : added.blocks[index].paragraphs[0].lines) lines.emplace_back(line, !lines.empty() && line.box.left > lines.back().first.box.left);
+        if (lines[0].first.is_level()) added.blocks[index] = with_paragraphs(lines);
+    }
     added.tidy();
     for (Block &block : added.blocks) text.insert(std::move(block));
     untangle(text);
@@ -195,6 +201,11 @@ void ocr_engine_analyse(ocr_engine *engine, const ocr_image *image, const ocr_re
     Pix *pix = reinterpret_cast<Pix *>(const_cast<ocr_image *>(image));
     const auto analyse = [&] {
         const int resolution = request->resolution > 0 ? request->resolution : pixGetYRes(pix);
+        if (engine == nullptr) {
+            page->resolution = resolution;
+            page->layout = new ocr_layout{{}, {request->number, pixGetWidth(pix), pixGetHeight(pix), resolution}, false, {}, {}};
+            return;
+        }
         const int factor = resolution >= least_halved_resolution && pixGetDepth(pix) == 8 && std::min(pixGetWidth(pix), pixGetHeight(pix)) > 1 ? 2 : 1;
         prepare(engine->api, resolution / factor, static_cast<tesseract::PageSegMode>(request->mode));
         const Variables variables(engine->api, request->variables);

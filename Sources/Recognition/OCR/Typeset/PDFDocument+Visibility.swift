@@ -97,7 +97,7 @@ extension PDFDocument {
         for layer in [nil] + Set(layers.values).sorted() {
             let moves: [PageMap] = runs.map { layers[$0] == layer ? Self.offSheet : .identity }
             let others: [UInt32] = layer == nil ? bare : try rendered(without: .icon, moving: moves)
-            // White text that is drawn over other text changes pixels too, but only to the colour of the ground.
+            // White text that is drawn over other text changes pixels too, but only toward the colour of the ground.
             func hasInk(_ box: PageBox) -> Bool {
                 let own: PageBox = box.intersection(area)
                 guard own.area > 0 else { return false }
@@ -106,7 +106,9 @@ extension PDFDocument {
                 return (top..<min(top + Int(scale * own.height) + 1, height)).contains { row in
                     (left..<min(left + Int(scale * own.width) + 1, width)).contains { column in
                         let index: Int = row * width + column
-                        return Self.differ(whole[index], others[index]) && Self.differ(whole[index], bare[index])
+                        return whole[index] != others[index]
+                            && Self.distance(whole[index], bare[index]) - Self.distance(others[index], bare[index])
+                                >= Self.leastContrast
                     }
                 }
             }
@@ -137,10 +139,9 @@ extension PDFDocument {
         }
     }
 
-    private static func differ(_ one: UInt32, _ other: UInt32) -> Bool {
-        one != other
-            && stride(from: 8, through: 24, by: 8).contains {
-                abs(Int(one >> $0 & 0xFF) - Int(other >> $0 & 0xFF)) >= leastContrast
-            }
+    /// Of two colours, in the channel in which they differ most.
+    private static func distance(_ one: UInt32, _ other: UInt32) -> Int {
+        func apart(_ shift: UInt32) -> Int { abs(Int(one >> shift & 0xFF) - Int(other >> shift & 0xFF)) }
+        return max(apart(8), apart(16), apart(24))
     }
 }

@@ -61,14 +61,12 @@ struct ExistingText {
         ink?.bare.shared().flatMap { ocr_image_turned($0, Int32(uprightTurns), false) }
     }
 
-    /// Lays the words on the lines of the page as it lies now.
+    /// The words, and what else the page shows, on the page as it lies now.
     ///
-    /// - Parameters:
-    ///   - isUncovered: whether `uncover` was called.
-    ///   - pictures: what was read of `pictures()`.
-    func overlay(
-        on lines: [PositionedLine], of page: borrowing DecodedPage, isUncovered: Bool, pictures: [PositionedLine] = []
-    ) -> WordOverlay {
+    /// - Parameter isUncovered: whether `uncover` was called.
+    func placed(on page: borrowing DecodedPage, isUncovered: Bool) -> (
+        words: [WordOverlay.Word], rest: WordOverlay.Rest
+    ) {
         let pixels = (
             across: rendering.inches.width * rendering.resolution, down: rendering.inches.height * rendering.resolution
         )
@@ -81,7 +79,7 @@ struct ExistingText {
             return (side.point(own.left, own.top).x >= 0 ? box.mapped(right) : own).intersection(sheet)
         }
         let placed: [WordOverlay.Word] = words.compactMap { word in
-            guard case let box = moved(word.pageBox), box.area > 0 else { return nil }
+            guard word.trust != .hidden, case let box = moved(word.pageBox), box.area > 0 else { return nil }
             let isSuspect: Bool = word.trust == .flawed || word.trust == .suspect
             return WordOverlay.Word(
                 placed: PositionedWord(
@@ -92,7 +90,7 @@ struct ExistingText {
             )
         }
         let rest = WordOverlay.Rest(marks: rest.marks?.map(moved), glyphs: rest.glyphs?.map(moved), isScan: isScan)
-        return WordOverlay(placed, on: lines, rest: rest, pictures: pictures)
+        return (placed, rest)
     }
 }
 

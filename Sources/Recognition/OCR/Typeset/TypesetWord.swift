@@ -108,7 +108,7 @@ struct TypesetWord {
     var pageBox: PageBox { slant.map { box.mapped($0.toPage) } ?? box }
 
     /// The box on the page in which a glyph must have ink to be seen. Neighbours reach into its own box, and a letter shows at
-    /// the edge of what covers it, but neither in its middle.
+    /// the edge of what covers it, but neither in its middle. It has at least two pixels each way.
     func core(of glyph: Glyph) -> PageBox {
         let own: PageBox = glyph.box.levelled(quarterTurns: quarterTurns)
         let core: PageBox =
@@ -119,7 +119,8 @@ struct TypesetWord {
             case .otherLetter, .control: own.grown(-min(own.width, own.height) / 8, -own.height / 8)
             default: own.grown(own.width > size / 8 ? 0 : size / 2, glyph.scalar == "_" ? own.height / 4 : 0)
             }
-        return slant == nil && quarterTurns == 0 ? core : core.mapped(levelToPage)
+        let onPage: PageBox = slant == nil && quarterTurns == 0 ? core : core.mapped(levelToPage)
+        return onPage.grown(max(1 - onPage.width / 2, 0), max(1 - onPage.height / 2, 0))
     }
 
     /// Notes which glyphs the rendering shows.
@@ -154,12 +155,14 @@ struct TypesetWord {
     /// Whether it has a glyph that is seen, and is this one drawn a second time.
     func repeats(_ glyph: Glyph) -> Bool {
         glyphs.contains {
-            $0.isSeen && $0.scalar == glyph.scalar && $0.box.intersection(glyph.box).area > 0.7 * glyph.box.area
+            $0.isSeen && $0.scalar == glyph.scalar
+                && $0.box.intersection(glyph.box).area > 0.7 * min($0.box.area, glyph.box.area)
+                && abs($0.box.height - glyph.box.height) < size / 10
         }
     }
 
     /// poppler gives the letters of a ligature in reading order, although all else stands from left to right. It gives them
-    /// equal widths, which separate letters may have too, but an alef never joins the letter to its left.
+    /// equal widths but for kerning. Separate letters may have those too, but an alef never joins the letter to its left.
     ///
     /// - Parameter contrast: that of the text in a box on the page.
     mutating func orderLigatures(contrast: (PageBox) -> Int) {
@@ -176,7 +179,7 @@ struct TypesetWord {
                 let own: ArraySlice<Glyph> = glyphs[start...].prefix(letters.count)
                 let boxes: [PageBox] = own.map { $0.box.levelled(quarterTurns: quarterTurns) }
                 return own.map(\.scalar) == letters
-                    && boxes.allSatisfy { abs($0.width - boxes[0].width) < size / 1_000 }
+                    && boxes.allSatisfy { abs($0.width - boxes[0].width) < size / (letters.count > 2 ? 1_000 : 50) }
                     && (letters.count > 2 || areJoined(boxes[0], boxes[1]))
             }
             for (offset, letter) in (ligature ?? []).reversed().enumerated() { glyphs[start + offset].scalar = letter }
@@ -242,7 +245,7 @@ extension TypesetWord {
     }
 
     /// Whether a piece that touches this one is a word of its own: because either is the raised mark of a footnote, because
-    /// their digits stand on different baselines, or because it lies on this one rather than beside it.
+    /// their digits stand on different baselines, or because it is the same sign below this one, as in a list.
     private func isApart(from next: TypesetWord) -> Bool {
         let last: Glyph = glyphs[glyphs.count - 1]
         let (own, other) = (last.box.levelled(quarterTurns: quarterTurns), next.levelBox)
@@ -251,7 +254,7 @@ extension TypesetWord {
         return areNumbers == [true, true] && abs(rise) > Gap.raised / 4
             || areNumbers[1] && rise > Gap.raised && next.size < size
             || areNumbers[0] && -rise > Gap.raised && size < next.size && next.glyphs[0].scalar.isAlphanumeric
-            || other.right <= own.right + size / 20 && other.width > size / 5
+            || last.scalar == next.glyphs[0].scalar && other.right <= own.right + size / 20
     }
 
     /// Text that is drawn twice counts once: for a shadow, for bold type, or in parts under different clips.

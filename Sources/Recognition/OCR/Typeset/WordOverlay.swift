@@ -52,6 +52,8 @@ struct WordOverlay {
         static let descender: Double = 0.22
         static let baselineDistance: Double = 0.5
         static let reach: Double = 0.6
+        /// Between the lines of a block, which may be double-spaced.
+        static let leading: Double = 1.7
         /// A word that is so many times as high as a line is no part of it.
         static let headingHeight: Double = 2.5
         /// Characters of a cell that layout analysis drops as a speck.
@@ -83,6 +85,7 @@ struct WordOverlay {
             word.trust == .refuted && !recognised.contains { $0.intersection(word.box).area > 0 }
         }
         self.words.removeAll { !$0.counts }
+        let hasLayout: Bool = !lines.isEmpty
         joinInitials()
         add(pictures, rest)
         assignToLines()
@@ -90,7 +93,7 @@ struct WordOverlay {
         for index in self.lines.indices where self.lines[index].rank != nil {
             self.lines[index].order(isPageRightToLeft: isRightToLeft)
             // Layout analysis knows the direction only from its model, and poppler from the text.
-            if !isRightToLeft { self.lines[index].rank = nil }
+            if !isRightToLeft, hasLayout { self.lines[index].rank = nil }
         }
     }
 
@@ -291,6 +294,6 @@ struct WordOverlay {
             line.box.levelled(quarterTurns: line.quarterTurns), next.box.levelled(quarterTurns: next.quarterTurns)
         )
         return line.quarterTurns == next.quarterTurns && other.top > own.top && other.left < own.right
-            && other.right > own.left && other.top - own.bottom < min(own.height, other.height)
+            && other.right > own.left && other.top - own.bottom < Rules.leading * min(own.height, other.height)
     }
 }
