@@ -16,7 +16,7 @@ from node_process import Node
 from page_jobs import pdf_of
 from pdf_documents import LIMIT_SECONDS, scanned_pdf
 
-DIGITAL = ("CPU of a digital PDF, against recognising it", "≤", 0.5)
+DIGITAL = ("CPU of a digital PDF, against recognising it", "≤", 0.25)
 SCANNED = ("CPU of scanned PDFs, against the earlier release", "≤", 1.1)
 ARCHIVE_TARGET = 1.2
 ARCHIVE_PAGES = (150, 1_500)

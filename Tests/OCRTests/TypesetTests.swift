@@ -218,7 +218,8 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
 
     /// Each glyph is written from left to right here, with letters in place of the script's.
     @Test(arguments: [
-        ("12.5%-b hlo", "olh b-12.5%"), ("(gd ba)", "(ab dg)"), ("14/03/2021 gba", "abg 14/03/2021"),
+        ("12.5%-b hlo", "olh b-12.5%"), ("(gd ba)", "(ab dg)"), ("-0.4 gba", "abg -0.4"),
+        ("14/03/2021 gba", "abg 14/03/2021"),
         ("SIGNED BY gd ba FOR THE HARBOUR", "SIGNED BY ab dg FOR THE HARBOUR"),
         ("dgba PDF 17 dgba dgba", "abgd abgd PDF 17 abgd"),
     ])

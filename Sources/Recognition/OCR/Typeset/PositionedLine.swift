@@ -73,11 +73,17 @@ extension PositionedLine {
         }
         return order.map { index in
             var word: PositionedWord = words[index]
-            guard word.isTypeset, let text = texts[index] else { return word }
+            guard word.isTypeset, !isSigned(word.text), let text = texts[index] else { return word }
             word.text = String(String.UnicodeScalarView(BidiOrder.withBracketsRepaired(text)))
             word.isRightToLeft = text.contains(where: BidiOrder.isRightToLeft)
             return word
         }
+    }
+
+    /// Whether a word is a number with its sign, which stands on its left in any script.
+    private static func isSigned(_ text: String) -> Bool {
+        text.first.map("-+\u{2212}".contains) == true
+            && text.dropFirst().allSatisfy { $0.isNumber || ".,%".contains($0) }
     }
 
     /// Each letter with its vowel marks behind it. Some programs draw the marks first, which shows at a word's beginning.

@@ -21,7 +21,8 @@ struct ExistingText {
     /// Words that are slanted by more cross the lines of the page.
     private static let steepDegrees: Double = 10
 
-    var isScan: Bool { rest.isScan }
+    /// Whether images are most of the page.
+    var isScan: Bool { rest.imageShare >= 0.5 }
     /// Whether pictures or drawings beside the text may have words.
     var hasPictures: Bool { !hasKeptWords && rest.marks?.isEmpty != true }
     /// Whether recognition must be compared with it.
@@ -89,7 +90,8 @@ struct ExistingText {
                 isErased: isUncovered && Self.isErased(word), isSteep: abs(word.slant?.degrees ?? 0) > Self.steepDegrees
             )
         }
-        let rest = WordOverlay.Rest(marks: rest.marks?.map(moved), glyphs: rest.glyphs?.map(moved), isScan: isScan)
+        let rest = WordOverlay.Rest(
+            marks: rest.marks?.map(moved), glyphs: rest.glyphs?.map(moved), imageShare: rest.imageShare)
         return (placed, rest)
     }
 }
@@ -111,7 +113,7 @@ extension Recogniser {
         guard !kinds.isDisjoint(with: keeps ? [.painted, .hidden] : .painted),
             let rendering = try? document.rendering(ofPage: number, pageInfo, limits: job.limits)
         else { return nil }
-        var text = ExistingText(rendering: rendering, rest: WordOverlay.Rest(isScan: pageInfo.image_share >= 0.5))
+        var text = ExistingText(rendering: rendering, rest: WordOverlay.Rest(imageShare: pageInfo.image_share))
         do throws(Failure) {
             if !kinds.isDisjoint(with: .painted) {
                 try check(&text, ofPage: number, in: document, page, job, used: used)

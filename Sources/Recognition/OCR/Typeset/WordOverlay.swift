@@ -29,8 +29,8 @@ struct WordOverlay {
         var marks: [PageBox]?
         /// Glyphs without a character.
         var glyphs: [PageBox]?
-        /// Whether images are most of the page.
-        var isScan: Bool = false
+        /// The part of the page that images cover.
+        var imageShare: Double = 0
 
         /// Whether enough of a reading's box has marks.
         func mayBeText(_ box: PageBox) -> Bool {
@@ -56,6 +56,9 @@ struct WordOverlay {
         static let leading: Double = 1.7
         /// A word that is so many times as high as a line is no part of it.
         static let headingHeight: Double = 2.5
+        /// The part of a page that a scan covers, and the characters of one that covers less. It keeps all its readings.
+        static let scanShare: Double = 0.8
+        static let scanLength: Int = 400
         /// Characters of a cell that layout analysis drops as a speck.
         static let speckLength: Int = 3
     }
@@ -136,9 +139,11 @@ struct WordOverlay {
         }
         for index in contained { words[index].trust = .hidden }
         let typesetCount: Int = words.reduce(0) { $0 + $1.placed.text.count }
+        let addedCount: Int = added.joined().reduce(0) { $0 + $1.text.count }
+        let isScan: Bool =
+            rest.imageShare >= Rules.scanShare || rest.imageShare >= 0.5 && addedCount >= Rules.scanLength
         let plausible: [[PositionedWord]] =
-            rest.isScan && added.joined().reduce(0, { $0 + $1.text.count }) > typesetCount
-            ? added : AddedWords.plausible(among: added)
+            isScan && addedCount > typesetCount ? added : AddedWords.plausible(among: added)
         doubtfulCount = AddedWords.omittedCount(added, plausible)
         for index in lines.indices {
             let staying: [PageBox] = (replacing[index] + plausible[index]).map(\.box)
@@ -179,7 +184,8 @@ struct WordOverlay {
             for index in matches where words[index].trust == .suspect || words[index].trust == .refuted {
                 if words[index].placed.text == read.text {
                     (words[index].trust, words[index].placed.confidence) = (.sound, 100)
-                } else {
+                } else if read.box.height <= Rules.leading * words[index].box.height {
+                    // A larger reading is that of other ink, on which the word lies.
                     leads[index, default: 0] += (read.confidence - Rules.confident) * Float(read.text.count)
                 }
             }
