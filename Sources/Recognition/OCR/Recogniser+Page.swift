@@ -173,6 +173,8 @@ extension Recogniser {
                 image, of: page, number: job.number, profile: profile,
                 remaining: ProcessorClock.now.duration(to: job.deadline), pass: ocr_look()
             ).lines()
+            // That mode drops punctuation.
+            if AddedWords.isPictureOfText(pictures.flatMap(\.words)) { return nil }
         }
         let overlay = WordOverlay(prose ?? words, on: try reading.lines(), rest: rest, pictures: pictures)
         try reading.replace(overlay.lines, of: page, job, judgesInk: existing.hasKeptWords, isLayerOnly: false)

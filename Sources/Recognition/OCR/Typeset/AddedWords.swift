@@ -25,12 +25,17 @@ enum AddedWords {
         lines.joined().count(where: isWord) - plausible.joined().count(where: isWord)
     }
 
+    /// Whether the readings of a page's pictures are much text, and little else.
+    static func isPictureOfText(_ words: [PositionedWord]) -> Bool {
+        isText(words, from: Rules.pictureCount, share: 0.75)
+    }
+
     /// The readings of each line that are plausibly text.
     static func plausible(among lines: [[PositionedWord]]) -> [[PositionedWord]] {
-        let isPictureOfText: Bool = isText(Array(lines.joined()), from: Rules.pictureCount, share: 0.75)
+        let isAllText: Bool = isPictureOfText(Array(lines.joined()))
         return lines.map { line in
             phrases(of: line).flatMap { phrase -> [PositionedWord] in
-                guard isPictureOfText || isText(phrase, from: Rules.phraseCount, share: 0.5) else { return [] }
+                guard isAllText || isText(phrase, from: Rules.phraseCount, share: 0.5) else { return [] }
                 let isProse: Bool = isText(phrase, from: Rules.proseCount, share: 0.5)
                 let likely: [Bool] = phrase.map {
                     $0.confidence >= (letters(of: $0).count > 1 ? Rules.likely : Rules.certain) || isProse && isWord($0)
