@@ -179,7 +179,7 @@ struct TypesetWord {
                 let own: ArraySlice<Glyph> = glyphs[start...].prefix(letters.count)
                 let boxes: [PageBox] = own.map { $0.box.levelled(quarterTurns: quarterTurns) }
                 return own.map(\.scalar) == letters
-                    && boxes.allSatisfy { abs($0.width - boxes[0].width) < size / (letters.count > 2 ? 1_000 : 50) }
+                    && boxes.allSatisfy { abs($0.width - boxes[0].width) < size / (letters.count > 2 ? 1_000 : 100) }
                     && (letters.count > 2 || areJoined(boxes[0], boxes[1]))
             }
             for (offset, letter) in (ligature ?? []).reversed().enumerated() { glyphs[start + offset].scalar = letter }
@@ -207,8 +207,13 @@ extension TypesetWord {
     ///
     /// - Parameter pieces: in poppler's order. It ends a piece at each gap and each change of size or baseline.
     static func assembled(_ pieces: [TypesetWord]) -> [TypesetWord] {
-        // poppler does not know all spaces, such as the no-break space.
-        let parts: [TypesetWord] = pieces.flatMap { $0.parts(between: \.scalar.properties.isWhitespace) }
+        // poppler does not know all spaces, such as the no-break space, and takes marks without a width for letters.
+        let parts: [TypesetWord] = pieces.flatMap { piece in
+            piece.parts {
+                $0.scalar.properties.isWhitespace
+                    || $0.scalar.value < 0x20 && min($0.box.width, $0.box.height) < piece.size / 8
+            }
+        }
         let (columns, others) = verticalWords(among: withoutShadows(parts))
         var words: [TypesetWord] = []
         for var piece in others {
