@@ -202,7 +202,8 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         let left = line(0, 0, count: 6) + line(0, 50, count: 2)
         let right = line(1_000, 0, count: 6) + line(1_000, 50, count: 6)
         #expect(ProseLayout.ordered(left + right)?.map(\.placed.box) == (left + right).map(\.placed.box))
-        #expect(ProseLayout.ordered(right + left) == nil)
+        #expect(ProseLayout.ordered(right + left)?.map(\.placed.box) == (left + right).map(\.placed.box))
+        #expect(ProseLayout.ordered(left + right + line(0, 900, count: 1)) == nil)
         #expect(ProseLayout.ordered(line(0, 0, count: 1) + line(0, 50, count: 1) + right) == nil)
     }
 

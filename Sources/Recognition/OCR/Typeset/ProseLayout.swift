@@ -6,6 +6,8 @@ import PageLayout
 enum ProseLayout {
     /// Words from which a phrase is a line of a column rather than a cell, a label or a number.
     private static let lineLength: Int = 5
+    /// Between the lines of a column, in their heights.
+    private static let widestGap: Double = 2.5
     /// More phrases are no prose.
     private static let phraseLimit: Int = 400
 
@@ -23,7 +25,7 @@ enum ProseLayout {
             }
         }
         guard phrases.count <= phraseLimit else { return nil }
-        var hasColumns: Bool = false
+        var rows: [(left: PageBox, right: PageBox)] = []
         for (index, (own, box)) in phrases.enumerated() {
             let beside: [PageBox] = phrases.map(\.box).filter {
                 $0 != box && $0.intersection(box).height > min($0.height, box.height) / 2
@@ -35,14 +37,23 @@ enum ProseLayout {
                 && abs(box.top - above.box.bottom) < box.height
             guard own.count >= lineLength || endsParagraph, beside.count == 1, beside[0].intersection(box).width < 0
             else { return nil }
-            hasColumns = true
+            if box.left < beside[0].left { rows.append((box, beside[0])) }
         }
-        if !hasColumns { phrases.sort { $0.box.top < $1.box.top } }
-        // poppler may take a heading, a footer or a part of a column out of turn. Only the next column begins higher up.
-        let isInTurn: Bool = zip(phrases, phrases.dropFirst()).allSatisfy {
-            $1.box.top > $0.box.top || $1.box.left > $0.box.right
+        phrases.sort { $0.box.top < $1.box.top }
+        guard let first = rows.first else { return phrases.flatMap { words[$0.words] } }
+        let (left, right) = rows.reduce(first) { ($0.left.union($1.left), $0.right.union($1.right)) }
+        let heading = phrases.prefix { $0.box.bottom <= left.top && $0.box.left < left.right }
+        let columns = [
+            phrases[heading.count...].filter { $0.box.right < right.left },
+            phrases[heading.count...].filter { $0.box.left > left.right && $0.box.right >= right.left },
+        ]
+        // Anything across the gutter, or after a wide gap, may be a heading or a footer, which divides the columns.
+        let isUnbroken: Bool = columns.allSatisfy { column in
+            zip(column, column.dropFirst()).allSatisfy { $1.box.top - $0.box.bottom < widestGap * $1.box.height }
         }
-        let columnCount: Int = 1 + zip(phrases, phrases.dropFirst()).count { $1.box.top <= $0.box.top }
-        return isInTurn && columnCount == (hasColumns ? 2 : 1) ? phrases.flatMap { words[$0.words] } : nil
+        guard isUnbroken, left.right < right.left, heading.count + columns.joined().count == phrases.count else {
+            return nil
+        }
+        return (heading + columns.joined()).flatMap { words[$0.words] }
     }
 }
