@@ -143,9 +143,9 @@ class PDFContentTests(DocumentTest):
             turn = f"{cosine:f} {sine:f} {-sine:f} {cosine:f} {20 + 95 * number} 140"
             drawing += f" q {turn} cm BT /F 11 Tf ({word} sold) Tj ET Q"
         for rotation in (0, 90):
-            text = self.ocr("run", self.write("in.pdf", pdf(drawing, size="500 300", page=f"/Rotate {rotation}"))).stdout
-            self.assertCountEqual(filter(None, text.splitlines()),
-                                  ["The anchor is here", *(f"{word} sold" for word in angles)])
+            source = self.write("in.pdf", pdf(drawing, size="500 300", page=f"/Rotate {rotation}"))
+            lines = filter(None, self.ocr("run", source).stdout.splitlines())
+            self.assertCountEqual(lines, ["The anchor is here", *(f"{word} sold" for word in angles)])
 
     def test_text_is_kept_if_it_is_seen_whatever_lies_under_it_or_over_it(self) -> None:
         def line(text: str, state: str = "", x: int = 12) -> str:
