@@ -168,7 +168,7 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         #expect(overlaid([word("0.300", 0)], on: [("0.3004", 0, 90)], rest: tick) == ["0.300"])
     }
 
-    @Test func `boxes and rules are no words, but a doubtful name among confident words is`() {
+    @Test func `boxes and rules are no words, but an uncertain name among confident words is`() {
         let read: [(String, Double, Float)] = [
             ("O", 0, 95), ("|", 100, 95), ("PY", 200, 60), ("signed", 400, 95), ("Kjar", 540, 30), ("today", 640, 95),
         ]

@@ -12,7 +12,7 @@ enum AddedWords {
         static let certain: Float = 92
         /// Letters and digits of confident words that make a phrase text.
         static let phraseCount: Int = 3
-        /// Those from which a phrase is prose, whose doubtful words are names rather than noise.
+        /// Those from which a phrase is prose, whose uncertain words are names rather than noise.
         static let proseCount: Int = 20
         /// Those from which the pictures of a page are text, so that the short cells of a table count too.
         static let pictureCount: Int = 100

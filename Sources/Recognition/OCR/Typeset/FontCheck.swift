@@ -34,9 +34,9 @@ struct FontCheck {
         /// The samples that have the glyph.
         var samples: [Int] = []
         var isConfirmed: Bool = false
-        var doubt: Int = 0
+        var suspicion: Int = 0
 
-        var isWrong: Bool { !isConfirmed && doubt >= Rules.proof }
+        var isWrong: Bool { !isConfirmed && suspicion >= Rules.proof }
     }
 
     private struct Font {
@@ -74,7 +74,7 @@ struct FontCheck {
         static let confident: Float = 80
         /// That of a longer reading that shares hardly a letter with the alphabet of its sample, as in another language.
         static let fair: Float = 55
-        /// The doubt from which a glyph is wrong. A reading that differs adds 1.
+        /// The suspicion from which a glyph is wrong. A reading that differs adds 1.
         static let proof: Int = 2
         /// Distinct glyphs from which a font is no set of symbols.
         static let alphabetCount: Int = 12
@@ -114,7 +114,7 @@ struct FontCheck {
                 let isWord: Bool = found.contains { glyphs[$0].kind == .strict }
                 for number in found {
                     if glyphs[number].samples.last != samples.count { glyphs[number].samples.append(samples.count) }
-                    if isWord, glyphs[number].kind == .meaningless { glyphs[number].doubt = Rules.proof }
+                    if isWord, glyphs[number].kind == .meaningless { glyphs[number].suspicion = Rules.proof }
                 }
                 samples.append((Sample(word: index, glyphs: own.indices), found, 0))
                 start = own.endIndex
@@ -153,7 +153,7 @@ struct FontCheck {
         var open: [Bool] = glyphs.map {
             // An accented letter is read once, in case it is a ligature.
             ($0.kind == .strict || $0.kind == .weak && round == 0) && !$0.isConfirmed
-                && checked.contains($0.entry.font) && (round < 2 || $0.doubt > 0)
+                && checked.contains($0.entry.font) && (round < 2 || $0.suspicion > 0)
         }
         var chosen: [Int] = []
         for number in glyphs.indices.sorted(by: { glyphs[$0].samples.count < glyphs[$1].samples.count })
@@ -225,10 +225,10 @@ struct FontCheck {
         for (number, match) in Dictionary(zip(text.map(\.glyph), matches), uniquingKeysWith: max) {
             if match <= .similar, agrees, glyphs[number].kind != .meaningless { glyphs[number].isConfirmed = true }
             guard match == .different else { continue }
-            if glyphs[number].kind == .weak, showsLigature { glyphs[number].doubt += Rules.proof }
+            if glyphs[number].kind == .weak, showsLigature { glyphs[number].suspicion += Rules.proof }
             guard glyphs[number].kind == .strict, !lacksLetter else { continue }
             let isNumber: Bool = !agrees && read.allSatisfy { $0 == "." || ("0"..."9").contains($0) }
-            glyphs[number].doubt += contradicts || isLonger ? Rules.proof : isCertain || isNumber ? 1 : 0
+            glyphs[number].suspicion += contradicts || isLonger ? Rules.proof : isCertain || isNumber ? 1 : 0
         }
     }
 

@@ -114,10 +114,10 @@ extension PDFDocument {
         }
         // These cannot stand for the words, because poppler ends a word wherever the size changes.
         let marked: [Piece] = try withExcerpt(ofPage: number, moving: marks, limits: limits) { $0.pieces(ofPage: 1) }
-        var places: [UInt32: [(piece: Int, glyph: Int, middle: (x: Double, y: Double))]] = [:]
+        var locations: [UInt32: [(piece: Int, glyph: Int, middle: (x: Double, y: Double))]] = [:]
         for (index, piece) in own.enumerated() {
             for (position, glyph) in piece.glyphs.enumerated() {
-                places[glyph.scalar.value, default: []].append((index, position, glyph.box.middle))
+                locations[glyph.scalar.value, default: []].append((index, position, glyph.box.middle))
             }
         }
         for piece in marked {
@@ -125,18 +125,18 @@ extension PDFDocument {
             let (middle, isSideways) = (first.box.middle, piece.quarterTurns % 2 == 1)
             let slack = isSideways ? (x: piece.size / 2, y: Self.markSlack) : (x: Self.markSlack, y: piece.size / 2)
             var best: (piece: Int, glyphs: Range<Int>, run: Int, worth: Int)?
-            for place in places[first.scalar.value] ?? []
-            where abs(place.middle.x - middle.x) < slack.x && abs(place.middle.y - middle.y) < slack.y {
-                let steps: Double = (piece.size / own[place.piece].size - 1) / Self.markStep
+            for location in locations[first.scalar.value] ?? []
+            where abs(location.middle.x - middle.x) < slack.x && abs(location.middle.y - middle.y) < slack.y {
+                let steps: Double = (piece.size / own[location.piece].size - 1) / Self.markStep
                 guard abs(steps - steps.rounded()) < 0.1, steps > 0.5, steps < Double(runs.count) + 0.5 else {
                     continue
                 }
                 // Words that were written over each other may begin alike.
-                let rest: ArraySlice<TypesetWord.Glyph> = own[place.piece].glyphs[place.glyph...]
+                let rest: ArraySlice<TypesetWord.Glyph> = own[location.piece].glyphs[location.glyph...]
                 let count: Int = zip(rest, piece.glyphs).prefix { $0.scalar == $1.scalar }.count
                 let worth: Int = 2 * count + (count == rest.count ? 1 : 0)
                 guard worth > best?.worth ?? 0 else { continue }
-                best = (place.piece, place.glyph..<(place.glyph + count), Int(steps.rounded()) - 1, worth)
+                best = (location.piece, location.glyph..<(location.glyph + count), Int(steps.rounded()) - 1, worth)
             }
             guard let best else { continue }
             for position in best.glyphs {

@@ -60,20 +60,20 @@ extension PDFDocument {
     private func measureInColour(
         _ pieces: inout [TypesetWord], ofPage number: Int, _ rendering: Rendering, limits: RecognitionLimits
     ) throws(Failure) {
-        var doubtful: Set<Int> = Set(pieces.indices.filter { pieces[$0].hasUnseenGlyphs })
+        var suspects: Set<Int> = Set(pieces.indices.filter { pieces[$0].hasUnseenGlyphs })
         var rivals: [Int: Set<Int>] = [:]
         var neighbours: [Int: [Int]] = [:]
         for (first, second) in TypesetWord.overlaps(in: pieces, by: Self.leastOverlap) {
             let (own, other) = (Set(pieces[first].glyphs.map(\.run)), Set(pieces[second].glyphs.map(\.run)))
             guard own != other else { continue }
-            doubtful.formUnion([first, second])
+            suspects.formUnion([first, second])
             neighbours[first, default: []].append(second)
             neighbours[second, default: []].append(first)
             for case let run? in own { rivals[run, default: []].formUnion(other.compactMap(\.self)) }
             for case let run? in other { rivals[run, default: []].formUnion(own.compactMap(\.self)) }
         }
         let sheet = PageBox(left: 0, top: 0, right: Double(rendering.width), bottom: Double(rendering.height))
-        let boxes: [PageBox] = doubtful.map { pieces[$0].pageBox.grown(pieces[$0].size, pieces[$0].size) }
+        let boxes: [PageBox] = suspects.map { pieces[$0].pageBox.grown(pieces[$0].size, pieces[$0].size) }
         guard let first = boxes.first, case let area = boxes.reduce(first, { $0.union($1) }).intersection(sheet),
             area.area > 0
         else { return }
@@ -112,7 +112,7 @@ extension PDFDocument {
                     }
                 }
             }
-            for index in doubtful {
+            for index in suspects {
                 let glyphs: [TypesetWord.Glyph] = pieces[index].glyphs
                 pieces[index].noteInk { position, core in
                     let glyph: TypesetWord.Glyph = glyphs[position]

@@ -68,13 +68,13 @@ struct WordOverlay {
     /// Whether nothing was recognised in the place of a refuted word.
     private(set) var hasLoss: Bool = false
     /// Readings with letters that were left out for their low confidence.
-    private var doubtfulCount: Int = 0
+    private var omittedCount: Int = 0
     private var words: [Word]
 
     /// What was left out.
     var remarks: [String] {
         (hasLoss ? ["text may be missing where the PDF's embedded text is unreliable"] : [])
-            + (doubtfulCount > 0 ? ["words of pictures left out for their low confidence: \(doubtfulCount)"] : [])
+            + (omittedCount > 0 ? ["words of pictures left out for their low confidence: \(omittedCount)"] : [])
     }
 
     /// - Parameters:
@@ -144,7 +144,7 @@ struct WordOverlay {
             rest.imageShare >= Rules.scanShare || rest.imageShare >= 0.5 && addedCount >= Rules.scanLength
         let plausible: [[PositionedWord]] =
             isScan && addedCount > typesetCount ? added : AddedWords.plausible(among: added)
-        doubtfulCount = AddedWords.omittedCount(added, plausible)
+        omittedCount = AddedWords.omittedCount(added, plausible)
         for index in lines.indices {
             let staying: [PageBox] = (replacing[index] + plausible[index]).map(\.box)
             lines[index].words.removeAll { !staying.contains($0.box) }
@@ -163,7 +163,7 @@ struct WordOverlay {
             }
         }
         let plausible: [[PositionedWord]] = AddedWords.plausible(among: read)
-        doubtfulCount += AddedWords.omittedCount(read, plausible)
+        omittedCount += AddedWords.omittedCount(read, plausible)
         for (index, own) in plausible.enumerated() {
             words += own.map {
                 Word(placed: $0, trust: .sound, quarterTurns: pictures[index].quarterTurns, phrase: -1 - index)
