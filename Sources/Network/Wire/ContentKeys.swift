@@ -15,8 +15,8 @@ package enum ContentKeys {
     package static func key(
         sourceSHA256: [UInt8], pages: PageRange, language: String, profileDigest: String, engine: String, models: String
     ) -> ContentKey {
-        // Releases 0.1 and 0.2 give other results for PDFs with text and for archives: they are not reused.
-        var digest = CanonicalDigest(domain: "content/3")
+        // Releases up to 0.3 give other results for PDFs with text: they are not reused.
+        var digest = CanonicalDigest(domain: "content/4")
         digest.update(sourceSHA256)
         digest.update(pages)
         digest.update(language)
