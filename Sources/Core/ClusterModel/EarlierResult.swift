@@ -40,9 +40,11 @@ package struct EarlierResult: Hashable, Sendable {
         guard record.outcome != .pending, precedes(record) else { return false }
         guard let rerun else { return true }
         guard let now = decode(rerun), let then = decode(result) else { return false }
-        // Other bytes may be a repair of unread pages. Otherwise another scan has taken the name, and nobody has submitted it.
-        guard now.sourceSHA256 == then.sourceSHA256 else { return then.readPageCount == then.pages.count }
-        guard now.readPageCount == then.readPageCount else { return now.readPageCount < then.readPageCount }
+        let isSameFile: Bool = now.sourceSHA256 == then.sourceSHA256
+        // Other bytes may repair the unread pages of a file, but must not join the old parts of a split one.
+        let isSplit: Bool = record.specification.pages != .all || PageSplit.isSplit(pageCount: now.filePageCount ?? 0)
+        guard isSameFile || !isSplit && then.readPageCount < then.pages.count else { return true }
+        guard isSameFile, now.readPageCount == then.readPageCount else { return now.readPageCount < then.readPageCount }
         // A rerun has the options of the first pass, which a second pass may have improved on.
         return (then.keptLanguage ?? language) == record.specification.language && then.isBetter(than: now)
     }

@@ -40,6 +40,8 @@ package struct FilePart: Hashable, Sendable {
     package var filePageCount: Int?
     /// `SourceFingerprint.version`; nil without a fingerprint, and from nodes and sinks before 0.3.
     package var version: UInt64?
+    /// The SHA-256 of the file that was recognised, if its result is at hand.
+    package var content: [UInt8]?
     /// With `language`, it stands in for an unknown `version`.
     package var epoch: UInt32 = 0
     package var language: String = ""
@@ -94,6 +96,13 @@ package struct FileResult: Hashable, Sendable {
     }
 
     private var first: FilePart? { parts.first.flatMap { $0.pages == .all ? $0 : nil } }
+
+    /// Whether a part was read from other bytes than the first, although nobody has submitted another version of the file.
+    package func hasOtherContent(_ part: FilePart) -> Bool {
+        guard let first, let now = first.content, let then = part.content else { return false }
+        return now != then && first.version == part.version
+            && first.epoch / Limits.epochBlockSize <= part.epoch / Limits.epochBlockSize
+    }
 
     private func isSuperseded(_ part: FilePart) -> Bool {
         guard part.pages != .all, let first, !part.isBeyondEnd else { return part.isBeyondEnd }

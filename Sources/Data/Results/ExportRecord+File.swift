@@ -13,6 +13,7 @@ extension ExportRecord {
         (part.failure, part.damage) = (failure, result?.recordedDamage(firstPage: page ?? 1))
         (part.version, part.epoch, part.language) = (version, epoch, language)
         part.filePageCount = result.flatMap { $0.filePageCount ?? (page == nil ? $0.pages.count : nil) }
+        part.content = result?.sourceSHA256
         part.isWithdrawn = RejectedInput.isWithdrawn(outcome: outcome, failure: failure)
         return part
     }
@@ -42,7 +43,11 @@ package struct StalePageFilter: Sendable {
     /// becomes what the cluster makes of pages beyond a file's end.
     package mutating func pass(_ record: ExportRecord) -> ExportRecord {
         if record.source != source { (source, file) = (record.source, FileResult()) }
-        let part: FilePart = record.part
+        var (record, part): (ExportRecord, FilePart) = (record, record.part)
+        if file.hasOtherContent(part), file.missingParts.contains(part.pages) {
+            record.end(as: .failed, Failure(.sourceChanged, "the file changed while its pages were recognised"))
+            part = record.part
+        }
         guard !file.add(part), !part.isBeyondEnd else { return record }
         var superseded: ExportRecord = record
         superseded.end(as: .cancelled, Failure(.sourceChanged, "the file has changed since these pages were submitted"))
