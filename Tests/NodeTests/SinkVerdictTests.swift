@@ -122,6 +122,18 @@ import Testing
         #expect(node.command("batch", "accept", "b", "--yes").exitCode == 0 && wait(node) == 0, "\(node.log)")
     }
 
+    @Test func `a relabel that a new cluster inherits and cancels never reaches the sink`() throws {
+        let first = try finished()
+        #expect(first.command("pause").exitCode == 0)
+        #expect(first.command("relabel", "--match", "*", "--language", "deu", "--redo").exitCode == 0)
+        first.kill(SIGKILL)
+        let node = try RunningNode()
+        #expect(node.command("pause").exitCode == 0 && node.command(site.submit).exitCode == 0)
+        #expect(node.command("cancel", "--batch", "b").exitCode == 0)
+        #expect((node.status()["work"] as? [String: Any])?["done"] as? Int == 2)
+        #expect(wait(node) == 0 && site.export().lines.map { $0["language"] as? String } == ["eng", "eng"])
+    }
+
     @Test func `the backup of a cluster that resumed a removed batch keeps the text of both`() throws {
         let (first, backup) = (try finished(), site.directory + "/b.backup")
         #expect(first.command("batch", "rm", "b", "--yes").exitCode == 0)

@@ -182,7 +182,7 @@ extension ClusterWorld {
             && (try? node.disk.inventory(of: id))?.submissions.values.contains(where: \.isUnfinished) == true
     }
 
-    /// Repeats the submissions that a verdict asks for. Returns false if none can help.
+    /// Accepts the loss, or repeats the submissions, that a verdict asks for. Returns false if none can help.
     @discardableResult
     func followAdvice(on verdict: Verdict, _ id: BatchID, _ node: ClusterNode) -> Bool {
         let records: [UInt64: SubmissionRecord] = (try? node.disk.inventory(of: id))?.submissions ?? [:]
@@ -190,6 +190,10 @@ extension ClusterWorld {
         if isDamaged, store[id.name].damageCount == 0 {
             violate(.sink, "nothing has damaged the sink of \(id), and \(verdict.reason)")
             return false
+        }
+        if verdict[.sink].detail.contains("batch accept") {
+            SimulatedSinkShell(node, id, in: self) { _ in }.check(.accept, isForPeer: true) { _ in }
+            return true
         }
         let commands: [SinkCommand] = client.sinkCommands.filter {
             $0.name == id.name && records[$0.id].map { $0.isUnfinished || isDamaged } == true

@@ -98,7 +98,9 @@ extension SimulatedSinkShell {
         contents(isFresh: false) { contents in
             let adoptions: [Adoption] = entries.map {
                 Adoption(
-                    of: $0, contents.index.jobs(of: $0.specification.source), createdSeconds: 0, formats: Self.formats)
+                    of: $0, contents.index.jobs(of: $0.specification.source),
+                    earlier: contents.index.earlierLines(of: $0.specification.source), createdSeconds: 0,
+                    formats: Self.formats)
             }
             let accepted: [SinkEntry] = adoptions.compactMap(\.acceptance).map(SinkEntry.init(journalling:))
             state { state in

@@ -166,11 +166,18 @@ struct SimulatedIndex {
             hasDisplaced: !displaced.isEmpty)
     }
 
+    /// The newest line with a result of each job of a source.
+    func earlierLines(of source: SourceReference) -> [SinkEntry] {
+        jobs(of: source).compactMap { job in
+            lines[source]?.filter { $0.record.specification.pages == job.record.specification.pages }
+                .max { $0.rank.lexicographicallyPrecedes($1.rank) }
+        }
+    }
+
     var displaced: [DisplacedLine] {
         sources.flatMap(jobs).filter { $0.record.outcome != .done }.compactMap { latest in
             let job: JobSpecification = latest.record.specification
-            return lines[job.source]?.filter { $0.record.specification.pages == job.pages }
-                .max { $0.rank.lexicographicallyPrecedes($1.rank) }
+            return earlierLines(of: job.source).first { $0.record.specification.pages == job.pages }
                 .flatMap { DisplacedLine(latest: latest, earlier: $0) { _ in nil } }
         }
     }

@@ -83,7 +83,11 @@ package struct SinkEntry: Hashable, Sendable {
     package func accountsFor(_ ended: Record) -> Bool {
         guard record.specification.pages == ended.specification.pages else { return false }
         if kind == .journalled || kind == .pdfPending { return record.epoch > ended.epoch }
-        if ended.outcome == .done, record.resultDigest == ended.resultDigest, record.lacksPDF == ended.lacksPDF {
+        // The line of a job that has restarted since names another version or language, even if its text is the same.
+        let isSameRun: Bool = record.epoch / Limits.epochBlockSize == ended.epoch / Limits.epochBlockSize
+        if ended.outcome == .done, isSameRun, record.resultDigest == ended.resultDigest,
+            record.lacksPDF == ended.lacksPDF
+        {
             return true
         }
         return (record.epoch, record.outcome) >= (ended.epoch, ended.outcome)

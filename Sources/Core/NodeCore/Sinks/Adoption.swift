@@ -56,20 +56,32 @@ package struct Adoption: Sendable {
         let isJournalled: Bool
         /// Whether the sink has the job's text but not yet its PDF.
         let isPDFPending: Bool
+        /// The result that the job had before a rerun which has not ended.
+        var earlier: RecordCopy?
 
         var record: Record { copy.record }
     }
 
     /// - Parameters:
     ///   - jobs: all that the sink has of the source.
+    ///   - earlier: the lines that reruns among them have displaced.
     ///   - createdSeconds: when the batch in the sink was first created.
-    package init(of entry: Submission, _ jobs: [SinkEntry], createdSeconds: Int64, formats: SinkFormats) {
+    package init(
+        of entry: Submission, _ jobs: [SinkEntry], earlier: [SinkEntry] = [], createdSeconds: Int64,
+        formats: SinkFormats
+    ) {
         (first, self.formats) = (entry, formats)
         let submitted = entry.specification
-        let known = jobs.map {
-            Known(
-                copy: Self.restored($0, for: submitted, createdSeconds, formats), isJournalled: $0.kind == .journalled,
-                isPDFPending: $0.kind == .pdfPending)
+        let known: [Known] = jobs.map { job in
+            let line: SinkEntry? = earlier.first { line in
+                line.record.specification.pages == job.record.specification.pages && job.record.outcome == .pending
+                    && line.stub.map { EarlierResult(line.record, $0).isDisplaced(by: job.record) } == true
+            }
+            return Known(
+                copy: Self.restored(job, for: submitted, createdSeconds, formats),
+                isJournalled: job.kind == .journalled,
+                isPDFPending: job.kind == .pdfPending,
+                earlier: line.map { Self.restored($0, for: submitted, createdSeconds, formats) })
         }
         func isCurrent(_ job: Known) -> Bool {
             // A rejected input restarts when it is submitted in a form that can run.
@@ -134,7 +146,10 @@ package struct Adoption: Sendable {
         if let known, known.isJournalled {
             epoch = max(epoch, known.record.epoch)
             if known.record.epoch > 0 { specification.language = known.record.specification.language }
-            if known.record.outcome == .pending || known.record.outcome == .failed && rejection != nil {
+            if let earlier = known.earlier, rejection == nil {
+                // The restart then displaces it again, so that the replicas keep it.
+                (sinkEntry, isRestored) = (earlier, true)
+            } else if known.record.outcome == .pending || known.record.outcome == .failed && rejection != nil {
                 sinkEntry = nil
             } else {
                 isRestored = true

@@ -278,6 +278,20 @@ package final class SinkIndex: Sendable {
         }
     }
 
+    /// The newest line with a result of each job of a source whose newest state lacks text, and perhaps of others.
+    package func earlierLines(of source: SourceReference) throws -> [SinkEntry] {
+        try use { database in
+            let row = try database.query("SELECT entry, file FROM earlier WHERE source = ?", [source.bytes])
+            var lines: [SinkEntry] = []
+            while try row.step() {
+                var line = try SinkEntry(bytes: row.bytes(0)[...])
+                line.stub = line.stub.map { ResultCodec.locating($0, in: row.text(1)) }
+                lines.append(line)
+            }
+            return lines
+        }
+    }
+
     /// The segment with a job's result that has a digest, whether in its newest line or in the one that a rerun has displaced.
     package func segment(of source: SourceReference, pages: PageRange, digest: Bits128) throws -> String? {
         try use { database in

@@ -57,7 +57,10 @@ extension BatchSinks {
         var partCount = 0
         for entry in entries where partCount < Limits.submissionChunkCount {
             let jobs = try contents.index.jobs(of: entry.specification.source)
-            let adoption = Adoption(of: entry, jobs, createdSeconds: contents.createdSeconds, formats: .standard)
+            let isRerun: Bool = jobs.contains { $0.record.outcome == .pending && $0.record.epoch > 0 }
+            let earlier: [SinkEntry] = isRerun ? try contents.index.earlierLines(of: entry.specification.source) : []
+            let adoption = Adoption(
+                of: entry, jobs, earlier: earlier, createdSeconds: contents.createdSeconds, formats: .standard)
             partCount += adoption.parts.count
             adoptions.append(adoption)
         }
