@@ -114,19 +114,22 @@ extension PeerClients {
             let watch = SilenceWatch(limit: silence)
             let stopped = StoppedBox()
             let pacer = Pacer(eventLoop, every: 1)
+            let producer = RequestProducer()
             let request = StreamingClientRequest<Call.Input> { writer in
-                try await stopped.noting(endpoint) {
-                    try await produce { message in
-                        if let byteCount = excessiveChunk(message) {
-                            throw PeerFailure(.tooLarge, "a chunk of \(byteCount) bytes")
-                        }
-                        try await watch.waiting {
-                            do {
-                                try await writer.write(message)
-                                try await pacer.pass()
-                            } catch {
-                                // What the other side said about it is in its answer.
-                                throw SendingEnded()
+                try await producer.run {
+                    try await stopped.noting(endpoint) {
+                        try await produce { message in
+                            if let byteCount = excessiveChunk(message) {
+                                throw PeerFailure(.tooLarge, "a chunk of \(byteCount) bytes")
+                            }
+                            try await watch.waiting {
+                                do {
+                                    try await writer.write(message)
+                                    try await pacer.pass()
+                                } catch {
+                                    // What the other side said about it is in its answer.
+                                    throw SendingEnded()
+                                }
                             }
                         }
                     }
@@ -139,7 +142,10 @@ extension PeerClients {
                     try await client.clientStreaming(
                         request: request, descriptor: Call.descriptor, serializer: ProtobufSerializer<Call.Input>(),
                         deserializer: ProtobufDeserializer<Call.Output>(), options: options
-                    ) { try $0.message }
+                    ) { response in
+                        await producer.stop()
+                        return try response.message
+                    }
                 }
             } catch {
                 throw stopped.failure ?? error
