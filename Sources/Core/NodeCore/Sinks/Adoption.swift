@@ -115,7 +115,8 @@ package struct Adoption: Sendable {
         for job in further {
             var specification = job.record.specification
             // Nothing is said of the source's version: the first part's run decides what becomes of these.
-            specification.fingerprint = nil
+            // A rerun must stay that of its earlier result's version.
+            if job.earlier == nil { specification.fingerprint = nil }
             parts.append(submission(specification, epoch: 0, job, like: entry))
         }
         unread = known.filter(isCurrent).map(\.copy).compactMap { Self.unread($0, formats: formats) }
