@@ -6,8 +6,11 @@ import TestHarness
 import Testing
 
 @Suite(.computes) struct StalePageFilterTests {
-    @Test(arguments: [nil, 7] as [UInt64?])
-    func `a part of other bytes fails its file, although no new version was submitted`(version: UInt64?) {
+    @Test(
+        arguments: [(7, 12, .lacksPages), (nil, 13, .lacksPages), (nil, 12, .damaged)] as [(UInt64?, Int, FileVerdict)])
+    func `a part of other bytes fails its file, unless a web server may only have stamped it`(
+        version: UInt64?, pageCount: Int, verdict: FileVerdict
+    ) {
         let page = PageResult(
             text: "a", confidence: 90, wordCount: 1, width: 9, height: 9, dpi: 300, rotationDegrees: 0, isBlank: false)
         var filter = StalePageFilter()
@@ -18,9 +21,10 @@ import Testing
             row.version = version
             row.result = JobResult(
                 pages: Array(repeating: page, count: 4), sourceSHA256: [content], engine: "", models: "",
-                profileDigest: "", node: NodeID(Bits128(high: 0, low: 1)), milliseconds: 1, filePageCount: 12)
+                profileDigest: "", node: NodeID(Bits128(high: 0, low: 1)), milliseconds: 1,
+                filePageCount: content == 1 ? 12 : pageCount)
             return filter.pass(row).outcome
         }
-        #expect(outcomes == [.done, .failed, .done] && filter.file.verdict == .lacksPages)
+        #expect(outcomes == [.done, verdict == .damaged ? .done : .failed, .done] && filter.file.verdict == verdict)
     }
 }

@@ -45,7 +45,14 @@ package struct StalePageFilter: Sendable {
         if record.source != source { (source, file) = (record.source, FileResult()) }
         var (record, part): (ExportRecord, FilePart) = (record, record.part)
         if file.hasOtherContent(part), file.missingParts.contains(part.pages) {
-            record.end(as: .failed, Failure(.sourceChanged, "the file changed while its pages were recognised"))
+            // Some web servers stamp each download, so the bytes of a URL prove no change.
+            if part.version == nil, part.filePageCount == file.pageCount, let notes = record.result?.pages.first?.notes
+            {
+                record.result?.pages[0].notes.damage =
+                    notes.damage ?? "the file had other bytes when its first page was read"
+            } else {
+                record.end(as: .failed, Failure(.sourceChanged, "the file changed while its pages were recognised"))
+            }
             part = record.part
         }
         guard !file.add(part), !part.isBeyondEnd else { return record }
