@@ -67,6 +67,16 @@ import Wire
         #expect(found.parts.map(\.sinkEntry?.record.outcome) == [.done])
     }
 
+    @Test func `a part that has yet to run keeps its version, although its first part is pending too`() throws {
+        let pending = try [.all, Self.ranges[0]].map { pages in
+            let done = try sinkEntry(pages).record
+            return SinkEntry(
+                kind: .journalled, record: Record(key: done.key, specification: done.specification, epoch: 1), stub: nil
+            )
+        }
+        #expect(adoption(pending).parts.map(\.specification.fingerprint) == [Self.version(1)])
+    }
+
     @Test func `of a source that has changed no part is made, and none goes back to the old version`() throws {
         let found = adoption([try sinkEntry(.all), try sinkEntry(Self.ranges[0])], version: 2)
         #expect(!found.isAdopted && found.first.sinkEntry?.record.specification.fingerprint == Self.version(1))

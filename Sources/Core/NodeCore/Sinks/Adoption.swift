@@ -114,9 +114,9 @@ package struct Adoption: Sendable {
         }
         for job in further {
             var specification = job.record.specification
-            // Nothing is said of the source's version: the first part's run decides what becomes of these.
-            // A rerun must stay that of its earlier result's version.
-            if job.earlier == nil { specification.fingerprint = nil }
+            // The first part's run decides what becomes of these. One that has yet to run must not read another version.
+            let runs: Bool = job.record.outcome == .pending && (isCurrent(job) || job.earlier != nil)
+            if !runs { specification.fingerprint = nil }
             parts.append(submission(specification, epoch: 0, job, like: entry))
         }
         unread = known.filter(isCurrent).map(\.copy).compactMap { Self.unread($0, formats: formats) }
