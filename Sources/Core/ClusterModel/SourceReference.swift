@@ -17,6 +17,9 @@ package struct SourceReference: Hashable, Comparable, Sendable {
         return RemoteScheme.allCases.first { bytes.starts(with: $0.prefix.utf8) && bytes.count > $0.prefix.utf8.count }
     }
 
+    /// Whether two downloads may differ although the document has not changed, as when a web server stamps each.
+    package var mayBeStamped: Bool { remoteScheme?.isObjectStore == false }
+
     /// Whether this names an object or a prefix in a bucket.
     package var isInBucket: Bool { remoteScheme?.isObjectStore ?? false }
 

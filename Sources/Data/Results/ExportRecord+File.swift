@@ -45,8 +45,8 @@ package struct StalePageFilter: Sendable {
         if record.source != source { (source, file) = (record.source, FileResult()) }
         var (record, part): (ExportRecord, FilePart) = (record, record.part)
         if file.hasOtherContent(part), file.missingParts.contains(part.pages) {
-            // Some web servers stamp each download, so the bytes of a URL prove no change.
-            if part.version == nil, part.filePageCount == file.pageCount, let notes = record.result?.pages.first?.notes
+            if record.source.mayBeStamped, part.filePageCount == file.pageCount,
+                let notes = record.result?.pages.first?.notes
             {
                 record.result?.pages[0].notes.damage =
                     notes.damage ?? "the file had other bytes when its first page was read"
