@@ -73,12 +73,30 @@ unpack() {
     rm -rf "$scratch"
 }
 
+# Puts pip and uv into .build/installers. uv takes a tenth of pip's CPU time, but would ignore a mirror that pip is told to use.
+prepare_installers() (
+    tools=$root/.build/installers
+    mkdir -p "$root/.build"
+    # CI runs two of these scripts at once.
+    exec 8>"$tools.lock" && flock 8
+    [ ! -x "$tools/bin/pip" ] || exit 0
+    python3 -m venv --clear "$tools"
+    [[ $("$tools/bin/pip" config list) == *index* ]] || pip_install "$root/scripts/requirements/installers.txt" "$tools" || true
+)
+pip_install() { "$2/bin/python" -m pip install --quiet --disable-pip-version-check --no-compile -r "$1"; } # FILE ENVIRONMENT
+install_pins() { # FILE ENVIRONMENT
+    local uv=$root/.build/installers/bin/uv
+    if [ -x "$uv" ] && "$uv" pip install --quiet --no-cache --python "$2/bin/python" -r "$1"; then return 0; fi
+    "$2/bin/python" -m ensurepip >/dev/null && pip_install "$@"
+}
+
 # install_from_pypi NAME installs the versions pinned in scripts/requirements/NAME.txt into the virtual environment .build/NAME.
 install_from_pypi() {
     local pins=$root/scripts/requirements/$1.txt target=$root/.build/$1
+    prepare_installers
     if cmp -s "$pins" "$target/requirements.txt"; then return 0; fi
     echo "install-packages: installing $1 from PyPI into $target" >&2
-    if python3 -m venv --clear "$target" && "$target/bin/pip" install --quiet --disable-pip-version-check --no-compile -r "$pins"; then
+    if python3 -m venv --clear --without-pip "$target" && install_pins "$pins" "$target"; then
         cp "$pins" "$target/requirements.txt"
     else
         rm -rf "$target"
@@ -122,7 +140,7 @@ finish() {
     if [ "$group" = test-system ] || [ "$group" = test-package ]; then
         # Installing it would replace the system's own busybox.
         unpack busybox-static busybox.static "the test of the portable archive will fail"
-        "$root/.build/test-tools/bin/python" "$root/scripts/get-test-models.py"
+        "$root/.build/installers/bin/python" "$root/scripts/get-test-models.py"
     fi
     exit 0
 }
