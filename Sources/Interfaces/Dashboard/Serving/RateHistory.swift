@@ -27,8 +27,6 @@ struct RateHistory: Sendable {
     private static let counts: Range<UInt64> = 0..<(1 << 48)
 
     private var samples: [Sample] = []
-    /// The curve, the oldest point first; empty before two minutes have passed. Changes once a minute at most.
-    private(set) var points: [Point] = []
 
     init() {}
 
@@ -43,7 +41,6 @@ struct RateHistory: Sendable {
             let pages = fields.dropFirst(2).first.flatMap { UInt64($0) }.flatMap { Self.counts.contains($0) ? $0 : nil }
             samples.append(Sample(at: at, done: done, pages: pages))
         }
-        points = curve()
     }
 
     /// A line for each minute: its time, how many jobs were done then and, if known, how many pages.
@@ -60,10 +57,10 @@ struct RateHistory: Sendable {
         samples.append(Sample(at: seconds, done: min(done, most), pages: pages.map { min($0, most) }))
         let old = samples.prefix { seconds - $0.at > Self.span }.count
         samples.removeFirst(old)
-        points = curve()
     }
 
-    private func curve() -> [Point] {
+    /// The curve, the oldest point first; empty before two minutes have passed. Changes once a minute at most.
+    var points: [Point] {
         guard samples.count > 2 else { return [] }
         let step = (samples.count - 2) / Self.pointCount + 1
         return stride(from: step, to: samples.count, by: step).map { index in
