@@ -40,10 +40,7 @@ package struct EarlierResult: Hashable, Sendable {
         guard record.outcome != .pending, precedes(record) else { return false }
         guard let rerun else { return true }
         guard let now = decode(rerun), let then = decode(result) else { return false }
-        let isSameFile: Bool =
-            now.sourceSHA256 == then.sourceSHA256
-            || record.specification.source.mayBeStamped && now.filePageCount == then.filePageCount
-                && now.pages.count == then.pages.count
+        let isSameFile: Bool = now.isOfSameFile(as: then, at: record.specification.source)
         // Other bytes may repair the unread pages of a file, but must not join the old parts of a split one.
         let isSplit: Bool = record.specification.pages != .all || PageSplit.isSplit(pageCount: now.filePageCount ?? 0)
         guard isSameFile || !isSplit && then.readPageCount < then.pages.count else { return true }

@@ -76,6 +76,14 @@ package struct PageResult: Hashable, Sendable {
 
     /// Whether the page has neither text nor anything else on it.
     package var isEmpty: Bool { isBlank && !notes.hasUnreadInk && !notes.isUnread }
+
+    /// Whether two pages have the same size in pixels or on paper, apart from rotation. An unread page has no size.
+    fileprivate func mayHaveSize(of other: PageResult) -> Bool {
+        notes.isUnread || other.notes.isUnread
+            || zip([width, height].sorted(), [other.width, other.height].sorted()).allSatisfy {
+                $0 == $1 || abs(Double($0) * Double(other.dpi) - Double($1) * Double(dpi)) < Double(dpi + other.dpi)
+            }
+    }
 }
 
 /// What a profile asks for besides the text, of all pages of one job.
@@ -210,11 +218,19 @@ extension JobResult {
     /// certainty is not better read than before.
     private static let leastWordShare = 4
 
-    /// Whether this second-pass result should replace `first`. It must cover the same bytes and pages, and have fewer
-    /// unread pages, more pages from a fallback engine, words where ink gave none, or a higher confidence. Compares
-    /// only statistics, because the texts may have left the cluster.
+    /// Whether two results of one job are of the same document. Where a server may stamp each download, pages of the same
+    /// number and size are enough. Those of a placeholder or an error image differ.
+    package func isOfSameFile(as other: JobResult, at source: SourceReference) -> Bool {
+        guard pages.count == other.pages.count else { return false }
+        return sourceSHA256 == other.sourceSHA256
+            || source.mayBeStamped && filePageCount == other.filePageCount
+                && zip(pages, other.pages).allSatisfy { $0.mayHaveSize(of: $1) }
+    }
+
+    /// Whether this result should replace an earlier one of the same file. It must have fewer unread pages, more pages
+    /// from a fallback engine, words where ink gave none, or a higher confidence. Compares only statistics, because the
+    /// texts may have left the cluster.
     package func isBetter(than first: JobResult) -> Bool {
-        guard sourceSHA256 == first.sourceSHA256, pages.count == first.pages.count else { return false }
         guard unreadPageCount == first.unreadPageCount else { return unreadPageCount < first.unreadPageCount }
         // Its text was weighed against Tesseract's when it was read. Confidences of two engines cannot be compared.
         if fallbackPageCount != first.fallbackPageCount { return fallbackPageCount > first.fallbackPageCount }

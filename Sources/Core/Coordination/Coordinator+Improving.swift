@@ -134,6 +134,10 @@ extension Coordinator {
                 let whole = configuration.addReadings(result, request.result) ?? request.result
                 try store(better, result: whole, in: &step)
                 step.report(.improved(first.key, first.specification.source))
+            } else if let second = configuration.decodeSummary(request.result),
+                configuration.decodeSummary(result)?.isOfSameFile(as: second, at: first.specification.source) == false
+            {
+                step.report(.secondPassOfOtherFile(first.key, first.specification.source))
             } else if let noted = configuration.addReadings(request.result, result) {
                 var same = first
                 same.epoch = NextEpoch.sameResult(after: first.epoch)
@@ -163,7 +167,7 @@ extension Coordinator {
         _ request: ImproveRequest, than first: Record, _ result: StoredResult, of runner: NodeID
     ) -> Record? {
         guard first.resultDigest != request.result.digest,
-            let quality = configuration.betterQuality(request.result, result)
+            let quality = configuration.betterQuality(request.result, result, first.specification.source)
                 ?? (isBroken(by: .keepWorseResult) ? 0 : nil)
         else { return nil }
         let language = request.specification.language

@@ -64,7 +64,7 @@ package struct CoordinatorConfiguration: Sendable {
     package var segmentOfStub: @Sendable (StoredResult) -> String? = { _ in nil }
     /// The quality, 0...1,000, of the result of a second pass (given first) where it is better than that of the first one, as
     /// whoever decodes results knows; nil where it is not. The default is for results that are no texts.
-    package var betterQuality: @Sendable (StoredResult, StoredResult) -> Int? = { second, first in
+    package var betterQuality: @Sendable (StoredResult, StoredResult, SourceReference) -> Int? = { second, first, _ in
         second.digest > first.digest ? Int(second.digest.high >> 55) : nil
     }
     /// Copies the fallback engines' readings from the first argument into the second, keeping its digest. Both are

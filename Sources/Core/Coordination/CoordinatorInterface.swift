@@ -279,6 +279,8 @@ package enum CoordinatorEvent: Hashable, Sendable {
     /// A second pass has ended, but the result that it was to improve cannot be found, probably because the members
     /// that held it are permanently gone. The new result stays in its own batch.
     case firstMissing(JobKey, SourceReference)
+    /// A second pass has read another file than the first. The new result stays in its own batch.
+    case secondPassOfOtherFile(JobKey, SourceReference)
     /// A peer sent a record that cannot be: counted, not merged.
     case rejectedCopy(NodeID, JobKey, String)
     /// Jobs came from, or went to, another node.

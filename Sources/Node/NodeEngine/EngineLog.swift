@@ -26,6 +26,10 @@ extension Logger {
             warning(
                 "a second pass finished, but no node has the original result of job \(key) [\(source.text)]",
                 metadata: .job(key, source))
+        case .secondPassOfOtherFile(let key, let source):
+            warning(
+                "the second pass of job \(key) is not used, because its file has changed [\(source.text)]",
+                metadata: .job(key, source))
         case .rejectedCopy(let peer, let key, let why):
             warning(
                 "a replica of \(key) from \(peer) was rejected: \(why)", metadata: ["job": "\(key)", "peer": "\(peer)"])

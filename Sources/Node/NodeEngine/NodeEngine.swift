@@ -194,7 +194,7 @@ package struct NodeEngine: Sendable {
         configuration.makeStub = { ResultCodec.stub(of: $0) }
         configuration.locateStub = { ResultCodec.locating($0, in: $1) }
         configuration.segmentOfStub = { ResultCodec.segment(of: $0.body) }
-        configuration.betterQuality = { ResultCodec.quality(of: $0, betterThan: $1) }
+        configuration.betterQuality = { ResultCodec.quality(of: $0, betterThan: $1, at: $2) }
         configuration.addReadings = { ResultCodec.adding(readingsOf: $0, to: $1) }
         configuration.damage = ResultCodec.damage
         configuration.decodeSummary = ResultCodec.summary
