@@ -31,7 +31,7 @@ package enum FileVerdict: Int, Hashable, Comparable, CaseIterable, Codable, Send
 /// What one job contributes to its file.
 package struct FilePart: Hashable, Sendable {
     package let pages: PageRange
-    package let outcome: Outcome
+    package fileprivate(set) var outcome: Outcome
     /// `Record.reason`.
     package var failure: Failure?
     /// `Record.damage`.
@@ -42,6 +42,8 @@ package struct FilePart: Hashable, Sendable {
     package var version: UInt64?
     /// The SHA-256 of the file that was recognised, if its result is at hand.
     package var content: [UInt8]?
+    /// `SourceReference.mayBeStamped`.
+    package var mayBeStamped: Bool = false
     /// With `language`, it stands in for an unknown `version`.
     package var epoch: UInt32 = 0
     package var language: String = ""
@@ -90,6 +92,7 @@ package struct FileResult: Hashable, Sendable {
     /// Takes the next job. Returns false, and leaves it out, if it belongs to an earlier version of the file.
     @discardableResult
     package mutating func add(_ part: FilePart) -> Bool {
+        let part: FilePart = checked(part)
         guard !isSuperseded(part) else { return false }
         parts.append(part)
         return true
@@ -97,8 +100,22 @@ package struct FileResult: Hashable, Sendable {
 
     private var first: FilePart? { parts.first.flatMap { $0.pages == .all ? $0 : nil } }
 
+    /// The next job as it counts. One that was read from other bytes than the first part has failed, because together they
+    /// may lack or repeat pages. It is only damaged if its server may have stamped the same document.
+    package func checked(_ part: FilePart) -> FilePart {
+        guard hasOtherContent(part), missingParts.contains(part.pages) else { return part }
+        var checked: FilePart = part
+        if part.mayBeStamped, part.filePageCount == pageCount {
+            checked.damage = part.damage ?? "the file had other bytes when its first page was read"
+        } else {
+            (checked.outcome, checked.damage) = (.failed, nil)
+            checked.failure = Failure(.sourceChanged, "the file changed while its pages were recognised")
+        }
+        return checked
+    }
+
     /// Whether a part was read from other bytes than the first, although nobody has submitted another version of the file.
-    package func hasOtherContent(_ part: FilePart) -> Bool {
+    private func hasOtherContent(_ part: FilePart) -> Bool {
         guard let first, let now = first.content, let then = part.content else { return false }
         return now != then && first.version == part.version
             && first.epoch / Limits.epochBlockSize <= part.epoch / Limits.epochBlockSize

@@ -13,7 +13,7 @@ extension ExportRecord {
         (part.failure, part.damage) = (failure, result?.recordedDamage(firstPage: page ?? 1))
         (part.version, part.epoch, part.language) = (version, epoch, language)
         part.filePageCount = result.flatMap { $0.filePageCount ?? (page == nil ? $0.pages.count : nil) }
-        part.content = result?.sourceSHA256
+        (part.content, part.mayBeStamped) = (result?.sourceSHA256, source.mayBeStamped)
         part.isWithdrawn = RejectedInput.isWithdrawn(outcome: outcome, failure: failure)
         return part
     }
@@ -43,17 +43,13 @@ package struct StalePageFilter: Sendable {
     /// becomes what the cluster makes of pages beyond a file's end.
     package mutating func pass(_ record: ExportRecord) -> ExportRecord {
         if record.source != source { (source, file) = (record.source, FileResult()) }
-        var (record, part): (ExportRecord, FilePart) = (record, record.part)
-        if file.hasOtherContent(part), file.missingParts.contains(part.pages) {
-            if record.source.mayBeStamped, part.filePageCount == file.pageCount,
-                let notes = record.result?.pages.first?.notes
-            {
-                record.result?.pages[0].notes.damage =
-                    notes.damage ?? "the file had other bytes when its first page was read"
-            } else {
-                record.end(as: .failed, Failure(.sourceChanged, "the file changed while its pages were recognised"))
-            }
-            part = record.part
+        var record: ExportRecord = record
+        let stored: FilePart = record.part
+        let part: FilePart = file.checked(stored)
+        if part.outcome != stored.outcome, let failure = part.failure {
+            record.end(as: part.outcome, failure)
+        } else if part.damage != stored.damage {
+            record.result?.pages[0].notes.damage = part.damage
         }
         guard !file.add(part), !part.isBeyondEnd else { return record }
         var superseded: ExportRecord = record

@@ -2,6 +2,7 @@
 // are marks inside a record's reason (`PageNotes.unreadMark`, `RejectedInput`), and commands get them decoded here.
 
 import ClusterModel
+internal import FoundationEssentials
 
 extension Ocr_V1_JobLine {
     /// Why pages of a done job were not read; empty if all were.
@@ -23,7 +24,27 @@ extension Ocr_V1_JobLine {
         (part.version, part.epoch, part.language) = (hasVersion ? version : nil, epoch, language)
         part.filePageCount = hasFilePages ? Int(filePages) : nil
         part.isWithdrawn = RejectedInput.isWithdrawn(outcome: part.outcome, failure: part.failure)
+        if hasContent {
+            (part.content, part.mayBeStamped) = (Array(content), SourceReference(bytes: Array(source)).mayBeStamped)
+        }
         return part
+    }
+
+    /// Adds what the job's result says about its whole file.
+    package mutating func describeFile(from result: JobResult) {
+        if let count = result.filePageCount {
+            (filePages, content) = (UInt32(clamping: count), .init(result.sourceSHA256))
+        } else if !hasFirstPage {
+            filePages = UInt32(clamping: result.pages.count)
+        }
+    }
+
+    /// Shows what `FileResult.checked` has found. The job stays done, as the ledger has it, so a failure becomes unread pages.
+    package mutating func note(_ checked: FilePart) {
+        guard outcome == Outcome.done.name,
+            let text = checked.failure.map({ PageNotes.unreadMark + $0.text }) ?? checked.damage
+        else { return }
+        damage = text
     }
 }
 

@@ -2,6 +2,7 @@
 
 import ClusterModel
 import GRPCCore
+import NodeServices
 import Reports
 import Results
 import Wire
@@ -28,16 +29,13 @@ package struct DamagedJobs: Sendable {
         "node jobs" + (batch.map { " --batch \(ShellWord.quoted($0))" } ?? "") + " --damaged"
     }
 
-    /// Whether there are any, in a batch or in all (nil). A node that cannot list them counts none.
-    static func exist(in batch: String?, _ admin: AdminClient, options: CallOptions = .defaults) async throws -> Bool {
-        let all = try await admin.batches(.init(), options: options)
-        guard let batch else { return all.batches.contains { $0.counts.damaged > 0 } }
-        return all.batch(named: batch)?.counts.damaged ?? 0 > 0
-    }
-
     /// Counts those of a batch, or of all (nil).
     static func counted(in batch: String?, _ admin: AdminClient, options: CallOptions) async throws -> DamagedJobs {
-        guard try await exist(in: batch, admin, options: options) else { return DamagedJobs() }
+        let all: Ocr_V1_BatchesResponse = try await admin.batches(.init(), options: options)
+        let batches = batch.flatMap(all.batch(named:)).map { [$0] } ?? all.batches
+        // A node that counts neither damage nor files may not know the question.
+        guard batches.contains(where: { $0.counts.damaged > 0 || $0.counts.hasFiles && $0.counts.mayHaveSplitFiles })
+        else { return DamagedJobs() }
         var request = Ocr_V1_JobsRequest()
         if let batch { request.batch = batch }
         request.outcome = outcome

@@ -2978,6 +2978,16 @@ package nonisolated struct Ocr_V1_JobLine: @unchecked Sendable {
   /// Clears the value of `version`. Subsequent reads from it will return its default value.
   package mutating func clearVersion() {_uniqueStorage()._version = nil}
 
+  /// SHA-256 of the file from which a done part of a split file was read. Only where `file_pages` is given.
+  package var content: Data {
+    get {_storage._content ?? Data()}
+    set {_uniqueStorage()._content = newValue}
+  }
+  /// Returns true if `content` has been explicitly set.
+  package var hasContent: Bool {_storage._content != nil}
+  /// Clears the value of `content`. Subsequent reads from it will return its default value.
+  package mutating func clearContent() {_uniqueStorage()._content = nil}
+
   /// Of the worst page, and in a file of several pages the numbers of all that are below the confidence that was asked for. Only
   /// where one was.
   package var confidence: Float {
@@ -3037,7 +3047,7 @@ package nonisolated struct Ocr_V1_JobLine: @unchecked Sendable {
   /// Clears the value of `file`. Subsequent reads from it will return its default value.
   package mutating func clearFile() {_uniqueStorage()._file = nil}
 
-  /// Pages of the whole file, in a list of files; left out until its first job is done.
+  /// Pages of the whole file, in a list of files and in a job that was looked up; left out until the job is done.
   package var filePages: UInt32 {
     get {_storage._filePages ?? 0}
     set {_uniqueStorage()._filePages = newValue}
@@ -8664,7 +8674,7 @@ nonisolated extension Ocr_V1_PrintedJobs: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobLine"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}running\0\u{1}language\0\u{1}priority\0\u{1}attempts\0\u{1}epoch\0\u{1}failure\0\u{1}damage\0\u{1}version\0\u{2}\u{1a}confidence\0\u{3}poor_pages\0\u{3}unread_ink_pages\0\u{1}quality\0\u{2}\u{7}printed\0\u{2}L\u{2}distribution\0\u{2}\u{a}file\0\u{3}file_pages\0\u{3}next_files\0\u{3}sorts_naturally\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}running\0\u{1}language\0\u{1}priority\0\u{1}attempts\0\u{1}epoch\0\u{1}failure\0\u{1}damage\0\u{1}version\0\u{1}content\0\u{2}\u{19}confidence\0\u{3}poor_pages\0\u{3}unread_ink_pages\0\u{1}quality\0\u{2}\u{7}printed\0\u{2}L\u{2}distribution\0\u{2}\u{a}file\0\u{3}file_pages\0\u{3}next_files\0\u{3}sorts_naturally\0")
 
   fileprivate class _StorageClass {
     var _job: String = String()
@@ -8681,6 +8691,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _failure: Ocr_V1_FailureMessage? = nil
     var _damage: String? = nil
     var _version: UInt64? = nil
+    var _content: Data? = nil
     var _confidence: Float? = nil
     var _poorPages: [UInt32] = []
     var _unreadInkPages: [UInt32] = []
@@ -8715,6 +8726,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _failure = source._failure
       _damage = source._damage
       _version = source._version
+      _content = source._content
       _confidence = source._confidence
       _poorPages = source._poorPages
       _unreadInkPages = source._unreadInkPages
@@ -8757,6 +8769,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 12: try { try decoder.decodeSingularMessageField(value: &_storage._failure) }()
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._damage) }()
         case 14: try { try decoder.decodeSingularFixed64Field(value: &_storage._version) }()
+        case 15: try { try decoder.decodeSingularBytesField(value: &_storage._content) }()
         case 40: try { try decoder.decodeSingularFloatField(value: &_storage._confidence) }()
         case 41: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._poorPages) }()
         case 42: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._unreadInkPages) }()
@@ -8821,6 +8834,9 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
       try { if let v = _storage._version {
         try visitor.visitSingularFixed64Field(value: v, fieldNumber: 14)
       } }()
+      try { if let v = _storage._content {
+        try visitor.visitSingularBytesField(value: v, fieldNumber: 15)
+      } }()
       try { if let v = _storage._confidence {
         try visitor.visitSingularFloatField(value: v, fieldNumber: 40)
       } }()
@@ -8874,6 +8890,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._failure != rhs_storage._failure {return false}
         if _storage._damage != rhs_storage._damage {return false}
         if _storage._version != rhs_storage._version {return false}
+        if _storage._content != rhs_storage._content {return false}
         if _storage._confidence != rhs_storage._confidence {return false}
         if _storage._poorPages != rhs_storage._poorPages {return false}
         if _storage._unreadInkPages != rhs_storage._unreadInkPages {return false}

@@ -969,6 +969,9 @@ package nonisolated struct Ocr_V1_PeerExportRequest: Sendable {
   /// Only the first parts of files that were split, without their results and with their specifications.
   package var splitFiles: Bool = false
 
+  /// Only the done parts of split files, with the stubs of their results. A node before 0.4 gives all jobs.
+  package var splitParts: Bool = false
+
   /// As in ExportRequest. An older node does not know it, and gives its rows in the order of bytes.
   package var natural: Bool = false
 
@@ -2770,7 +2773,7 @@ nonisolated extension Ocr_V1_PeerListRequest: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Ocr_V1_PeerExportRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PeerExportRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}generation\0\u{1}outcomes\0\u{1}shards\0\u{1}after\0\u{4}\u{f}below_confidence\0\u{4}\u{a}split_files\0\u{2}\u{a}natural\0\u{2}D\u{4}records\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}generation\0\u{1}outcomes\0\u{1}shards\0\u{1}after\0\u{4}\u{f}below_confidence\0\u{4}\u{a}split_files\0\u{3}split_parts\0\u{2}\u{9}natural\0\u{2}D\u{4}records\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2785,6 +2788,7 @@ nonisolated extension Ocr_V1_PeerExportRequest: SwiftProtobuf.Message, SwiftProt
       case 5: try { try decoder.decodeSingularMessageField(value: &self._after) }()
       case 20: try { try decoder.decodeSingularFloatField(value: &self._belowConfidence) }()
       case 30: try { try decoder.decodeSingularBoolField(value: &self.splitFiles) }()
+      case 31: try { try decoder.decodeSingularBoolField(value: &self.splitParts) }()
       case 40: try { try decoder.decodeSingularBoolField(value: &self.natural) }()
       case 300: try { try decoder.decodeSingularBoolField(value: &self.records) }()
       default: break
@@ -2818,6 +2822,9 @@ nonisolated extension Ocr_V1_PeerExportRequest: SwiftProtobuf.Message, SwiftProt
     if self.splitFiles != false {
       try visitor.visitSingularBoolField(value: self.splitFiles, fieldNumber: 30)
     }
+    if self.splitParts != false {
+      try visitor.visitSingularBoolField(value: self.splitParts, fieldNumber: 31)
+    }
     if self.natural != false {
       try visitor.visitSingularBoolField(value: self.natural, fieldNumber: 40)
     }
@@ -2835,6 +2842,7 @@ nonisolated extension Ocr_V1_PeerExportRequest: SwiftProtobuf.Message, SwiftProt
     if lhs._after != rhs._after {return false}
     if lhs._belowConfidence != rhs._belowConfidence {return false}
     if lhs.splitFiles != rhs.splitFiles {return false}
+    if lhs.splitParts != rhs.splitParts {return false}
     if lhs.natural != rhs.natural {return false}
     if lhs.records != rhs.records {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}

@@ -39,7 +39,7 @@ extension NodeAnswers {
             while true {
                 let page = try await queue.run { try order.next(limit: Self.exportPageCount) }
                 if page.isEmpty { break }
-                if below != nil || request.splitFiles {
+                if below != nil || request.splitFiles || request.splitParts {
                     pages += 1
                     // Where few jobs are wanted, the other node is told now and then that there is somebody.
                     if pages % Self.quietPageCount == 0 {
@@ -56,6 +56,11 @@ extension NodeAnswers {
                     } else if request.splitFiles {
                         guard let first = try firstPartRow(entry) else { continue }
                         row = first
+                    } else if request.splitParts {
+                        guard let stored = entry.result,
+                            try ResultCodec.decode(stored.body, withOutputs: false).filePageCount != nil
+                        else { continue }
+                        row = self.row(entry.record, ResultCodec.stub(of: stored) ?? stored)
                     } else {
                         row = self.row(entry.record, entry.result)
                         if request.records { row.record = BackupCodec.message(of: entry.record) }

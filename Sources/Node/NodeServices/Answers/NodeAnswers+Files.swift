@@ -43,18 +43,15 @@ extension NodeAnswers {
         for file in first.files { try await write(file.line) }
     }
 
-    /// The result of a file's first job knows how many pages the file has.
+    /// The result of a job knows how many pages its file has, and which bytes.
     private func lineWithPages(_ record: Record) async throws -> Ocr_V1_JobLine {
         var line = Self.line(record)
-        guard record.outcome == .done, record.specification.pages == .all else { return line }
+        guard record.outcome == .done else { return line }
         let reader = reader
-        let pageCount = try await reads.run { () throws -> Int? in
-            guard let body = try reader.record(record.key)?.result?.body,
-                let result = try? ResultCodec.decode(body, withOutputs: false)
-            else { return nil }
-            return result.filePageCount ?? result.pages.count
+        let result: JobResult? = try await reads.run {
+            try reader.record(record.key)?.result.flatMap { try? ResultCodec.decode($0.body, withOutputs: false) }
         }
-        if let pageCount { line.filePages = UInt32(clamping: pageCount) }
+        if let result { line.describeFile(from: result) }
         return line
     }
 }

@@ -170,9 +170,7 @@ extension NodeAnswers {
             if let digest = record.resultDigest { detail.resultDigest = digest.hex }
             if let result = entry.result, let decoded = try? ResultCodec.decode(result.body, withOutputs: false) {
                 detail.node = nodeName(decoded.node)
-                if record.specification.pages == .all {
-                    detail.line.filePages = UInt32(clamping: decoded.filePageCount ?? decoded.pages.count)
-                }
+                detail.line.describeFile(from: decoded)
                 if let reused = decoded.reused { detail.reused = reused.description }
             }
             if let last = record.lastFailure, record.damage == nil {

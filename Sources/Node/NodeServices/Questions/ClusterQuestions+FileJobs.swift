@@ -48,7 +48,7 @@ extension ClusterQuestions {
         var keys: [JobKey] = []
         if job.hasResult {
             let result: JobResult = try ResultCodec.decode(Array(job.result), withOutputs: false)
-            first.line.filePages = UInt32(clamping: result.filePageCount ?? result.pages.count)
+            first.line.describeFile(from: result)
             keys = PageSplit.furtherParts(pageCount: result.filePageCount ?? 0).map {
                 JobKeys.key(batch: batch.id, source: source, pages: $0)
             }

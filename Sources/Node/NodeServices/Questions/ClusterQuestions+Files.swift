@@ -59,8 +59,9 @@ extension ClusterQuestions {
         }
         for position in positions {
             var (file, tally) = (FileResult(), FileTally())
-            for job in jobs.withLock({ $0[position] ?? [] }).sorted(by: { $0.firstPage < $1.firstPage })
+            for var job in jobs.withLock({ $0[position] ?? [] }).sorted(by: { $0.firstPage < $1.firstPage })
             where file.add(job.part) {
+                if let checked = file.parts.last { job.note(checked) }
                 tally.add(job, isRunning: running.contains(job.job))
             }
             let hasOutcome: Bool = file.parts.contains { $0.outcome == outcome ?? $0.outcome }
@@ -135,7 +136,7 @@ private struct FileTally: Sendable {
         case .pending, nil: if isRunning { jobs.running += 1 } else { jobs.pending += 1 }
         }
         if job.hasDamage { jobs.damaged += 1 }
-        if job.hasFilePages { pageCount = job.filePages }
+        if job.hasFilePages, pageCount == nil { pageCount = job.filePages }
         if shown.map({ Self.rank(job) < Self.rank($0) }) ?? true { shown = job }
     }
 

@@ -91,6 +91,15 @@ extension ClusterQuestions {
                 try await own.listHere(part, write)
             }
         }
+        if wantsDamaged, sent.value < limit {
+            for batch in try await own.batches(named: request.hasBatch ? request.batch : nil) {
+                try await mismatchedParts(of: batch, survey) { line in
+                    guard sent.value < limit else { return }
+                    try await response.write(line)
+                    sent.add(1)
+                }
+            }
+        }
         guard survey.coversAllShards || sent.value >= limit else {
             throw incomplete(survey, "their jobs are not listed")
         }
