@@ -98,7 +98,7 @@ struct BatchingTests {
     }
 }
 
-@Suite("Traffic of a large cluster", .computes)
+@Suite("Traffic of a large cluster", .systemTier, .computes)
 struct LargeClusterTrafficTests {
     @Test func `a newcomer gets the catalogue without meeting every member`() throws {
         let cluster = try MiniCluster(40)

@@ -10,11 +10,14 @@ import Testing
 struct APITests {
     // The cases of one test run in sequence. As one test, either group would still be running after all others had finished.
 
-    @Test(arguments: try APIModules.names(of: .http, half: 0))
-    func `the HTTP API, part 1`(module: String) throws { try APIModules.run(module) }
+    @Test(arguments: try APIModules.names(of: .http))
+    func `the HTTP API`(module: String) throws { try APIModules.run(module) }
 
-    @Test(arguments: try APIModules.names(of: .http, half: 1))
-    func `the HTTP API, part 2`(module: String) throws { try APIModules.run(module) }
+    @Test(.systemTier, arguments: try APIModules.names(of: .system, half: 0))
+    func `clusters and clients, part 1`(module: String) throws { try APIModules.run(module) }
+
+    @Test(.systemTier, arguments: try APIModules.names(of: .system, half: 1))
+    func `clusters and clients, part 2`(module: String) throws { try APIModules.run(module) }
 
     @Test(arguments: try APIModules.names(of: .documents, half: 0))
     func `commands on documents, part 1`(module: String) throws { try APIModules.run(module) }
@@ -28,7 +31,7 @@ struct APITests {
 
 /// Every module belongs to exactly one of these groups, by its name.
 enum APIModules {
-    case http, models, documents, accelerate, acceleratedPrograms
+    case http, system, models, documents, accelerate, acceleratedPrograms
 
     static let python = ExternalSuite.python("test-tools")
     private static let folder = "Tests/API"
@@ -36,7 +39,7 @@ enum APIModules {
     static func names(of group: Self) throws -> [String] {
         let prefixes: [(text: String, group: Self)] = [
             ("test_api_", .http), ("test_models_", .models), ("test_accelerate_system_", .acceleratedPrograms),
-            ("test_accelerate_", .accelerate),
+            ("test_accelerate_", .accelerate), ("test_system_", .system),
         ]
         return try ExternalSuite.modules(in: folder).filter { name in
             group == prefixes.first { name.hasPrefix($0.text) }?.group ?? .documents

@@ -17,7 +17,9 @@ import Testing
         try SQLiteLedger(directory: directory.path, layout: layout, identity: Workload.node, options: options)
     }
 
-    @Test("ends like a removal row by row, and every step is consistent and can be rolled back", arguments: 0..<4)
+    @Test(
+        "ends like a removal row by row, and every step is consistent and can be rolled back",
+        arguments: 0..<(Tier.isLong ? 4 : 1))
     func equalsModel(seed: Int) throws {
         var options = LedgerOptions()
         options.bulkRemovalMinimumCount = 1
@@ -58,7 +60,7 @@ import Testing
         #expect(try Observation(ledger, layout: layout).differences(from: expected) == [])
     }
 
-    @Test("writes each page about once", arguments: [Outcome.pending, .done])
+    @Test("writes each page about once", .bothTiers, arguments: Tier.share(of: [Outcome.done, .pending]))
     func writesLittle(outcome: Outcome) throws {
         var options = LedgerOptions()
         // Without checkpoints, the size of the write-ahead log is all that was written.

@@ -15,7 +15,7 @@ struct CrashTests {
             ("beforeCommit", 40), ("afterCommit", 40), ("beforeCheckpoint", 40), ("afterCheckpoint", 40), ("never", 60),
         ])
     func survives(point: String, kills: Int) throws {
-        let kills = Tier.size(kills / 5, system: kills / 2, long: kills)
+        let kills = Tier.size(kills / 10, system: kills / 4, long: kills)
         let directory = TemporaryDirectory()
         let model = InMemoryLedger(node: Workload.node)
         let seed = UInt64(point.utf8.reduce(0) { $0 + Int($1) })

@@ -88,7 +88,8 @@ import Testing
         try run(c, "restore", file, "--batch", "books", exits: 3)
     }
 
-    @Test func `a batch is restored with its watch and its sink, and results that the sink has lost are reported`()
+    @Test(.systemTier)
+    func `a batch is restored with its watch and its sink, and results that the sink has lost are reported`()
         throws
     {
         let (old, new) = (try RunningNode(workers: 1), try RunningNode(workers: 1))

@@ -101,7 +101,8 @@ struct ClusterWorkTests {
         }
     }
 
-    @Test func `one that drains leaves nothing that only it had, and too few to go on is refused`() throws {
+    @Test(.systemTier)
+    func `one that drains leaves nothing that only it had, and too few to go on is refused`() throws {
         let (cluster, folder) = try cluster(pages: 12)
         let (a, b, c) = (cluster.nodes[0], cluster.nodes[1], cluster.nodes[2])
         #expect(c.command("submit", folder, "--batch", "d").exitCode == 0)

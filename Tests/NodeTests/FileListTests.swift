@@ -12,7 +12,8 @@ import Wire
 
 @Suite(.waits)
 struct FileListTests {
-    @Test func `a split file is one file with all its pages, on whichever nodes its parts are`() async throws {
+    @Test(.systemTier)
+    func `a split file is one file with all its pages, on whichever nodes its parts are`() async throws {
         let port = try LoopbackPort.free()
         let cluster = try RunningCluster()
         let other = try cluster.add("a")

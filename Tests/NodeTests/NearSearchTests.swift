@@ -11,7 +11,8 @@ import Wire
 
 @Suite(.waits)
 struct NearSearchTests {
-    @Test func `any node finds the near matches of the whole cluster, exact ones first, and suggests them`()
+    @Test(.systemTier)
+    func `any node finds the near matches of the whole cluster, exact ones first, and suggests them`()
         async throws
     {
         let port = try LoopbackPort.free()

@@ -80,13 +80,15 @@ struct ReleasedFormatTests {
         #expect(node.command("wait", "--batch", "new").exitCode == 0)
     }
 
-    @Test(arguments: releases) func `sink segments of version 1 are exported`(name: String) throws {
+    @Test(.bothTiers, arguments: Tier.share(of: releases.reversed()))
+    func `sink segments of version 1 are exported`(name: String) throws {
         let release = try Release(name)
         let export = CommandResult.run(["export", "--from", release.path + "/sink"], files: release.path)
         try release.expect(export, matches: "sunk.jsonl")
     }
 
-    @Test(arguments: releases) func `a sink is resumed, and its documents are read`(name: String) throws {
+    @Test(.bothTiers, arguments: Tier.share(of: releases.reversed()))
+    func `a sink is resumed, and its documents are read`(name: String) throws {
         let release = try Release(name)
         let (sink, added) = (release.path + "/sink", release.path + "/added.pbm")
         try (Data("P4\n32 32\n".utf8) + Data(count: 128)).write(to: URL(fileURLWithPath: added))
@@ -101,7 +103,8 @@ struct ReleasedFormatTests {
         #expect(export.exitCode == 0 && export.lines.count == 4, "\(export.errors)")
     }
 
-    @Test(arguments: releases) func `an export resumes from a state of version 1`(name: String) throws {
+    @Test(.bothTiers, arguments: Tier.share(of: releases.reversed()))
+    func `an export resumes from a state of version 1`(name: String) throws {
         let release = try Release(name)
         // A state is valid only until the machine restarts.
         _ = try release.output(
@@ -116,7 +119,8 @@ struct ReleasedFormatTests {
         #expect(try release.text("cut/2199.gif.txt").hasPrefix("Lighthouse\n"))
     }
 
-    @Test(arguments: releases) func `a keyring and key files keep their keys`(name: String) throws {
+    @Test(.bothTiers, arguments: Tier.share(of: releases.reversed()))
+    func `a keyring and key files keep their keys`(name: String) throws {
         let release = try Release(name)
         func digests(_ list: CommandResult) -> [String] {
             (list.json["keys"] as? [[String: Any]] ?? []).compactMap { $0["digest"] as? String }

@@ -7,7 +7,7 @@ import Results
 import TestHarness
 import Testing
 
-@Suite(.waits) struct SinkDamageTests {
+@Suite(.systemTier, .waits) struct SinkDamageTests {
     private let site: SinkSite
 
     init() throws {

@@ -7,7 +7,7 @@ import Results
 import TestHarness
 import Testing
 
-@Suite(.waits) struct SinkJournalTests {
+@Suite(.systemTier, .waits) struct SinkJournalTests {
     private let site: SinkSite
 
     init() throws {
@@ -128,7 +128,7 @@ import Testing
         #expect(site.rows() == ["a.pbm 1 one", "b.pbm 1 one"])
     }
 
-    @Test(.systemTier) func `a fleet that cannot progress shrinks to its replicas, and its sink says why`() throws {
+    @Test func `a fleet that cannot progress shrinks to its replicas, and its sink says why`() throws {
         let cluster = try RunningCluster()
         for name in ["a", "b"] {
             try cluster.add(name, configuration: "[cluster]\nreplicas = 1\n[work]\nexit_when_idle = \"5s\"\n")

@@ -7,7 +7,7 @@ import Results
 import TestHarness
 import Testing
 
-@Suite(.waits)
+@Suite(.systemTier, .waits)
 struct SinkResumeTests {
     private func node(_ name: String) throws -> RunningNode { try RunningNode(workers: 1, flags: ["--name", name]) }
 
@@ -139,8 +139,7 @@ struct SinkResumeTests {
         try node.wait("the sink is closed again") { site.export().lines.count == 2 }
     }
 
-    @Test(.systemTier)
-    func `the same submit on all nodes of a new cluster at once recognises each new source only`() throws {
+    @Test func `the same submit on all nodes of a new cluster at once recognises each new source only`() throws {
         let site = try SinkSite()
         for number in 0..<10 { try site.add("\(number)") }
         let old = try node("old")

@@ -6,7 +6,7 @@ import Results
 import TestHarness
 import Testing
 
-@Suite(.waits) struct SinkVerdictTests {
+@Suite(.systemTier, .waits) struct SinkVerdictTests {
     private let site: SinkSite
 
     init() throws {

@@ -17,7 +17,7 @@ struct CorpusTests {
     private static func pages(of corpus: URL) throws -> [Page] {
         let installed = ModelDirectory.installed(in: try #require(Samples.tessdata))
         let rows = try Samples.manifest(corpus).sorted { Samples.cpuSeconds($0) < Samples.cpuSeconds($1) }
-        let pages: [Page] = try rows.compactMap { row in
+        return try rows.compactMap { row in
             let language = try #require(row["language"])
             let path = try #require(row["path"])
             guard Set(language.split(separator: "+").map(String.init)).isSubset(of: installed) else { return nil }
@@ -28,7 +28,6 @@ struct CorpusTests {
             }
             return Page(path: corpus.appendingPathComponent(path).path, language: language, truth: truth)
         }
-        return Tier.isLong || corpus == Samples.corpus ? pages : Array(pages.prefix(10))
     }
 
     @Test("is judged by a distance that counts insertions, deletions and substitutions up to its limit")
@@ -48,7 +47,7 @@ struct CorpusTests {
 
     @Test(
         "gives the text of a plain loop over the C API, byte for byte, in any order, no worse than the manifest says",
-        arguments: Samples.corpora)
+        arguments: Tier.isLong ? Samples.corpora : [Samples.corpus])
     func texts(corpus: URL) throws {
         let tessdata = try #require(Samples.tessdata)
         let pages = try Self.pages(of: corpus)
@@ -73,7 +72,7 @@ struct CorpusTests {
         var order = Array(pages.indices)
         var generator = SeededGenerator(seed: 2)
         order.shuffle(using: &generator)
-        for index in order {
+        for index in order.prefix(Tier.isLong ? .max : 5) {
             let image = try Data(contentsOf: URL(fileURLWithPath: pages[index].path))
             let recognition = try recognise(recogniser, image, language: pages[index].language).get()
             let text = recognition.pages.map(\.text).joined(separator: "\u{0C}")

@@ -128,7 +128,7 @@ struct DamageTests {
     func mutations(name: String) throws {
         let sound = [UInt8](try Samples.fixture(name))
         var generator = SeededGenerator(seed: 5)
-        for _ in 0..<25 {
+        for _ in 0..<(Tier.isLong ? 25 : 6) {
             var bytes = sound
             for _ in 0..<Int.random(in: 1...6, using: &generator) {
                 // Half of them in the headers.

@@ -24,14 +24,12 @@ struct OutputTests {
             ("\(samples)/eng_notice.webp", "eng"),
         ]
         scans += ["ara", "heb", "jpn"].map { ("\(Samples.corpus.path)/images/\($0)_library.png", $0) }
-        if let corpus = Samples.realCorpus?.appendingPathComponent("images").path {
-            scans += [("\(corpus)/heb_typo_scan.jpg", "heb")]
-            if Tier.isLong {
-                scans += [
-                    ("\(corpus)/deu_bebel_multipage_g4.tif", "deu"), ("\(corpus)/ara_arabic_1bit.png", "ara"),
-                    ("\(corpus)/lat_cat_035.jpg", "lat"), ("\(corpus)/eng_tyger.jpg", "eng"),
-                ]
-            }
+        if Tier.isLong, let corpus = Samples.realCorpus?.appendingPathComponent("images").path {
+            scans += [
+                ("\(corpus)/heb_typo_scan.jpg", "heb"),
+                ("\(corpus)/deu_bebel_multipage_g4.tif", "deu"), ("\(corpus)/ara_arabic_1bit.png", "ara"),
+                ("\(corpus)/lat_cat_035.jpg", "lat"), ("\(corpus)/eng_tyger.jpg", "eng"),
+            ]
         }
         let installed = ModelDirectory.installed(in: Samples.tessdata ?? "")
         return scans.filter { installed.contains($0.1) }

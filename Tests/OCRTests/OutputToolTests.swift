@@ -56,7 +56,7 @@ struct OutputToolTests {
 
     @Test(
         "are hOCR", .enabled(if: Tool.isInstalled("hocr-check"), "hocr-check of hocr-tools is not installed"),
-        arguments: OutputTests.scans.indices)
+        arguments: Tier.isLong ? Array(OutputTests.scans.indices) : [1, 3, OutputTests.scans.count - 1])
     func hocr(index: Int) throws {
         try file(.hocr, index) { path, _ in
             let (code, output) = try Tool.run("hocr-check", [path])

@@ -66,7 +66,7 @@ struct RotatedPageTests {
         #expect(blank.findings == PageFindings(language: "eng"))
     }
 
-    @Test("is deskewed", arguments: [-5, 2, 6] as [Float])
+    @Test("is deskewed", arguments: (Tier.isLong ? [-5, 2, 6] : [-5]) as [Float])
     func skewed(degrees: Float) throws {
         let upright = try RotatedPage.file(of: try Samples.fixture("eng_sideways.png"), quarterTurns: 3)
         let profile = Profile(rotatesPages: true, deskews: true)

@@ -116,6 +116,8 @@ import Testing
     ) throws {
         // The parts of a PDF are joined by a worker process: Tests/API/test_documents_pdf.py.
         guard format != .pdf, !compressed || format.tree == nil && format != .sqlite else { return }
+        // All formats share the compressor.
+        guard !compressed || format == .jsonl || Tier.isLong else { return }
         // Each has a checkpoint behind 8 MiB; trees behind 1,024 files, databases behind 4,096 rows as well.
         let isWide = format.tree == nil && format != .sqlite
         let count = isWide ? 1_200 : format == .sqlite ? 4_000 : 1_500

@@ -10,10 +10,12 @@ import Testing
     private static let slots = Tier.isLong ? 8 : 2
     private static let jobs = Tier.isLong ? 20_000 : 4_000
 
-    @Test(arguments: [
-        ScalePlan.even(nodes: nodes, slots: slots, jobs: jobs), .skewed(nodes: nodes, slots: slots, jobs: jobs),
-        .mixed(nodes: nodes, slots: slots, jobs: jobs),
-    ])
+    @Test(
+        .systemTier,
+        arguments: [
+            ScalePlan.even(nodes: nodes, slots: slots, jobs: jobs), .skewed(nodes: nodes, slots: slots, jobs: jobs),
+            .mixed(nodes: nodes, slots: slots, jobs: jobs),
+        ])
     func `slots of a cluster are busy, and few jobs are run twice`(plan: ScalePlan) throws {
         // With the default duration, so few jobs are over in half a minute, and the start dominates the utilisation.
         var plan = plan

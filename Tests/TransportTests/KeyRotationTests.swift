@@ -75,7 +75,7 @@ import Wire
                 }
                 #expect(isMoving)
             }
-            for round in 0..<3 {
+            for round in 0..<(Tier.isLong ? 3 : 1) {
                 let (current, next) = round % 2 == 0 ? (old, new) : (new, old)
                 try keyring.add(next)
                 for peer in peers {

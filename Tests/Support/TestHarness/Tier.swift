@@ -26,6 +26,11 @@ package enum Tier: SuiteTrait, TestTrait {
         size(1...quick, system: quick + 1...system, long: 1...long)
     }
 
+    /// Divides the cases of a test with the trait `.bothTiers`: the first for the quick tier, and the rest for the system tier.
+    package static func share<Case>(of cases: some Sequence<Case>) -> [Case] {
+        size(Array(cases.prefix(1)), system: Array(cases.dropFirst()), long: Array(cases))
+    }
+
     /// Skips a test of another tier. A suite of the system tier is skipped as a whole, before its own conditions are.
     static func select(_ test: Test) async throws {
         let tier = tier(of: test)
@@ -39,7 +44,7 @@ package enum Tier: SuiteTrait, TestTrait {
 }
 
 extension Trait where Self == Tier {
-    /// For tests that need root, a browser, an emulator, a cloud mock, a download or several nodes.
+    /// For tests that need root, a browser, an emulator, a cloud mock, a download, a third-party client or several nodes.
     package static var systemTier: Self { .system }
     /// For tests that use `Tier.size`.
     package static var bothTiers: Self { .both }

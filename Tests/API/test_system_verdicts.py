@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import json
 import subprocess
+from collections.abc import Iterator
 from dataclasses import dataclass
+from http.server import BaseHTTPRequestHandler
+from itertools import chain, count, repeat
 from pathlib import Path
 from typing import ClassVar
 from unittest import mock
 
-from api_nodes import BINARY, ENVIRONMENT, LIMIT_SECONDS, APITest, Node, WebServer, command, scratch, until
+from api_nodes import BINARY, ENVIRONMENT, LIMIT_SECONDS, APITest, Node, WebServer, command, scratch, start_server, until
 from documents import WORDS, DocumentTest, archive, image, scanned, tool, typeset, words_in, words_of
 
 
@@ -43,7 +46,7 @@ class Verdicts(DocumentTest, APITest):
     def job(self) -> str:
         return str(self.node.json("GET", "/v1/jobs", params={"batch": self.batch[1]})["items"][0]["id"])
 
-    def assert_verdict(self, source: Path, expected: Verdict) -> None:
+    def assert_verdict(self, source: Path | str, expected: Verdict) -> None:
         """The batch has this one file."""
         name, is_whole = self.batch[1], expected.has_all_text
         succeeds = is_whole and not expected.lacks_pdf
@@ -91,6 +94,34 @@ class Verdicts(DocumentTest, APITest):
         self.assert_verdict(source, Verdict(WORDS[9:]))
         self.assert_found(WORDS[9:])
         self.assertIn("0 jobs", self.ocr("retry", *self.batch).stdout)
+
+    def serve(self, contents: Iterator[bytes]) -> str:
+        """The URL of a file that is another one at each download."""
+
+        class Handler(BaseHTTPRequestHandler):
+            def do_GET(self) -> None:
+                body = next(contents)
+                self.send_response(200)
+                self.send_header("Content-Length", str(len(body)))
+                self.end_headers()
+                self.wfile.write(body)
+
+            def log_message(self, *_: object) -> None:
+                pass
+
+        return f"http://127.0.0.1:{start_server(Handler, self.addCleanup)}/file.pdf"
+
+    def test_a_file_that_changes_between_its_parts_fails(self) -> None:
+        url = self.serve(chain([self.typeset_book(WORDS)], repeat(self.typeset_book(WORDS[1:]))))
+        self.ocr("submit", url, *self.batch)
+        self.assert_verdict(url, Verdict(WORDS[:4], has_all_text=False))
+
+    def test_a_second_pass_improves_a_url_whose_server_stamps_each_download(self) -> None:
+        url = self.serve(image("anchor", page="/Rotate 180") + b"%d" % number for number in count())
+        self.assertEqual(words_in(self.rows(url)[0]["text"]), [])
+        self.ocr("redo", "--below-confidence", "100", "--rotate-pages", *self.batch)
+        self.ocr("wait", *self.batch)
+        self.assertEqual(words_in(self.ocr("show", url, "--text", *self.batch).stdout), ["anchor"])
 
     def test_a_new_cluster_lists_a_shortened_file(self) -> None:
         (self.folder / "sink").mkdir()
