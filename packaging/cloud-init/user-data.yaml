@@ -1,5 +1,5 @@
 #cloud-config
-# User data of a machine that joins a cluster when it boots and drains when it is taken away. docs/operating/cluster.md says what
+# User data of a machine that joins a cluster when it boots and drains when it is taken away. docs/start/spot-instances.md says what
 # to fill in: the seeds, and where the package and the key come from. Neither belongs into user data: every process of the
 # machine can read that. Both are fetched with the machine's own role.
 

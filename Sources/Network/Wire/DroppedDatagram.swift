@@ -1,5 +1,5 @@
 // Why a datagram was thrown away. Whatever arrives ends in a packet or in one of these, and each of them is counted:
-// `node status` and `node doctor` show the counts, docs/internals/protocol.md says what an operator does about each.
+// `node status` and `node doctor` show the counts, docs/operating/troubleshooting.md says what an operator does about each.
 
 /// Why a datagram was not taken in. The raw value is the stable name in metrics, commands and documents.
 package enum DroppedDatagram: String, Error, Hashable, Sendable, CaseIterable {

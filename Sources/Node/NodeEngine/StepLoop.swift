@@ -4,7 +4,7 @@
 // Invariants:
 // - The ledger and the core are touched by this thread alone.
 // - No effect is carried out before the transaction that it came from is committed.
-// - After an error of the ledger nothing more is carried out: the loop ends and `onFailure` is called once.
+// - After an error of the ledger, no effect of that step is carried out. StepLoop+Failing decides whether the loop ends.
 
 import ClusterModel
 import Coordination
