@@ -11,6 +11,8 @@ import SystemSupport
 /// Scans the spool at startup and then once a minute. Restores the replicas of uploads after the members change.
 package struct SpoolSweeper: Service {
     private static let interval: Duration = .seconds(60)
+    /// Gathers the changes of members that come together into one repair.
+    private static let shortestPause: Duration = .seconds(2)
 
     package let spool: Spool
     let needs: @Sendable () -> OriginalNeeds
@@ -21,22 +23,32 @@ package struct SpoolSweeper: Service {
         let queue = BlockingQueue("spool-sweep")
         await runUntilShutdown {
             var repairedFor: [NodeID] = []
-            repeat {
+            var (isRegular, nextSweep): (Bool, ContinuousClock.Instant) = (true, .now)
+            while !Task.isCancelled {
+                let members: [NodeID] = uploads.loop.snapshot?.placement.alive.sorted() ?? []
                 uploads.resolver.kept.removeExpired()
                 do {
-                    let members: [NodeID] = uploads.loop.snapshot?.placement.alive.sorted() ?? []
-                    if members != repairedFor, try await queue.run({ try uploads.repair(needs()) }) {
+                    // A draining node may hand over further files after an early repair, so that one is repeated.
+                    if members != repairedFor, try await queue.run({ try uploads.repair(needs()) }), isRegular {
                         repairedFor = members
                     }
-                    let count: Int = try await queue.run {
-                        let needs: OriginalNeeds = needs()
-                        return try spool.sweep { try need($0, $1, needs) }
-                    }
+                    let count: Int =
+                        !isRegular
+                        ? 0
+                        : try await queue.run {
+                            let needs: OriginalNeeds = needs()
+                            return try spool.sweep { try need($0, $1, needs) }
+                        }
                     if count > 0 { logger.info("removed \(count) spooled files that are no longer needed") }
                 } catch {
                     logger.warning("the spool could not be scanned: \(error)")
                 }
-            } while (try? await Task.sleep(for: Self.interval)) != nil
+                if isRegular { nextSweep = .now + Self.interval }
+                repeat {
+                    guard (try? await Task.sleep(for: Self.shortestPause)) != nil else { return }
+                    isRegular = .now >= nextSweep
+                } while !isRegular && uploads.loop.snapshot?.placement.alive.sorted() ?? [] == members
+            }
         }
     }
 
