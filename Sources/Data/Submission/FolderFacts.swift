@@ -39,6 +39,14 @@ package enum FolderFacts {
         return Int64(status.st_ctim.tv_sec) &* 1_000_000_000 &+ Int64(status.st_ctim.tv_nsec)
     }
 
+    /// Whether a path is on a network file system. Blocks.
+    package static func isOnNetwork(_ path: [UInt8]) -> Bool {
+        let descriptor: CInt = ProtectedFiles.open(path, flags: O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
+        guard descriptor >= 0 else { return false }
+        defer { close(descriptor) }
+        return is_on_network(descriptor) == 1
+    }
+
     /// Whether a file has a writer.
     enum Writer {
         case some, none, unknown

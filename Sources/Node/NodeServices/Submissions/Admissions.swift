@@ -51,6 +51,7 @@ package struct Admissions: ClusterUser {
         let origin: NodeID = header.isFromRemoteCaller ? .remoteCaller : facts.id
         var olderNode: String??
         let outputs: Set<[UInt8]> = try await sinkOutputs(among: entries, for: batch, header)
+        let conflicts: [SourceReference: String] = try await conflicts(among: entries, in: batch.id)
         for entry in entries {
             let given = SourceReference(bytes: Array(entry.source))
             if outputs.contains(given.bytes) {
@@ -94,6 +95,15 @@ package struct Admissions: ClusterUser {
                         .sourceMissing,
                         "not an absolute path or an s3://, gs://, http:// or https:// URL of at most "
                             + "\(Limits.sourceByteCount) bytes"))
+                continue
+            }
+            if let other = conflicts[source] {
+                // The failure needs a job of its own, or `wait` would not see it.
+                source = SourceReference(bytes: source.bytes + " (on \(facts.name))".utf8)
+                reject(
+                    Failure(
+                        .sourceChanged,
+                        "the batch has another file with this path, on node \(other); rename it, or use another batch"))
                 continue
             }
             if source.remoteScheme == .gs, case .some(let name?) = olderNode {
