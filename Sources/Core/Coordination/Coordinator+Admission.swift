@@ -204,6 +204,10 @@ extension Coordinator {
         var choice = try CohortChoice(batch: batch.id, floor: floor, ledger: step.ledger)
         if entries.count > 1 { step.ledger.expect(entries.map(\.key), of: batch.id) }
         for entry in entries where entry.specification.batch == batch.id {
+            if entry.isRestored, let own = try step.ledger.record(entry.key), Self.hasLaterFile(own, than: entry) {
+                admission.known += 1
+                continue
+            }
             var record = Record(key: entry.key, specification: entry.specification, epoch: entry.fileEpoch)
             if let sinkEntry = entry.sinkEntry, try adopt(sinkEntry, by: &choice, in: &step), isInSink(entry, of: batch)
             {
@@ -280,6 +284,14 @@ extension Coordinator {
         } else {
             submissions.admitted.append(pending)
         }
+    }
+
+    /// Whether this cluster has seen a later version of a file than a backup has. The epochs of two clusters cannot tell.
+    private static func hasLaterFile(_ own: Record, than restored: Submission) -> Bool {
+        guard own.runner != nil || own.outcome == .pending, let now = own.specification.fingerprint,
+            let then = restored.specification.fingerprint
+        else { return false }
+        return now.isOther(than: then) && now.modifiedNanoseconds > then.modifiedNanoseconds
     }
 
     /// The signature that a known job has after a submission: a new one replaces it, and none leaves it.

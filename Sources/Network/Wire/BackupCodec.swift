@@ -26,6 +26,11 @@ package enum BackupCodec {
         try CoordinationCodec.decode(message.batch)
     }
 
+    /// The watches that were running.
+    package static func watches(_ message: Ocr_V1_BackupBatch) throws(PacketError) -> [Watch] {
+        try CoordinationCodec.decode(message.watches)
+    }
+
     package static func message(of record: Record) -> Ocr_V1_RecordMessage { CoordinationCodec.encode(record) }
 
     package static func record(_ message: Ocr_V1_RecordMessage) throws(PacketError) -> Record {

@@ -104,15 +104,18 @@ package struct NodeClaim: Claim, Hashable {
     }
 }
 
-/// The claim that a backup of a whole cluster may be written, and replace the file of its name.
+/// The claim that a backup may be written, and replace the file of its name.
 package struct BackupClaim: Claim, Hashable {
     /// Of all batches together; nil if the node did not report it.
     package var completeness: Completeness?
     package var batchCount: Int
     /// Whether the file exists and has a batch; nil if it cannot be read.
     package var replacesBatches: Bool?
+    /// The batches in the file of which the cluster lacks jobs, although nobody has removed them.
+    package var lostBatches: [String]
 
-    package init(completeness: Completeness?, batchCount: Int, replacesBatches: Bool?) {
+    package init(completeness: Completeness?, batchCount: Int, replacesBatches: Bool?, lostBatches: [String]) {
+        self.lostBatches = lostBatches
         (self.completeness, self.batchCount, self.replacesBatches) = (completeness, batchCount, replacesBatches)
     }
 
@@ -138,6 +141,9 @@ package struct BackupClaim: Claim, Hashable {
     }
 
     private var earlierBackup: Finding {
+        if batchCount > 0, let name = lostBatches.first {
+            return .refuted("the existing backup has jobs of batch \(name) that the cluster lacks", isFinal: true)
+        }
         if batchCount > 0 || replacesBatches == false { return .proved("no backup is replaced by an empty one") }
         return replacesBatches == nil
             ? .unknown("the cluster has no batch, and the existing file cannot be read")

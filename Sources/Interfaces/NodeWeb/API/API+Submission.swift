@@ -41,7 +41,7 @@ extension API {
     /// `POST /v1/jobs`.
     func upload(_ call: Call) async throws -> Response {
         var call: Call = call
-        var hold: IncomingUploads.Hold? = call.text("batch").map(service.incomingUploads.hold)
+        var hold: OpenStreams.Hold? = call.text("batch").map(service.incomingUploads.hold)
         let files: [IncomingFile] = try await incoming.receive(&call) { hold = service.incomingUploads.hold(batch: $0) }
         defer { withExtendedLifetime((files, hold)) {} }
         let named: [UploadFilter.Named] = try await BlockingQueue("upload").run {

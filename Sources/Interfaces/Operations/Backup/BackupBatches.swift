@@ -67,3 +67,13 @@ enum BatchSelection {
         return chosen + (names.isEmpty ? rest : [])
     }
 }
+
+extension BackupReader.Section {
+    /// Whether a batch of the cluster is the one that this section was taken of, or was restored from it.
+    func isOf(_ live: Ocr_V1_BatchDetail) -> Bool {
+        guard let batch = try? BackupCodec.batch(header), batch.id.name == live.counts.name else { return false }
+        if let first = batch.improves { return live.improves == first.name }
+        return live.createdSeconds == batch.createdSeconds && live.profile == batch.profile
+            && live.sink == batch.sink ?? ""
+    }
+}

@@ -27,17 +27,16 @@ extension OperationContext {
     /// Writes a backup. After an error there is no new file, and an earlier one of that name is unchanged.
     package func backup(_ request: BackupRequest) async throws -> [BackupSummary] {
         try await withNode { admin in
+            let known: Ocr_V1_BatchesResponse = try await admin.batches(.init())
             let chosen = try BatchSelection.ordered(
-                try await admin.batches(.init()).batches, named: request.batches, in: "the cluster"
+                known.batches, named: request.batches, in: "the cluster"
             ) { ($0.counts.name, $0.hasImproves ? $0.improves : nil) }
             let queue = BlockingQueue("backup")
             let writer = try await queue.run { try BackupWriter(path: request.path) }
             let run = BackupRun(request: request, admin: admin, writer: writer, queue: queue, report: report)
             defer { report(.phaseEnded) }
             do {
-                if request.batches.isEmpty {
-                    try await Self.requireProof(request, batchCount: chosen.count, admin, queue)
-                }
+                try await Self.requireProof(request, known, admin, queue)
                 var summaries: [BackupSummary] = []
                 // Second passes first: a job of one is done only after it has improved the result of the first pass.
                 for batch in chosen.reversed() {
@@ -54,23 +53,28 @@ extension OperationContext {
         }
     }
 
-    /// Throws unless a backup of the whole cluster may be written. A node that has just started, or is cut off, may not
-    /// know every batch.
+    /// Throws unless a backup may be written, and replace the file of its name. A node that has just started, or is cut
+    /// off, may not know every batch.
     private static func requireProof(
-        _ request: BackupRequest, batchCount: Int, _ admin: AdminClient, _ queue: BlockingQueue
+        _ request: BackupRequest, _ known: Ocr_V1_BatchesResponse, _ admin: AdminClient, _ queue: BlockingQueue
     ) async throws {
         let completeness: Ocr_V1_CompletenessStatus = try await admin.status(.init()).work.completeness
-        var replacesBatches: Bool? = false
-        if batchCount == 0, !request.acceptsPartial, let path = request.path {
-            replacesBatches = await queue.run {
+        var replaced: [BackupReader.Section]? = []
+        if !request.acceptsPartial, let path = request.path {
+            replaced = await queue.run {
                 guard FileStatus(path)?.isFile == true,
                     (try? Files.read(String(decoding: path, as: UTF8.self), upTo: 1)) != []
-                else { return false }
-                return try? !BackupReader(path: path).sections.isEmpty
+                else { return [] }
+                return try? BackupReader(path: path).sections
             }
         }
+        let lost: [BackupReader.Section] = (replaced ?? []).filter { !known.accounts(for: $0) }
         let verdict = Verdict(
-            BackupClaim(completeness: completeness.value, batchCount: batchCount, replacesBatches: replacesBatches))
+            BackupClaim(
+                // A batch that is named needs no proof that there are no others.
+                completeness: request.batches.isEmpty ? completeness.value : .complete, batchCount: known.batches.count,
+                replacesBatches: replaced.map { !$0.isEmpty },
+                lostBatches: lost.map { HumanText.printable($0.header.batch.name) }))
         guard verdict.success == nil else { return }
         throw OperationError(
             "\(verdict.reason)\(completeness.problem.map { ", because \($0)" } ?? "")",
@@ -78,6 +82,17 @@ extension OperationContext {
                 ? "choose another file, or replace this one with --partial"
                 : "try again, or name the batches with --batch",
             kind: .incomplete)
+    }
+}
+
+extension Ocr_V1_BatchesResponse {
+    /// Whether the cluster has all jobs of a batch in a backup, as far as counts tell, or has removed it on request.
+    fileprivate func accounts(for section: BackupReader.Section) -> Bool {
+        guard let saved = try? BackupCodec.batch(section.header) else { return false }
+        // The results of a second pass are in the batch that it improves.
+        return saved.improves != nil
+            || removed.contains { $0.name == saved.id.name && $0.createdSeconds == saved.createdSeconds }
+            || batches.contains { section.isOf($0) && $0.counts.total >= section.counts.total }
     }
 }
 

@@ -75,7 +75,7 @@ private struct RestoreRun: Sendable {
     func checkCluster(for sections: [BackupReader.Section]) async throws {
         let names = Set(sections.map(\.header.batch.name))
         for live in try await admin.batches(.init()).batches where names.contains(live.counts.name) {
-            guard !sections.contains(where: { Self.isSame(live, $0) }) else { continue }
+            guard !sections.contains(where: { $0.isOf(live) }) else { continue }
             let label: String = HumanText.printable(live.counts.label)
             throw OperationError(
                 "the cluster has another batch named \(label): nothing was restored",
@@ -84,19 +84,9 @@ private struct RestoreRun: Sendable {
         }
     }
 
-    /// Whether a batch of the cluster is the one that a section was taken of, or was restored from it.
-    private static func isSame(_ live: Ocr_V1_BatchDetail, _ section: BackupReader.Section) -> Bool {
-        guard let batch = try? BackupCodec.batch(section.header), batch.id.name == live.counts.name else {
-            return false
-        }
-        if let first = batch.improves { return live.improves == first.name }
-        return live.createdSeconds == batch.createdSeconds && live.profile == batch.profile
-            && live.sink == batch.sink ?? ""
-    }
-
     /// Why the cluster cannot confirm that it has the jobs of a section; nil if it does.
     static func shortfall(of section: BackupReader.Section, in held: [Ocr_V1_BatchDetail]) -> String? {
-        guard let counts = held.first(where: { isSame($0, section) })?.counts else { return "it was removed meanwhile" }
+        guard let counts = held.first(where: section.isOf)?.counts else { return "it was removed meanwhile" }
         if counts.completeness.value?.isFinal == true { return counts.completeness.problem }
         guard counts.total < section.counts.total else { return nil }
         return "the cluster reports only \(counts.total) of its \(section.counts.total) jobs; see `node status`"

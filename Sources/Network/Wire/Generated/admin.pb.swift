@@ -2568,6 +2568,9 @@ package nonisolated struct Ocr_V1_WatchProgress: Sendable {
   /// Messages taken from the queue.
   package var messageCount: UInt64 = 0
 
+  /// The scan that ReportRequest.rescan has asked for has not ended.
+  package var rescanning: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3631,6 +3634,23 @@ package nonisolated struct Ocr_V1_BatchesResponse: Sendable {
   // methods supported on all messages.
 
   package var batches: [Ocr_V1_BatchDetail] = []
+
+  /// One for each creation of a batch that was removed. A node before 0.4 gives none.
+  package var removed: [Ocr_V1_RemovedBatch] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Ocr_V1_RemovedBatch: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  package var createdSeconds: Int64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -8151,7 +8171,7 @@ nonisolated extension Ocr_V1_WatchDetail: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_WatchProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".WatchProgress"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}looks\0\u{3}last_look_seconds_ago\0\u{3}new_count\0\u{3}changed_count\0\u{3}known_count\0\u{3}skipped_count\0\u{3}skipped_reason\0\u{1}unsettled\0\u{1}error\0\u{1}note\0\u{3}message_count\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}looks\0\u{3}last_look_seconds_ago\0\u{3}new_count\0\u{3}changed_count\0\u{3}known_count\0\u{3}skipped_count\0\u{3}skipped_reason\0\u{1}unsettled\0\u{1}error\0\u{1}note\0\u{3}message_count\0\u{1}rescanning\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8171,6 +8191,7 @@ nonisolated extension Ocr_V1_WatchProgress: SwiftProtobuf.Message, SwiftProtobuf
       case 10: try { try decoder.decodeSingularStringField(value: &self.error) }()
       case 11: try { try decoder.decodeSingularStringField(value: &self.note) }()
       case 12: try { try decoder.decodeSingularUInt64Field(value: &self.messageCount) }()
+      case 13: try { try decoder.decodeSingularBoolField(value: &self.rescanning) }()
       default: break
       }
     }
@@ -8217,6 +8238,9 @@ nonisolated extension Ocr_V1_WatchProgress: SwiftProtobuf.Message, SwiftProtobuf
     if self.messageCount != 0 {
       try visitor.visitSingularUInt64Field(value: self.messageCount, fieldNumber: 12)
     }
+    if self.rescanning != false {
+      try visitor.visitSingularBoolField(value: self.rescanning, fieldNumber: 13)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -8233,6 +8257,7 @@ nonisolated extension Ocr_V1_WatchProgress: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.error != rhs.error {return false}
     if lhs.note != rhs.note {return false}
     if lhs.messageCount != rhs.messageCount {return false}
+    if lhs.rescanning != rhs.rescanning {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9681,7 +9706,7 @@ nonisolated extension Ocr_V1_BatchesRequest: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Ocr_V1_BatchesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BatchesResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batches\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batches\0\u{1}removed\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9690,6 +9715,7 @@ nonisolated extension Ocr_V1_BatchesResponse: SwiftProtobuf.Message, SwiftProtob
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.batches) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.removed) }()
       default: break
       }
     }
@@ -9699,11 +9725,50 @@ nonisolated extension Ocr_V1_BatchesResponse: SwiftProtobuf.Message, SwiftProtob
     if !self.batches.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.batches, fieldNumber: 1)
     }
+    if !self.removed.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.removed, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_BatchesResponse, rhs: Ocr_V1_BatchesResponse) -> Bool {
     if lhs.batches != rhs.batches {return false}
+    if lhs.removed != rhs.removed {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_RemovedBatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RemovedBatch"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}created_seconds\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.createdSeconds) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if self.createdSeconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.createdSeconds, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_RemovedBatch, rhs: Ocr_V1_RemovedBatch) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.createdSeconds != rhs.createdSeconds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

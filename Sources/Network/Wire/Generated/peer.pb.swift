@@ -336,6 +336,9 @@ package nonisolated struct Ocr_V1_ReportRequest: Sendable {
   /// ShardSet.words: the shards whose work this node is to count. None: only the node's own status is wanted.
   package var shards: [UInt64] = []
 
+  /// IDs of watches that are to begin a full scan now. A node before 0.4 ignores it.
+  package var rescan: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1789,7 +1792,7 @@ nonisolated extension Ocr_V1_ProbeResponse: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_ReportRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReportRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}shards\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}shards\0\u{1}rescan\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1798,6 +1801,7 @@ nonisolated extension Ocr_V1_ReportRequest: SwiftProtobuf.Message, SwiftProtobuf
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedFixed64Field(value: &self.shards) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.rescan) }()
       default: break
       }
     }
@@ -1807,11 +1811,15 @@ nonisolated extension Ocr_V1_ReportRequest: SwiftProtobuf.Message, SwiftProtobuf
     if !self.shards.isEmpty {
       try visitor.visitPackedFixed64Field(value: self.shards, fieldNumber: 1)
     }
+    if !self.rescan.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.rescan, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_ReportRequest, rhs: Ocr_V1_ReportRequest) -> Bool {
     if lhs.shards != rhs.shards {return false}
+    if lhs.rescan != rhs.rescan {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

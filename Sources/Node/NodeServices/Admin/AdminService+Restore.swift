@@ -10,6 +10,7 @@ import ImageSources
 import Ledger
 import Membership
 import NodeCore
+import NodeEngine
 import NodeSupport
 import Reports
 import Results
@@ -41,6 +42,7 @@ extension AdminService {
         progress.batch = batch.id.selector
         do {
             try await admissions.announce(record, in: batch.id)
+            try await recordWatches(of: header, in: batch.id)
             var block: Ocr_V1_BackupBlock? = try await next()
             while case .jobs(let jobs) = block?.kind {
                 let requeued = try await admit(jobs.jobs, to: batch, sink: sink, wasRunning: header.wasRunning)
@@ -62,6 +64,19 @@ extension AdminService {
         try await admissions.announce(record, in: batch.id)
         (progress.knownCount, progress.changedCount, progress.recordsSubmissions) = (0, 0, true)
         try await answer(progress)
+    }
+
+    /// Records the backup's watches as interrupted, until the client has started them.
+    private func recordWatches(of header: Ocr_V1_BackupBatch, in batch: BatchID) async throws {
+        let known: [SourceReference] = (loop.snapshot?.watches ?? []).filter { $0.batch == batch }.map(\.source)
+        let stored: [UInt64: SubmissionRecord] = try await changes.inventory(of: batch).submissions
+        for watch in try Self.validated({ () throws(PacketError) in try BackupCodec.watches(header) })
+        where !known.contains(watch.source) {
+            let records = WatchRecords(watch, among: [])
+            var record: SubmissionRecord = records.nextRun(after: stored[records.id], owner: facts.id, boot: facts.boot)
+            record.state = .interrupted
+            try await changes.announce(record, in: batch)
+        }
     }
 
     /// An older primary would admit restored jobs as new ones.

@@ -25,7 +25,11 @@ extension ClusterQuestions {
         let batch = try await own.batch(named: request.batch)
         for name in request.outcomes { _ = try NodeAnswers.outcome(named: name) }
         if request.hasAfter { _ = try NodeAnswers.position(request.after) }
-        let survey = try await survey()
+        var survey = try await survey()
+        if request.records {
+            // A backup has the running watches, which scan again after a restore.
+            survey.evidence[batch.id]?.watches.activeCount = 0
+        }
         if !request.partial {
             try survey.requireComplete(batch.id, "nothing was exported; use --partial to export what is available")
         }

@@ -10,6 +10,7 @@ import NodeCluster
 import NodeEngine
 import NodeSupport
 import Reports
+import SystemSupport
 import Wire
 
 extension ClusterQuestions {
@@ -172,6 +173,15 @@ extension ClusterQuestions {
             detail.createdSeconds = batch.createdSeconds
             detail.watches = UInt64(watches[batch.id] ?? 0)
             return detail
+        }
+        for batch in try await own.reads.run({ [reader = own.reader] in try reader.batches() }) {
+            for creation in batch.allCreations where creation.removal != nil {
+                var removed = Ocr_V1_RemovedBatch()
+                (removed.name, removed.createdSeconds) = (
+                    batch.id.name, batch.isRemoved ? batch.createdSeconds : creation.seconds
+                )
+                response.removed.append(removed)
+            }
         }
         return response
     }
