@@ -48,6 +48,9 @@ private final class Collector: FolderWatchTarget, Sendable {
 
     func note(_ changes: FolderWatchState) { state.withLock { $0.state = changes } }
 
+    func accepts(_ folder: FolderIdentity) -> Bool { true }
+    func stopAndVerify() -> Bool? { watch.withLock { $0?.stopAndVerify() } }
+
     var now: FolderWatchState { state.withLock { $0.state } }
     func times(_ path: [UInt8]) -> Int { state.withLock { $0.files[path]?.count ?? 0 } }
     var count: Int { state.withLock { $0.files.count } }
@@ -82,6 +85,16 @@ private final class Collector: FolderWatchTarget, Sendable {
     private func rename(_ from: String, _ to: String) {
         func text(_ name: String) -> [CChar] { scratch.full(name).map { CChar(bitPattern: $0) } + [0] }
         #expect(Glibc.rename(text(from), text(to)) == 0)
+    }
+
+    @Test func `a stopped watch knows whether files have arrived that it has not handed over`() throws {
+        try scratch.file("old.png", Self.image)
+        let watch = try Collector(scratch.path)
+        try watch.wait("the first scan") { $0.now.scanCount == 1 }
+        try scratch.file("text.txt", Array("no image".utf8))
+        #expect(watch.stopAndVerify() == true)
+        try scratch.file("late.png", Self.image)
+        #expect(watch.stopAndVerify() == false)
     }
 
     // The interval of these is an hour: what is found after the first scan is found by events.

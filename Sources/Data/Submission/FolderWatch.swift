@@ -25,6 +25,8 @@ package struct WatchedFile: Hashable, Sendable {
 package struct FolderWatchState: Hashable, Sendable {
     /// The number of full scans of the folder that have finished.
     package var scanCount = 0
+    /// The latest request of `FolderWatch.rescan` that a finished scan has served.
+    package var servedRescan: Int = 0
     package var unsettled = 0
     /// Whether files were refused, or events or incomplete files were dropped. Only another full scan finds them.
     package var needsScan: Bool = false
@@ -44,11 +46,13 @@ package protocol FolderWatchTarget: AnyObject {
     func take(_ files: [WatchedFile]) -> Bool
     /// Reports that the state has changed, or that a scan has ended.
     func note(_ state: FolderWatchState)
+    /// Whether the folder that is at the watched path now may be scanned.
+    func accepts(_ folder: FolderIdentity) -> Bool
 }
 
 /// Watches one folder on the thread that calls `run`.
 ///
-/// `@unchecked Sendable`: everything but the ends of the pipe belongs to the thread of `run`.
+/// `@unchecked Sendable`: everything but the pipe and `requestedRescan` belongs to the thread that holds `owner`.
 package final class FolderWatch: @unchecked Sendable {
     private struct Unsettled {
         let fingerprint: SourceFingerprint
@@ -65,7 +69,9 @@ package final class FolderWatch: @unchecked Sendable {
     private weak var target: (any FolderWatchTarget)?
     /// The reading end wakes `run`; the writing end is closed to stop it.
     private let wakeUp: CInt
-    private let stopper: StopPipe
+    private let stopper: WakeUpPipe
+    private let requestedRescan: Atomic<Int> = Atomic(0)
+    private let owner: Mutex<Void> = Mutex(())
 
     private var events: FolderEvents?
     private var remembered: Set<Int> = []
@@ -103,9 +109,9 @@ package final class FolderWatch: @unchecked Sendable {
         self.target = target
         var ends: [CInt] = [-1, -1]
         guard pipe(&ends) == 0 else { throw SubmissionError("cannot create a pipe: \(FileSystem.reason(errno))") }
-        for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
+        for end in ends { _ = (fcntl(end, F_SETFD, FD_CLOEXEC), fcntl(end, F_SETFL, O_NONBLOCK)) }
         wakeUp = ends[0]
-        stopper = StopPipe(ends[1])
+        stopper = WakeUpPipe(ends[1])
     }
 
     deinit { close(wakeUp) }
@@ -113,15 +119,42 @@ package final class FolderWatch: @unchecked Sendable {
     /// Lets `run` return soon; from any thread.
     package func stop() { stopper.close() }
 
+    /// Starts a full scan soon; from any thread. Returns the value of `FolderWatchState.servedRescan` after that scan.
+    package func rescan() -> Int {
+        defer { stopper.signal() }
+        return requestedRescan.add(1, ordering: .sequentiallyConsistent).newValue
+    }
+
     /// Watches until `stop`.
     package func run() {
-        while !isStopped {
-            if Self.now() >= nextScan { scan() }
-            wait()
-            takeEvents()
-            settle()
-            flush()
-            tell()
+        owner.withLock { _ in
+            while !isStopped {
+                if Self.now() >= nextScan { scan() }
+                wait()
+                takeEvents()
+                settle()
+                flush()
+                tell()
+            }
+            events = nil
+        }
+    }
+
+    /// Stops the watch, and returns whether it has handed over every file that the folder has now. Blocks.
+    package func stopAndVerify() -> Bool {
+        stop()
+        return owner.withLock { _ in
+            guard let scanned = state.folder, (try? FolderFacts.identity(of: root)) == scanned else { return false }
+            return DirectoryWalk.walk(root, entering: isWatched) { found in
+                switch found {
+                case .file(let path, let fingerprint):
+                    Self.isTemporary(path, below: root) || remembered.contains(Self.key(path, fingerprint))
+                        || FolderFacts.writer(of: path) == .node
+                case .skipped: true
+                case .unreadable(let path, let reason, let persists):
+                    !persists || !mayBeScan(path, unreadableBecause: reason)
+                }
+            }
         }
     }
 
@@ -141,6 +174,8 @@ package final class FolderWatch: @unchecked Sendable {
         var polled = [pollfd(fd: wakeUp, events: Int16(POLLIN), revents: 0)]
         if let events { polled.append(pollfd(fd: events.descriptor, events: Int16(POLLIN), revents: 0)) }
         _ = poll(&polled, nfds_t(polled.count), milliseconds)
+        var byte: UInt8 = 0
+        while read(wakeUp, &byte, 1) == 1 { nextScan = 0 }
     }
 
     // MARK: Scans
@@ -149,9 +184,15 @@ package final class FolderWatch: @unchecked Sendable {
     private func scan() {
         let start = Self.now()
         nextScan = start + interval
+        let rescan: Int = requestedRescan.load(ordering: .sequentiallyConsistent)
         let folder: FolderIdentity
         do throws(SubmissionError) {
             folder = try FolderFacts.identity(of: root)
+            guard target?.accepts(folder) != false else {
+                throw SubmissionError(
+                    "is not the folder that was watched; mount that again, or repeat `node submit --watch` for this one"
+                )
+            }
         } catch {
             state.error = error.message
             events = nil
@@ -178,6 +219,7 @@ package final class FolderWatch: @unchecked Sendable {
         flush()
         guard isWhole else { return }
         state.scanCount += 1
+        state.servedRescan = rescan
         restsUntil = Self.now() + (Self.now() - start) * Self.restFactor
         nextScan = max(nextScan, restsUntil)
         tell()
@@ -188,7 +230,7 @@ package final class FolderWatch: @unchecked Sendable {
         DirectoryWalk.walk(
             path,
             entering: { folder in
-                if Self.isTemporary(folder, below: root) || ProtectedFiles.isDataDirectory(folder) { return false }
+                guard isWatched(folder) else { return false }
                 if let reason = events?.add(folder) { deafness = reason }
                 return true
             },
@@ -199,14 +241,22 @@ package final class FolderWatch: @unchecked Sendable {
             })
     }
 
+    private func isWatched(_ folder: [UInt8]) -> Bool {
+        !Self.isTemporary(folder, below: root) && !ProtectedFiles.isDataDirectory(folder)
+    }
+
+    /// Whether an entry that cannot be read may be a scan. A link to one of the node's databases is known not to be.
+    private func mayBeScan(_ path: [UInt8], unreadableBecause reason: String) -> Bool {
+        reason != ProtectedFiles.refusalText && !Self.isTemporary(path, below: root)
+    }
+
     private func note(_ found: FoundSource, isClosed: Bool) {
         switch found {
         case .file(let path, let fingerprint): consider(path, fingerprint, isClosed: isClosed)
         // What is no image is passed over without a word: others may keep such files there.
         case .skipped: break
         case .unreadable(let path, let reason, let persists):
-            // A link to one of the node's databases is known not to be a scan.
-            guard persists, reason != ProtectedFiles.refusalText, !Self.isTemporary(path, below: root) else { return }
+            guard persists, mayBeScan(path, unreadableBecause: reason) else { return }
             unreadable += 1
             nextScan = min(nextScan, max(restsUntil, Self.now() + Self.retryNanoseconds))
             state.error =
@@ -349,7 +399,7 @@ package final class FolderWatch: @unchecked Sendable {
 }
 
 /// The writing end of a pipe, closed once.
-private final class StopPipe: Sendable {
+private final class WakeUpPipe: Sendable {
     private let descriptor: Mutex<CInt>
 
     init(_ descriptor: CInt) { self.descriptor = Mutex(descriptor) }
@@ -357,6 +407,8 @@ private final class StopPipe: Sendable {
     deinit { close() }
 
     var isClosed: Bool { descriptor.withLock { $0 < 0 } }
+
+    func signal() { descriptor.withLock { if $0 >= 0 { _ = write($0, [0] as [UInt8], 1) } } }
 
     func close() {
         descriptor.withLock { descriptor in

@@ -149,7 +149,10 @@ extension AdminService {
     /// Why a drain must not be begun; nil when it may.
     private func refusal(of request: Ocr_V1_DrainRequest) async throws -> OperationError? {
         guard !request.restart, !request.force else { return nil }
-        if let folder = own.watches.foldersBehind.first {
+        let watches: [Watch] = own.watches.ownFolders
+        try await questions.rescan(watches, within: Self.fileCheckTimeout)
+        let caughtUp: [String] = own.watches.progress.filter(\.isCaughtUp).map(\.id)
+        if let folder = watches.first(where: { !caughtUp.contains($0.id.description) })?.source {
             return OperationError.refused(
                 "watch-behind",
                 "the watch of \(folder.text) has not submitted all its files, which may exist only here",

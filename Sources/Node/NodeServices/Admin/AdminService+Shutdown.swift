@@ -17,6 +17,12 @@ struct FleetSurvey: Sendable {
     let batches: [Batch]
     /// Empty until the sinks are checked.
     var sinks = SinkFindings()
+
+    /// Qualifies a statement that no disk is needed. The cluster cannot tell whose disk a folder is on.
+    var folderSinkException: String {
+        let folders: [String] = Set(batches.compactMap(\.sink).filter { SourceReference(text: $0).isPath }).sorted()
+        return folders.isEmpty ? "" : ", EXCEPT the storage of \(folders.joined(separator: ", "))"
+    }
 }
 
 extension AdminService {
@@ -30,6 +36,7 @@ extension AdminService {
         guard !request.detach, !request.monitor, !request.cancel else {
             throw OperationError.badUsage("stopping the whole cluster cannot be detached, monitored or cancelled")
         }
+        try await questions.rescan(loop.snapshot?.watches ?? [], within: deadline(of: request))
         var fleet: FleetSurvey = try await surveyFleet(asIdleCheck: false)
         let end = ContinuousClock.now + deadline(of: request)
         while fleet.state.isFinishing, !request.dryRun, !request.restart, ContinuousClock.now < end {
@@ -65,7 +72,8 @@ extension AdminService {
                 exitCode: isStopped ? 0 : request.dryRun && !isUnknown ? 3 : 2)
         }
         return Self.verdict(
-            "\(lead); all work is complete and every result is in a sink: safe to terminate, disks included",
+            "\(lead); all work is complete and every result is in a sink: safe to terminate, disks included"
+                + fleet.folderSinkException,
             exitCode: 0, isSafe: true)
     }
 
@@ -127,9 +135,11 @@ extension AdminService {
         let answers: [DrainOutcome] = outcomes.filter(\.hasAnswered)
         // A node that joined between the two questions has not been asked.
         let presentCount: Int = max(outcomes.count, survey.members.count { $0.status.isPresent })
+        let liveInputCount: Int = survey.nodes.values.flatMap { OpenStreams.batches(with: .liveInput, in: $0) }.count
         var state = FleetState(
             nodes: answers.map { FleetState.Node($0, survey) }, unansweredCount: presentCount - answers.count,
-            work: survey.claim(about: batches, isAll: true), watchCount: UInt64(own.watchCounts.values.reduce(0, +)),
+            work: survey.claim(about: batches, isAll: true),
+            watchCount: UInt64(own.watchCounts.values.reduce(liveInputCount, +)),
             webhookCount: batches.flatMap { survey.submissions[$0.id] ?? [] }.count(where: \.isDueWebhook),
             replicas: facts.replicas)
         let unfinished: [Ocr_V1_UnfinishedSubmission] = survey.completenessStatus(of: nil).unfinished

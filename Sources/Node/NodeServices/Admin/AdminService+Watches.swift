@@ -121,6 +121,9 @@ extension AdminService {
     private static let stopTimeout: Duration = .seconds(3)
     private static let stopPollInterval: Duration = .milliseconds(100)
 
+    /// How long `watch stop` waits for the last scan, which may list millions of objects.
+    private static let lastScanTimeout: Duration = .seconds(1_800)
+
     /// Records as interrupted those of some running watches that have not caught up. Their nodes may be unable to.
     private func interrupt(_ selection: WatchSelection) async throws {
         let all: [Watch] = loop.snapshot?.watches ?? []
@@ -130,6 +133,7 @@ extension AdminService {
             case .batch(let batch): watch.isRunning && watch.batch == batch
             }
         }.map { WatchRecords($0, among: all) }
+        try await questions.rescan(selected.map(\.watch), within: Self.lastScanTimeout)
         let end: ContinuousClock.Instant = .now + Self.stopTimeout
         var open: [(records: WatchRecords, current: SubmissionRecord)] = []
         while !selected.isEmpty {

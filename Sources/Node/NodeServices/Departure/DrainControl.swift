@@ -46,8 +46,6 @@ package final class DrainControl: Sendable {
     private let logger: Logger
     /// Made after this value.
     private let questions = Mutex<ClusterQuestions?>(nil)
-    /// A watched folder that had unsubmitted files when the drain began, and stopped its watch.
-    private let folderBehind = Mutex<SourceReference?>(nil)
 
     package init(
         _ departure: Departure, idle: IdleExit, loop: StepLoop, cluster: ClusterReference,
@@ -86,10 +84,6 @@ package final class DrainControl: Sendable {
         departureState.withLock { current in
             if purpose.stopsCluster { current.purpose.stopsCluster = true }
             if purpose.isIdle { current.purpose.isIdle = true }
-        }
-        if departure.stage == .serving {
-            let folder: SourceReference? = questions.withLock { $0 }?.own.watches.foldersBehind.first
-            folderBehind.withLock { $0 = folder }
         }
         let remaining = await remainingNodes()
         let begun = departure.begin(requested, remaining: remaining)
@@ -185,8 +179,10 @@ package final class DrainControl: Sendable {
             // `IdleWatch` orders this only if `IdleClaim` is proved, or for a lone node whose own work is proved.
             claim.membership = .proved("no cluster depends on this node")
             claim.originals = .proved("no work is left")
-        } else if let folder = folderBehind.withLock({ $0 }) {
-            claim.originals = .unknown("the watch of \(folder.text) had files to submit, which may exist only here")
+        } else if case let folders = await own.watches.verifyFolders(within: Self.evidenceTimeout),
+            folders.state != .proved
+        {
+            claim.originals = folders
         } else if claim.originals.state == .unknown, claim.records.state == .proved {
             claim.originals = await checkFiles(within: Self.evidenceTimeout).finding
         }

@@ -89,7 +89,12 @@ package final class IdleExit: Sendable {
         case .stopCluster:
             await service.checkSinks(.close, of: &fleet)
             let verdict = Verdict(fleet.state.idle)
-            if let proof = verdict.success { return await stopCluster(service, because: proof) }
+            if let proof = verdict.success {
+                logger.info(
+                    "the cluster is idle and no result exists only on its disks\(fleet.folderSinkException): stopping all nodes"
+                )
+                return await stopCluster(service, because: proof)
+            }
             let now = loop.now
             state.withLock { $0.watch?.noteRefusedStop(at: now) }
             logger.warning("not exiting yet: \(verdict.reason)")
@@ -151,7 +156,6 @@ package final class IdleExit: Sendable {
     }
 
     private func stopCluster(_ service: AdminService, because _: Success) async {
-        logger.info("the cluster is idle and no result exists only on its disks: stopping all nodes")
         let drainRequest: Ocr_V1_DrainRequest = Self.stopRequest
         var stopping: Set<NodeID> = []
         for _ in 0..<Self.stopRoundCount {

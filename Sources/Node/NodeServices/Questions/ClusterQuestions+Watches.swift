@@ -5,8 +5,10 @@ import Coordination
 import FoundationEssentials
 import Glibc
 import Ledger
+import Membership
 import NodeEngine
 import NodeSupport
+import Transport
 import Wire
 
 extension ClusterQuestions {
@@ -16,6 +18,30 @@ extension ClusterQuestions {
         guard request.hasBatch else { return try await details(of: all.map(\.id)) }
         let batch = try await own.batch(named: request.batch).id
         return try await details(of: all.filter { $0.batch == batch }.map(\.id))
+    }
+
+    /// How often the nodes are asked whether their scans have ended. They report only when asked.
+    private static let rescanPollInterval: Duration = .milliseconds(200)
+
+    /// Has watches scan their sources again, because their last scans say nothing about later files. Returns when these
+    /// scans have ended, or after `timeout`. Until then no survey calls the watches caught up.
+    func rescan(_ watches: [Watch], within timeout: Duration) async throws {
+        let ids: Set<String> = Set(watches.filter(\.isRunning).map(\.id.description))
+        guard !ids.isEmpty else { return }
+        let end: ContinuousClock.Instant = .now + timeout
+        let reports: [NodeID: Ocr_V1_ReportResponse] = try await survey().nodes
+        own.watches.rescan(Array(ids))
+        for other in await otherNodes() {
+            var request = Ocr_V1_ReportRequest()
+            request.rescan = reports[other.member.identity.id]?.watches.map(\.id).filter(ids.contains) ?? []
+            if !request.rescan.isEmpty { _ = try await other.ask(PeerMethod.Report.self, request) }
+        }
+        // A first scan is not waited for: whoever stops the watch then means to cut it short.
+        repeat {
+            try await Task.sleep(for: Self.rescanPollInterval)
+        } while try await survey().nodes.values.lazy.flatMap(\.watches).contains(where: {
+            ids.contains($0.id) && $0.rescanning && $0.looks > 0
+        }) && .now < end
     }
 
     /// Watches as they are now, with what the nodes say that run them.

@@ -30,7 +30,7 @@ extension ClusterQuestions {
             current[watch.batch] = current[watch.batch, default: []].filter { $0.id != record.id } + [record]
         }
         for (node, report) in survey.nodes {
-            let names: [String] = IncomingUploads.batches(in: report)
+            let names: [String] = OpenStreams.batches(with: .upload, in: report)
             for batch in stored.keys where names.contains(batch.name) || names.contains(batch.selector) {
                 current[batch, default: []].append(
                     SubmissionRecord(

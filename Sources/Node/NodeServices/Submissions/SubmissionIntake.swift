@@ -40,7 +40,9 @@ actor SubmissionIntake {
     /// A list whose first entry has not arrived.
     private var unidentified: Ocr_V1_SubmitRecipe?
     /// Stands in for the record of such a list, whose client may be uploading the first files.
-    private var hold: IncomingUploads.Hold?
+    private var hold: OpenStreams.Hold?
+    /// Lasts as long as `submit --watch -` is connected.
+    private var connection: OpenStreams.Hold?
     /// Finishes the record of `submit --watch -` unless another chunk comes.
     private var idleTimer: Task<Void, any Error>?
     private var received: UInt64 = 0
@@ -58,6 +60,7 @@ actor SubmissionIntake {
     /// Records the submission, and starts or joins the listing of its prefixes.
     func open(_ header: Ocr_V1_SubmitHeader) async throws {
         let (prefixes, rest) = Ocr_V1_SubmitRecipe(header, language: batch.language, origin: admissions.facts.id).split
+        if header.recipe.live { connection = admissions.own.watches.liveInputs.hold(batch: batch.id.selector) }
         if let rest, let first = header.firstUpload {
             // Before its files are spooled, so that a node which dies in between leaves an interrupted submission.
             let name: String = SourceReference(bytes: Array(first)).text
@@ -151,7 +154,7 @@ actor SubmissionIntake {
     /// - Returns: why the submission stays unfinished although the client has no reason to think so.
     func end(isComplete: Bool) async throws -> String? {
         idleTimer?.cancel()
-        hold = nil
+        (hold, connection) = (nil, nil)
         guard isComplete, accepted == received else {
             await interrupt()
             return nil
@@ -187,7 +190,7 @@ actor SubmissionIntake {
     /// Marks whatever has not ended as interrupted.
     func interrupt() async {
         let open = parts
-        (parts, hold) = ([], nil)
+        (parts, hold, connection) = ([], nil, nil)
         for part in open {
             var record = part.record
             if record.state == .open {

@@ -125,6 +125,13 @@ final class PrefixRunner: WatchRunner {
         }
     }
 
+    func rescan() {
+        state.withLock { state in
+            state.metrics.requestedRescan += 1
+            state.pause?.cancel()
+        }
+    }
+
     func stop() { for task in tasks.withLock({ $0 }) { task.cancel() } }
 
     // MARK: Scans
@@ -139,7 +146,9 @@ final class PrefixRunner: WatchRunner {
         while !Task.isCancelled {
             do throws(StoreError) {
                 let start = ContinuousClock.now
-                if start >= nextFullScan || !metrics.submissionError.isEmpty {
+                if start >= nextFullScan || !metrics.submissionError.isEmpty
+                    || metrics.servedRescan < metrics.requestedRescan
+                {
                     let scan = try await scan(&blocks)
                     lastKey = scan.lastKey
                     nextFullScan =
@@ -165,6 +174,7 @@ final class PrefixRunner: WatchRunner {
             let hasFailed: Bool = !state.metrics.error.isEmpty || !state.metrics.submissionError.isEmpty
             let pause = Task { [sleep] in try await sleep(hasFailed ? afterFailure : max(usual, .milliseconds(10))) }
             state.pause = pause
+            if state.metrics.isRescanning { pause.cancel() }
             return pause
         }
         await withTaskCancellationHandler {
@@ -185,7 +195,7 @@ final class PrefixRunner: WatchRunner {
     private func scan(_ blocks: inout KnownBlocks) async throws(StoreError) -> ScanResult {
         var scan = ScanResult()
         var token: String?
-        let failureCount: Int = state.withLock { $0.failureCount }
+        let (failureCount, rescan): (Int, Int) = state.withLock { ($0.failureCount, $0.metrics.requestedRescan) }
         blocks.begin()
         repeat {
             let page = try await lister.page(token: token, startAfter: nil)
@@ -205,7 +215,7 @@ final class PrefixRunner: WatchRunner {
         blocks.finish()
         state.withLock { state in
             state.metrics.scanCount += 1
-            state.metrics.lastScan = .now
+            (state.metrics.lastScan, state.metrics.servedRescan) = (.now, rescan)
             if state.failureCount == failureCount { state.metrics.submissionError = "" }
         }
         return scan

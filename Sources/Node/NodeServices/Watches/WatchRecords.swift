@@ -111,5 +111,5 @@ extension SubmissionRecord {
 
 extension Ocr_V1_WatchProgress {
     /// Whether the watch has scanned its whole source, and reports no error and no file that waits.
-    var isCaughtUp: Bool { looks > 0 && error.isEmpty && unsettled == 0 }
+    var isCaughtUp: Bool { looks > 0 && error.isEmpty && unsettled == 0 && !rescanning }
 }

@@ -10,6 +10,8 @@ import Wire
 /// One watch on the node that runs it. Begins when it is made.
 protocol WatchRunner: Sendable {
     var metrics: WatchMetrics { get }
+    /// Begins a full scan soon. `WatchMetrics.isRescanning` holds until that has ended.
+    func rescan()
     /// Lets it end soon; what it is just submitting may still be admitted.
     func stop()
 }
@@ -18,6 +20,9 @@ protocol WatchRunner: Sendable {
 struct WatchMetrics: Sendable {
     var scanCount = 0
     var lastScan: ContinuousClock.Instant?
+    /// The latest request of `WatchRunner.rescan`, and the latest that a scan has served.
+    var requestedRescan: Int = 0
+    var servedRescan: Int = 0
     var new = 0
     var changed = 0
     var known = 0
@@ -35,6 +40,9 @@ struct WatchMetrics: Sendable {
     var error = ""
     var submissionError = ""
     var note = ""
+
+    /// Whether a requested scan has neither ended nor failed.
+    var isRescanning: Bool { servedRescan < requestedRescan && error.isEmpty }
 
     mutating func add(_ outcome: WatchSubmission) {
         new += outcome.new
@@ -67,6 +75,7 @@ struct WatchMetrics: Sendable {
         message.error = Self.cut([error, submissionError].filter { !$0.isEmpty }.joined(separator: "; "))
         message.note = Self.cut(note)
         message.messageCount = UInt64(messages)
+        message.rescanning = isRescanning
         return message
     }
 
@@ -95,36 +104,50 @@ final class FolderRunner: WatchRunner, FolderWatchTarget {
     private let watch: Watch
     private let rules: LanguageRules
     private let submit: @Sendable ([Ocr_V1_SubmitEntry]) async -> WatchSubmission
+    private let recordedFolder: @Sendable () -> FolderIdentity?
     private let onFolder: @Sendable (FolderIdentity) -> Void
+    /// Nanoseconds since 1970.
+    private let started: Int64 = Int64(Date().timeIntervalSince1970 * 1e9)
     private let state = Mutex(WatchMetrics())
     private let folder = Mutex<FolderWatch?>(nil)
 
     /// - Parameters:
     ///   - submit: submits at most `Limits.submissionChunkCount` entries.
+    ///   - recordedFolder: the folder that the catalogue has for the watch now.
     ///   - onFolder: told of the folder after each scan, from the watch's thread.
     init(
         _ watch: Watch, submit: @escaping @Sendable ([Ocr_V1_SubmitEntry]) async -> WatchSubmission,
+        recordedFolder: @escaping @Sendable () -> FolderIdentity?,
         onFolder: @escaping @Sendable (FolderIdentity) -> Void
     ) throws(SubmissionError) {
         self.watch = watch
         rules = try LanguageRules(watch.languageRules)
         self.submit = submit
-        self.onFolder = onFolder
+        (self.recordedFolder, self.onFolder) = (recordedFolder, onFolder)
         let watching = try FolderWatch(
             root: watch.source.bytes, intervalSeconds: watch.intervalSeconds, target: self)
         folder.withLock { $0 = watching }
-        OSThread.start("watch") { [self] in
-            // Holds itself until the watch has ended.
-            watching.run()
-            folder.withLock { $0 = nil }
-        }
+        OSThread.start("watch") { [self] in withExtendedLifetime(self) { watching.run() } }
     }
 
     var metrics: WatchMetrics { state.withLock { $0 } }
 
     func stop() { folder.withLock { $0?.stop() } }
 
+    func rescan() { state.withLock { state in state.requestedRescan = folder.withLock { $0?.rescan() } ?? .max } }
+
+    /// See `FolderWatch.stopAndVerify`. Blocks.
+    func stopAndVerify() -> Bool { folder.withLock { $0 }?.stopAndVerify() ?? false }
+
     // MARK: On the watch's thread
+
+    /// A folder that was made again is younger than the watch. The mount point under a share that has dropped is older.
+    func accepts(_ folder: FolderIdentity) -> Bool {
+        guard recordedFolder()?.matches(folder) == false, folder.madeNanoseconds != 0 else { return true }
+        let hasScanned: Bool = state.withLock { $0.scanCount > 0 }
+        return folder.madeNanoseconds >= (hasScanned ? started : watch.createdSeconds &* 1_000_000_000)
+            || FolderFacts.isOnNetwork(watch.source.bytes)
+    }
 
     func take(_ files: [WatchedFile]) -> Bool {
         let entries = files.map { file in
@@ -151,7 +174,7 @@ final class FolderRunner: WatchRunner, FolderWatchTarget {
         let hasScanned = state.withLock { state in
             let hasScanned = folderState.scanCount > state.scanCount
             if hasScanned { state.lastScan = .now }
-            state.scanCount = folderState.scanCount
+            (state.scanCount, state.servedRescan) = (folderState.scanCount, folderState.servedRescan)
             state.unsettled = folderState.unsettled
             (state.isBusy, state.needsScan) = (false, folderState.needsScan)
             if !folderState.needsScan { state.submissionError = "" }

@@ -27,6 +27,8 @@ package final class WatchSupervisor: Sendable {
 
     private struct State {
         var running: [WatchID: Running] = [:]
+        /// The runners of this node's folders that have stopped only because the node does not serve.
+        var suspended: [WatchID: FolderRunner] = [:]
         /// The folders whose origin is away, and the watches that fall to this node and do not run yet.
         var orphans = Duties<WatchID>(.orphaned)
         var starts = Duties<WatchID>(.orphaned)
@@ -39,7 +41,9 @@ package final class WatchSupervisor: Sendable {
     /// Listings and repairs, which move between nodes as watches do.
     let tasks: SubmissionTasks
     /// The uploads that this node is receiving, which it reports with its watches.
-    let uploads = IncomingUploads()
+    let uploads: OpenStreams = OpenStreams(.upload)
+    /// Likewise the commands `submit --watch -` that are connected to it.
+    let liveInputs: OpenStreams = OpenStreams(.liveInput)
     private let node: NodeID
     private let loop: StepLoop
     private let stores: RemoteStores
@@ -74,6 +78,7 @@ package final class WatchSupervisor: Sendable {
         let running = state.withLock { state in
             state.isStopped = true
             defer { state.running = [:] }
+            for (id, running) in state.running { state.suspended[id] = running.runner as? FolderRunner }
             return Array(state.running.values)
         }
         for entry in running { entry.runner.stop() }
@@ -87,18 +92,44 @@ package final class WatchSupervisor: Sendable {
             metrics.error = reason
             return metrics.message(id)
         }
-        return (running.map { $0.value.runner.metrics.message($0.key) } + failed + uploads.progress).sorted {
-            $0.id < $1.id
+        return
+            (running.map { $0.value.runner.metrics.message($0.key) } + failed + uploads.progress + liveInputs.progress)
+            .sorted {
+                $0.id < $1.id
+            }
+    }
+
+    // MARK: Last scans
+
+    /// Has some of the watches that run here scan their sources again.
+    func rescan(_ ids: [String]) {
+        for (id, running) in state.withLock({ $0.running }) where ids.contains(id.description) {
+            running.runner.rescan()
         }
     }
 
-    /// The folders whose watches run here, and have not submitted every file.
-    var foldersBehind: [SourceReference] {
-        let running: [Running] = state.withLock { Array($0.running.values) }
-        return running.filter { entry in
-            let progress: Ocr_V1_WatchProgress = entry.runner.metrics.message(entry.watch.id)
-            return entry.watch.source.isPath && !progress.isCaughtUp
-        }.map(\.watch.source)
+    /// The running watches of folders for which this node is responsible.
+    var ownFolders: [Watch] { (loop.snapshot?.watches ?? []).filter(isOwnFolder) }
+
+    private func isOwnFolder(_ watch: Watch) -> Bool { watch.isRunning && watch.source.isPath && watch.origin == node }
+
+    /// For a node that is exiting: ends its folder watches, and finds out whether files have arrived that they did not submit.
+    func verifyFolders(within timeout: Duration) async -> Finding {
+        for watch in ownFolders {
+            let runner: FolderRunner? = state.withLock {
+                $0.running[watch.id]?.runner as? FolderRunner ?? $0.suspended[watch.id]
+            }
+            let isSafe: Bool? = try? await withTimeout(timeout) { [folders] in
+                await folders.run { FolderFacts.isOnNetwork(watch.source.bytes) || runner?.stopAndVerify() == true }
+            }
+            guard let isSafe else {
+                return .unknown("\(watch.source.text) could not be scanned in time; stop its watch before a drain")
+            }
+            if !isSafe {
+                return .unknown("the watch of \(watch.source.text) had files to submit, which may exist only here")
+            }
+        }
+        return .proved("its watches have submitted every file")
     }
 
     // MARK: Polling
@@ -139,7 +170,12 @@ package final class WatchSupervisor: Sendable {
                 return !running.watch.isSameWork(as: watch)
                     || WatchPlacement.role(of: node, in: watch, serving: serving) != .runs
             }
-            for id in ended.keys { state.running[id] = nil }
+            for (id, running) in ended {
+                (state.running[id], state.suspended[id]) = (nil, running.runner as? FolderRunner)
+            }
+            state.suspended = state.suspended.filter { id, _ in
+                state.running[id] == nil && watches[id].map(isOwnFolder) == true
+            }
             return ended
         }
         for (id, running) in ended {
@@ -184,6 +220,7 @@ package final class WatchSupervisor: Sendable {
         guard watch.source.isPath else { return try makePrefixRunner(watch, recorder) }
         return try FolderRunner(
             watch, submit: { await recorder.submit($0) },
+            recordedFolder: { [loop] in loop.snapshot?.watches.first { $0.id == watch.id }?.folder },
             onFolder: { [loop] folder in
                 // The folder was recreated: a node that takes the watch over has to find the new one.
                 let now = loop.snapshot?.watches.first { $0.id == watch.id }

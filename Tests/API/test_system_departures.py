@@ -1,0 +1,135 @@
+"""Watches, drains and backups report success only if they have accounted for every file."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+from pathlib import Path
+
+from api_nodes import BINARY, ENVIRONMENT, LIMIT_SECONDS, APITest, Node, command, scratch, until
+from documents import image, words_in
+
+
+class Departures(APITest):
+    def setUp(self) -> None:
+        self.folder = scratch(self.addCleanup)
+        self.inbox = self.folder / "in"
+        self.add("anchor")
+        self.node = self.start("first")
+
+    def start(self, name: str, seed: Node | None = None) -> Node:
+        node = Node(self.folder / name, self.addCleanup, seed=seed)
+        if seed:
+            until("they are a cluster", lambda: node.is_settled(2) and seed.is_settled(2))
+        return node
+
+    def add(self, word: str, name: str = "") -> None:
+        """A hard link causes no event that a watch listens for."""
+        self.inbox.mkdir(exist_ok=True)
+        (self.folder / word).write_bytes(image(word))
+        link = self.inbox / f"{name or word}.png"
+        link.unlink(missing_ok=True)
+        link.hardlink_to(self.folder / word)
+
+    def ocr(self, *arguments: str | Path, status: int = 0) -> str:
+        ran = command(*arguments, "--data-dir", self.node.data, cwd=self.folder)
+        self.assertEqual(ran.returncode, status, ran.stdout + ran.stderr)
+        return ran.stdout + ran.stderr
+
+    def submit(self, *options: str | Path) -> None:
+        self.ocr("submit", self.inbox, "--batch", "b", *options)
+        self.ocr("wait")
+
+    def watch(self, *options: str | Path) -> None:
+        self.submit("--watch", "--interval", "1h", *options)
+
+    def words(self) -> list[str]:
+        self.ocr("wait", "--allow-failed")
+        rows = self.node.run("export", "--batch", "b", "--allow-failed").splitlines()
+        return words_in(" ".join(json.loads(row)["text"] or "" for row in rows))
+
+    def test_a_watch_scans_once_more_when_another_node_stops_it(self) -> None:
+        self.watch()
+        self.node = self.start("second", seed=self.node)
+        self.add("barrel")
+        self.ocr("watch", "stop", "--batch", "b")
+        self.assertEqual(self.words(), ["anchor", "barrel"])
+
+    def test_a_cluster_is_not_safe_with_a_file_that_came_after_the_last_scan(self) -> None:
+        sink = scratch(self.addCleanup)
+        self.watch("--sink", sink)
+        self.assertIn(f"EXCEPT the storage of {sink}", self.ocr("drain", "--cluster", "--dry-run"))
+        self.ocr("pause")
+        self.add("barrel")
+        self.assertIn("KEEP THE DISKS", self.ocr("drain", "--cluster", status=2))
+
+    def test_a_node_refuses_to_drain_while_a_scan_is_being_written(self) -> None:
+        self.start("second", seed=self.node)
+        self.watch()
+        with (self.inbox / "open.png").open("wb", buffering=0) as file:
+            file.write(image("barrel"))
+            self.ocr("drain", "--allow-fewer-replicas", status=3)
+
+    def test_a_watch_fails_while_an_older_folder_is_in_its_place(self) -> None:
+        self.inbox.rename(self.folder / "mount point")
+        self.add("barrel")
+        self.watch()
+        self.inbox.rename(self.folder / "share")
+        (self.folder / "mount point").rename(self.inbox)
+        until("the watch fails", lambda: "is not the folder that was watched" in self.ocr("watch", "ls"))
+        self.watch()
+        self.assertEqual(self.words(), ["anchor", "barrel"])
+
+    def test_the_same_path_on_another_machine_replaces_no_text(self) -> None:
+        self.submit()
+        self.node = self.start("second", seed=self.node)
+        self.inbox.rename(self.folder / "on the first machine")
+        self.add("barrel", name="anchor")
+        self.assertIn("on node first", self.ocr("submit", self.inbox, "--batch", "b", status=1))
+        self.ocr("wait", status=1)
+        self.assertEqual(self.words(), ["anchor"])
+
+    def test_an_open_standard_input_keeps_the_fleet_from_being_idle(self) -> None:
+        words = [BINARY, "submit", "--watch", "-", "--batch", "b", "--data-dir", str(self.node.data)]
+        with subprocess.Popen(words, env=ENVIRONMENT, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as submit:
+            until("it counts", lambda: "running watches: 1" in self.why())
+            submit.communicate(timeout=LIMIT_SECONDS)
+        until("it has ended", lambda: "running watches: 1" not in self.why())
+
+    def why(self) -> str:
+        return command("status", "--why", "--json", "--data-dir", self.node.data, cwd=self.folder).stdout
+
+    def test_a_backup_replaces_only_what_the_cluster_has_or_has_removed(self) -> None:
+        self.submit()
+        self.ocr("backup", "file")
+        first, self.node = self.node, self.start("replacement")
+        self.ocr("submit", self.inbox, "--batch", "c")
+        for options in ([], ["--batch", "c"]):
+            self.assertIn("jobs of batch b", self.ocr("backup", "file", *options, status=2))
+        self.node = first
+        self.ocr("batch", "rm", "b", "--yes")
+        self.ocr("submit", self.inbox, "--batch", "c")
+        self.ocr("backup", "file")
+
+    def test_a_restored_batch_is_incomplete_until_its_watch_runs(self) -> None:
+        self.watch()
+        self.inbox.rename(self.folder / "away")
+        self.ocr("backup", "file")
+        self.node = self.start("replacement")
+        self.ocr("restore", "file", status=2)
+        self.ocr("wait", status=2)
+        (self.folder / "away").rename(self.inbox)
+        self.ocr("restore", "file")
+        self.assertEqual(self.words(), ["anchor"])
+
+    def test_a_restore_keeps_the_text_of_a_later_version(self) -> None:
+        for word in ("barrel", "cargo", "dinghy"):
+            self.add(word, name="anchor")
+            self.submit()
+            self.ocr("backup", f"{word}.backup")
+        self.node = self.start("replacement")
+        self.ocr("restore", "barrel.backup")
+        self.add("ensign", name="anchor")
+        self.submit()
+        self.ocr("restore", "dinghy.backup")
+        self.assertEqual(self.words(), ["ensign"])
