@@ -74,6 +74,13 @@ struct State {
     int text_mode = 0;
     bool is_fill_transparent = false;
     int font = 0;
+    // Of the font's size and of the horizontal scaling.
+    double size_sign = 1, scaling_sign = 1;
+    // A Type 3 font often has its glyphs upside down, for a mirrored text matrix.
+    bool is_type3 = false;
+    int drawing = 0;
+    // The marked contents that are open around the form.
+    size_t mark_count = 0;
     // The last operators that have set the fill colour, the other parameters of graphics, and the clip.
     std::string colour, graphics, clip_path;
     // In a form that can be switched off, or in an annotation.
@@ -85,8 +92,8 @@ struct State {
 class Follower : public QPDFObjectHandle::ParserCallbacks {
   public:
     // `scratch` takes the unpacked operators: a new object in the document itself would make qpdf read all of its others.
-    Follower(QPDF &scratch, Findings &findings, QPDFObjectHandle form, QPDFObjectHandle resources, State state, int depth)
-        : scratch(scratch), findings(findings), form(form), resources(resources), state(state), depth(depth) {}
+    Follower(QPDF &scratch, Findings &findings, QPDFObjectHandle resources, State state, int depth)
+        : scratch(scratch), findings(findings), resources(resources), state(state), depth(depth) {}
 
     // Unpacks operators, which `pipe` gives, and follows them. False where there are too many.
     template <typename Pipe> bool follow_all(const Pipe &pipe) {
@@ -102,7 +109,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     void handleObject(QPDFObjectHandle object) override {
         if (object.isInlineImage()) {
             findings.run_style.clear();
-            findings.has_other = true;
+            findings.has_other = findings.has_graphics = true;
             return;
         }
         if (!object.isOperator()) {
@@ -115,13 +122,16 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     void handleEOF() override {}
 
     // Follows a form or the appearance of an annotation.
-    void enter(QPDFObjectHandle object) {
+    void enter(QPDFObjectHandle object, bool is_repeated = false) {
         if (depth >= depth_limit || findings.form_count++ >= form_limit) {
-            findings.has_other = true;
+            findings.has_other = findings.has_graphics = true;
             return;
         }
         auto dictionary = object.getDict();
         State inner = state;
+        inner.drawing = static_cast<int>(findings.drawings.size());
+        inner.mark_count += marks.size();
+        findings.drawings.push_back({object, state.drawing, drawn_count, is_repeated});
         inner.is_optional = is_optional() || !dictionary.getKey("/OC").isNull();
         auto matrix = dictionary.getKey("/Matrix"), bounds = dictionary.getKey("/BBox");
         if (matrix.isMatrix()) inner.place.concat(QPDFMatrix(matrix.getArrayAsMatrix()));
@@ -131,10 +141,10 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
         }
         findings.run_style.clear();
         auto own = dictionary.getKey("/Resources");
-        Follower follower(scratch, findings, object, own.isDictionary() ? own : resources, inner, depth + 1);
+        Follower follower(scratch, findings, own.isDictionary() ? own : resources, inner, depth + 1);
         const bool is_followed = follower.follow_all(
             [&](Pipeline &pipe) { object.pipeStreamData(&pipe, nullptr, 0, qpdf_dl_specialized, true, false); });
-        findings.has_other = findings.has_other || !is_followed;
+        if (!is_followed) findings.has_other = findings.has_graphics = true;
         findings.run_style.clear();
     }
 
@@ -174,16 +184,21 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
             }
         } else if (name == "n") {
             path_count = 0;
-        } else if (is_painting(name)) {
+        } else if (pdf::is_painting(name)) {
             path_count = 0;
-            findings.has_other = true;
+            findings.has_other = findings.has_graphics = true;
             findings.run_style.clear();
         } else if (name == "g" || name == "rg" || name == "k" || name == "sc" || name == "scn") {
             state.colour.clear();
             for (auto &operand : operands) state.colour += operand.unparse() + " ";
         } else if (name == "Tf" && !operands.empty()) {
+            state.size_sign = number(1) < 0 ? -1 : 1;
             operands.pop_back();
-            state.font = findings.fonts.emplace(resource("/Font").unparse(), findings.fonts.size()).first->second;
+            auto font = resource("/Font");
+            state.font = findings.fonts.emplace(font.unparse(), findings.fonts.size()).first->second;
+            state.is_type3 = font.isDictionaryOfType("", "/Type3");
+        } else if (name == "Tz") {
+            state.scaling_sign = number(0) < 0 ? -1 : 1;
         } else if (name == "Tr") {
             state.text_mode = static_cast<int>(std::clamp(number(0), 0.0, 7.0));
         } else if (name == "BT") {
@@ -196,14 +211,26 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
             state.graphics = operands.empty() ? "" : operands.back().unparse();
             check(resource("/ExtGState"));
         } else if (name == "BDC" || name == "BMC") {
+            if (operands.size() == 2 && operands[1].isDictionary() && operands[1].hasKey("/ActualText")) {
+                actual_text = {marks.size() + 1, findings.texts.size()};
+            }
             if (marks.size() < 256) marks.push_back(!operands.empty() && operands[0].isNameAndEquals("/OC"));
         } else if (name == "EMC") {
+            if (!marks.empty() && marks.size() == actual_text.depth) end_actual_text();
             if (!marks.empty() && marks.back()) findings.run_style.clear();
             if (!marks.empty()) marks.pop_back();
         } else if (name == "Do") {
             findings.run_style.clear();
             draw(resource("/XObject"));
+            drawn_count += 1;
         }
+    }
+
+    void end_actual_text() {
+        actual_text.depth = 0;
+        if (findings.texts.size() == actual_text.first) return;
+        pdf::Text &last = findings.texts.back();
+        last.ended_count = last.mark_count + 1 - state.mark_count - marks.size();
     }
 
     void show_text() {
@@ -212,19 +239,16 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
         QPDFMatrix line = findings.shown;
         line.concat(state.place);
         line.concat(text_matrix);
+        line.scale(state.size_sign * state.scaling_sign, state.size_sign);
+        const bool is_mirrored = !state.is_type3 && line.a * line.d > line.b * line.c;
         const double degrees = std::round(std::atan2(line.b, line.a) * 1800 / M_PI) / 10;
         const double numbers[] = {
-            degrees, 1.0 * kind, 1.0 * state.font, 1.0 * state.text_mode, state.clip.left, state.clip.bottom, state.clip.right, state.clip.top};
+            degrees, 1.0 * is_mirrored, 1.0 * kind, 1.0 * state.font, 1.0 * state.text_mode, state.clip.left, state.clip.bottom, state.clip.right, state.clip.top};
         std::string style = std::string(reinterpret_cast<const char *>(numbers), sizeof numbers) + state.colour + state.graphics + state.clip_path;
-        if (style != findings.run_style) findings.runs.push_back({kind, state.font, std::isfinite(degrees) ? degrees : 0});
+        if (style != findings.run_style) findings.runs.push_back({kind, state.font, std::isfinite(degrees) ? degrees : 0, is_mirrored});
         findings.run_style = std::move(style);
-        findings.texts.push_back({form, text_count++, kind, findings.runs.size() - 1, state.place});
+        findings.texts.push_back({text_count++, kind, findings.runs.size() - 1, state.place, state.drawing, state.mark_count + marks.size()});
         if (kind != PDF_TEXT_HIDDEN) findings.has_other = true;
-    }
-
-    static bool is_painting(const std::string &name) {
-        static const std::set<std::string> names = {"f", "F", "f*", "B", "B*", "b", "b*", "s", "S", "sh"};
-        return names.count(name) != 0;
     }
 
     void check(QPDFObjectHandle graphics) {
@@ -238,9 +262,10 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     }
 
     void draw(QPDFObjectHandle object) {
-        if (object.isStream()) findings.drawn.insert(object.getObjGen());
+        const bool is_repeated = object.isStream() && !findings.drawn.insert(object.getObjGen()).second;
         auto kind = object.isStream() ? object.getDict().getKey("/Subtype") : QPDFObjectHandle::newNull();
-        if (kind.isNameAndEquals("/Form")) return enter(object);
+        if (kind.isNameAndEquals("/Form")) return enter(object, is_repeated);
+        findings.has_graphics = true;
         if (state.is_annotation) return;
         if (!object.isStream()) {
             findings.missing_count += 1;
@@ -273,7 +298,6 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
 
     QPDF &scratch;
     Findings &findings;
-    QPDFObjectHandle form;
     QPDFObjectHandle resources;
     State state;
     const int depth;
@@ -285,6 +309,11 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     Box path;
     int path_count = 0;
     int text_count = 0;
+    int drawn_count = 0;
+    // Of the open marked content with an /ActualText: its depth from 1, and the index of its first text.
+    struct {
+        size_t depth = 0, first = 0;
+    } actual_text;
 };
 
 // The matrix that fits an appearance into the rectangle of its annotation (ISO 32000-1 §12.5.5).
@@ -300,6 +329,7 @@ QPDFMatrix place_of(QPDFObjectHandle annotation, QPDFObjectHandle appearance) {
 void follow_annotations(QPDF &scratch, Findings &findings, QPDFObjectHandle page) {
     auto annotations = page.getKey("/Annots");
     if (!annotations.isArray()) return;
+    findings.has_graphics = findings.has_graphics || annotations.getArrayNItems() > 0;
     State state;
     state.is_optional = state.is_annotation = true;
     for (int index = 0; index < std::min(annotations.getArrayNItems(), annotation_limit); index++) {
@@ -313,11 +343,11 @@ void follow_annotations(QPDF &scratch, Findings &findings, QPDFObjectHandle page
             findings.icons.insert(annotation.getObjGen());
         } else if (appearance.isStream()) {
             state.place = place_of(annotation, appearance);
-            Follower(scratch, findings, QPDFObjectHandle::newNull(), QPDFObjectHandle::newNull(), state, 0).enter(appearance);
+            Follower(scratch, findings, QPDFObjectHandle::newNull(), state, 0).enter(appearance);
         }
         // A viewer may draw these from their values, for which no operator stands.
         if (kind.isNameAndEquals("/Widget") || kind.isNameAndEquals("/FreeText")) {
-            findings.texts.push_back({annotation, -1, PDF_TEXT_OPTIONAL, 0, {}});
+            findings.texts.push_back({-1, PDF_TEXT_OPTIONAL, 0, {}});
         }
     }
 }
@@ -349,6 +379,20 @@ double density_of(const Findings &findings) {
         if (sum >= 0.02) return density;
     }
     return 0;
+}
+
+// Around the images that have at least a density.
+pdf_box bounds_of(const Findings &findings, double density) {
+    pdf_box bounds{};
+    for (const Image &image : findings.images) {
+        const Box own = image.box.common(findings.sheet);
+        if (own.area() <= 0 || density_of(image) < density) continue;
+        // There y counts downward.
+        const Box box = box_of(findings.shown, own.left, own.bottom, own.right, own.top);
+        if (bounds.right == 0) bounds = {box.left, box.bottom, box.right, box.top};
+        bounds = {std::min(bounds.left, box.left), std::min(bounds.top, box.bottom), std::max(bounds.right, box.right), std::max(bounds.bottom, box.top)};
+    }
+    return bounds;
 }
 
 double unit_of(QPDFObjectHandle page) {
@@ -413,7 +457,7 @@ bool pdf::follow(pdf_contents &contents, int index) {
     QPDF scratch;
     scratch.setSuppressWarnings(true);
     scratch.emptyPDF();
-    Follower follower(scratch, findings, QPDFObjectHandle::newNull(), helper.getAttribute("/Resources", false), state, 0);
+    Follower follower(scratch, findings, helper.getAttribute("/Resources", false), state, 0);
     if (!follower.follow_all([&](Pipeline &pipe) { helper.pipeContents(&pipe); })) return false;
     follow_annotations(scratch, findings, page);
     contents.page_index = index;
@@ -469,6 +513,8 @@ bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
         look->missing_count = findings.missing_count;
         look->missing_share = std::min(findings.missing_area / findings.sheet.area(), 1.0);
         look->has_other = findings.has_other;
+        look->has_graphics = findings.has_graphics;
+        look->finest_images = bounds_of(findings, density_of(findings));
         for (const pdf::Text &text : findings.texts) look->text_kinds |= text.kind;
         if (!findings.icons.empty()) look->text_kinds |= PDF_TEXT_ICON;
         look->is_one_image = findings.images.size() == 1 && findings.missing_count == 0 && !findings.has_other

@@ -43,14 +43,25 @@ struct Image {
 
 // An operator that shows text: the how-manieth, from 0, of the page's own contents or of a form.
 struct Text {
-    // Null for the page, and an annotation where its value is the text.
-    QPDFObjectHandle form;
+    // -1 where the value of an annotation is the text.
     int index = 0;
     // One bit of PDF_TEXT_*.
     unsigned kind = 0;
     size_t run = 0;
     // From the coordinates of the operator to those of the page.
     QPDFMatrix place;
+    // Its index in `Findings::drawings`.
+    int drawing = 0;
+    // The marked contents that are open, and how many of them end with this last text of an /ActualText.
+    size_t mark_count = 0, ended_count = 0;
+};
+
+// The page's own contents, or a form each time that it is drawn.
+struct Drawing {
+    QPDFObjectHandle form;
+    // The drawing that draws it, and with which of its `Do` operators, from 0.
+    int parent = 0, index = 0;
+    bool is_repeated = false;
 };
 
 // What the operators of a page draw.
@@ -58,6 +69,7 @@ struct Findings {
     Box sheet;
     std::vector<Image> images;
     std::vector<Text> texts;
+    std::vector<Drawing> drawings = {{QPDFObjectHandle::newNull()}};
     std::vector<pdf_run> runs;
     // What the operators of the last run have in common; empty once something else was painted.
     std::string run_style;
@@ -72,6 +84,8 @@ struct Findings {
     double missing_area = 0;
     // Text, lines and whatever else is seen beside or over images.
     bool has_other = false;
+    // Anything but text may be seen.
+    bool has_graphics = false;
     // An image that is drawn in a way of its own.
     bool is_special = false;
     int form_count = 0;
@@ -108,6 +122,11 @@ QPDFMatrix layer_matrix(QPDFObjectHandle page);
 inline QPDFMatrix inverse(const QPDFMatrix &m) {
     const double area = m.a * m.d - m.b * m.c;
     return {m.d / area, -m.b / area, -m.c / area, m.a / area, (m.c * m.f - m.d * m.e) / area, (m.b * m.e - m.a * m.f) / area};
+}
+
+inline bool is_painting(const std::string &name) {
+    static const std::set<std::string> names = {"f", "F", "f*", "B", "B*", "b", "b*", "s", "S", "sh"};
+    return names.count(name) != 0;
 }
 
 inline bool shows_text(const std::string &name) { return name == "Tj" || name == "TJ" || name == "'" || name == "\""; }

@@ -6,6 +6,8 @@
 
 #include "writing.h"
 
+#include <qpdf/QUtil.hh>
+
 using Object = QPDFObjectHandle;
 
 namespace {
@@ -13,6 +15,14 @@ namespace {
 // The `cm` operators that move text, and that undo the move. Both are empty for text that is removed.
 struct Edit {
     std::string before, after;
+};
+
+// What changes in one stream, by the index of a text operator or of a `Do`.
+struct Changes {
+    Object form;
+    std::map<int, const Edit *> edits;
+    std::map<int, size_t> ended_counts;
+    std::map<int, QPDFObjGen> copies;
 };
 
 // With all the digits of a double: a move may change a size by a billionth.
@@ -26,24 +36,44 @@ std::string operator_of(const QPDFMatrix &matrix) {
     return text + "cm ";
 }
 
+// Layout programs write indents and tabs as control characters, which would count as glyphs without a character.
+std::string without_controls(const std::string &actual_text) {
+    std::string text = Object::newString(actual_text).getUTF8Value();
+    std::replace_if(text.begin(), text.end(), [](char code) { return code > 0 && code < ' '; }, ' ');
+    return Object::newString(QUtil::utf8_to_utf16(text)).unparseBinary();
+}
+
+// Whether an operator is part of a path or of an inline image.
+bool is_graphics(const std::string &name) {
+    static const std::set<std::string> names = {"m", "l", "c", "v", "y", "h", "re", "W", "W*", "n", "BI", "ID", "EI"};
+    return names.count(name) != 0 || pdf::is_painting(name);
+}
+
 // Passes operators on, and edits some of those that show text.
 class TextEditor : public Object::TokenFilter {
   public:
-    explicit TextEditor(const std::map<int, const Edit *> &edits) : edits(edits) {}
+    TextEditor(const Changes &changes, bool omits_graphics) : changes(changes), omits_graphics(omits_graphics) {}
 
     void handleToken(const QPDFTokenizer::Token &token) override {
         if (token.getType() == QPDFTokenizer::tt_string) string_start = pending.size();
-        pending += token.getRawValue();
+        const bool is_actual_text = token.getType() == QPDFTokenizer::tt_string && last_name == "/ActualText";
+        pending += is_actual_text && !changes.ended_counts.empty() ? without_controls(token.getValue()) : token.getRawValue();
+        if (token.getType() != QPDFTokenizer::tt_space) last_name = token.getType() == QPDFTokenizer::tt_name ? token.getValue() : "";
         if (token.getType() != QPDFTokenizer::tt_word) return;
         const std::string &name = token.getValue();
         if (pdf::shows_text(name)) {
-            const auto found = edits.find(text_count++);
-            begin(found == edits.end() ? nullptr : found->second);
+            const auto found = changes.edits.find(text_count);
+            begin(found == changes.edits.end() ? nullptr : found->second);
             // The quotation marks also begin a line, and one sets the spacing.
             if (active != nullptr && active->before.empty()) pending = name[0] == 'T' ? " " : pending.substr(0, string_start) + " () " + name;
+            if (const auto ended = changes.ended_counts.find(text_count++); ended != changes.ended_counts.end()) end_marks(ended->second);
+        } else if (omits_graphics && is_graphics(name)) {
+            pending = " ";
         } else if (name[0] != 'T' && name != "BDC" && name != "EMC" && name != "ET" && name != "BT") {
-            // A move lasts as long as it can, because poppler places /ActualText only at its end.
             begin(nullptr);
+        }
+        if (name == "Do") {
+            if (const auto copy = changes.copies.find(drawn_count++); copy != changes.copies.end()) pending = " " + pdf::name_of_copy(copy->second) + " Do";
         }
         write(pending);
         pending.clear();
@@ -60,20 +90,35 @@ class TextEditor : public Object::TokenFilter {
         active = edit;
     }
 
-    const std::map<int, const Edit *> &edits;
+    // poppler gives an /ActualText the font and the matrix that hold at its end, and crashes if there is no font then.
+    void end_marks(size_t count) {
+        for (size_t index = 0; index < 2 * count; index++) pending += index < count ? " EMC" : " /Span BMC";
+    }
+
+    const Changes &changes;
+    const bool omits_graphics;
     const Edit *active = nullptr;
     // The operands so far, and where the last string among them begins.
     std::string pending;
     size_t string_start = 0;
-    int text_count = 0;
+    // The token before this one, if it is a name.
+    std::string last_name;
+    int text_count = 0, drawn_count = 0;
 };
 
 } // namespace
 
 pdf::Operators pdf::without_text(pdf_contents &contents, int index, unsigned kinds, const std::vector<pdf_move> &moves) {
     if (!follow(contents, index)) throw std::runtime_error("the page has too many drawing operators");
-    // A form that is drawn more than once is edited as its first drawing asks.
-    std::map<QPDFObjGen, std::pair<Object, std::map<int, const Edit *>>> streams;
+    const std::vector<Drawing> &drawings = contents.findings.drawings;
+    std::map<QPDFObjGen, Changes> streams;
+    // A form that is drawn more than once loses text as its first drawing asks. For moves, each further drawing gets a copy.
+    const auto is_copy = [&](int drawing) { return !moves.empty() && drawings[drawing].is_repeated; };
+    const auto changes_of = [&](int drawing) -> Changes & {
+        Changes &changes = streams[is_copy(drawing) ? QPDFObjGen(-drawing, 0) : drawings[drawing].form.getObjGen()];
+        changes.form = drawings[drawing].form;
+        return changes;
+    };
     const Edit removal;
     std::deque<Edit> edits;
     const Text *last = nullptr;
@@ -92,15 +137,18 @@ pdf::Operators pdf::without_text(pdf_contents &contents, int index, unsigned kin
             edits.push_back(stays ? Edit{" ", " "} : Edit{operator_of(own), operator_of(inverse(own))});
             last = &text;
         }
-        auto &[form, own] = streams[text.form.getObjGen()];
-        form = text.form;
-        own.emplace(text.index, is_removed ? &removal : &edits.back());
+        Changes &own = changes_of(text.drawing);
+        own.edits.emplace(text.index, is_removed ? &removal : &edits.back());
+        if (!is_removed && text.ended_count > 0) own.ended_counts.emplace(text.index, text.ended_count);
+        for (int drawing = text.drawing; is_copy(drawing); drawing = drawings[drawing].parent) {
+            changes_of(drawings[drawing].parent).copies.emplace(drawings[drawing].index, QPDFObjGen(-drawing, 0));
+        }
     }
     Operators changed;
-    for (auto &[id, stream] : streams) {
-        auto &[form, own] = stream;
+    for (auto &[id, own] : streams) {
+        Object &form = own.form;
         Collector collector(changed[id], SIZE_MAX);
-        TextEditor editor(own);
+        TextEditor editor(own, (kinds & PDF_TEXT_GRAPHICS) != 0);
         if (form.isStream()) {
             form.filterAsContents(&editor, &collector);
         } else {

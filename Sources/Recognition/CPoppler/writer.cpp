@@ -16,6 +16,13 @@ namespace {
 constexpr int catalogue = 1, page_tree = 2;
 constexpr int field_depth_limit = 32;
 
+// In thousandths of a font's size. poppler takes the boxes of glyphs from what a font claims of these.
+constexpr int least_ascent = 550, usual_ascent = 850, greatest_ascent = 1100, usual_descent = 220, greatest_descent = 400;
+
+bool is_credible(const std::string &key, double value) {
+    return key == "/Ascent" ? value >= least_ascent && value <= greatest_ascent : key != "/Descent" || value <= greatest_descent;
+}
+
 std::string reference(int number) { return std::to_string(number) + " 0 R"; }
 
 std::string_view view(const uint8_t *bytes, size_t count) { return {reinterpret_cast<const char *>(bytes), count}; }
@@ -91,8 +98,12 @@ struct pdf_writer {
     void copy_excerpt(pdf_contents &contents, int index, unsigned removed_text, const std::vector<pdf_move> &moves) {
         use(contents);
         replaced = pdf::without_text(contents, index, removed_text, moves);
+        repairs_metrics = (removed_text & PDF_TEXT_GRAPHICS) != 0;
         omits_values = (removed_text & PDF_TEXT_OPTIONAL) != 0;
         if ((removed_text & PDF_TEXT_ICON) != 0) omitted = contents.findings.icons;
+        for (const pdf::Image &image : contents.findings.images) {
+            if ((removed_text & PDF_TEXT_GRAPHICS) != 0) omitted.insert(image.object.getObjGen());
+        }
         Object page = contents.pages.at(static_cast<size_t>(index)), root = contents.document.getRoot();
         Object resources = QPDFPageObjectHelper(page).getAttribute("/Resources", false);
         if (resources.isDictionary() && resources.getKey("/XObject").isDictionary()) {
@@ -101,7 +112,13 @@ struct pdf_writer {
             }
         }
         if (page.getKey("/Thumb").isStream()) omitted.insert(page.getKey("/Thumb").getObjGen());
-        write_page(page);
+        std::string copies;
+        for (const auto &[id, operators] : replaced) {
+            if (id.getObj() >= 0) break;
+            copies += " " + pdf::name_of_copy(id) + " " + reference(++last_number);
+            write_form(QPDFObjGen(last_number, 0), contents.findings.drawings[-id.getObj()].form, operators);
+        }
+        write_page(page, copies);
         // Colours, and the fields that a viewer draws itself, depend on these.
         if (root.hasKey("/OutputIntents")) catalogue_keys += " /OutputIntents " + text_of(root.getKey("/OutputIntents"));
         if (root.hasKey("/AcroForm") && page.hasKey("/Annots")) catalogue_keys += " /AcroForm " + text_of(root.getKey("/AcroForm"));
@@ -193,7 +210,14 @@ struct pdf_writer {
         return last_number;
     }
 
-    void write_page(Object page) {
+    void write_form(QPDFObjGen id, Object form, const std::string &operators) {
+        Object dictionary = form.getDict().shallowCopy();
+        for (const char *key : {"/Filter", "/DecodeParms"}) dictionary.removeKey(key);
+        output.write_stream(id, keys_of(dictionary, true), operators);
+    }
+
+    // `forms` are further entries for its resources, in which poppler also looks for what a form draws.
+    void write_page(Object page, const std::string &forms = "") {
         const int number = numbers[page.getObjGen()] = ++last_number;
         Object own = page.shallowCopy();
         for (const char *key : {"/Resources", "/MediaBox", "/CropBox", "/Rotate"}) {
@@ -201,6 +225,13 @@ struct pdf_writer {
         }
         for (const char *key : {"/Parent", "/StructParents", "/B"}) own.removeKey(key);
         std::string keys = " /Parent " + reference(page_tree);
+        if (!forms.empty()) {
+            Object resources = own.getKey("/Resources").isDictionary() ? own.getKey("/Resources").shallowCopy() : Object::newDictionary();
+            const std::string others = resources.getKey("/XObject").isDictionary() ? keys_of(resources.getKey("/XObject"), false) : "";
+            resources.removeKey("/XObject");
+            own.removeKey("/Resources");
+            keys += " /Resources <<" + keys_of(resources, false) + " /XObject <<" + others + forms + " >> >>";
+        }
         if (replaced.count(QPDFObjGen()) != 0) {
             own.removeKey("/Contents");
             output.write_stream(QPDFObjGen(++last_number, 0), "", replaced[QPDFObjGen()]);
@@ -216,9 +247,7 @@ struct pdf_writer {
             Object object = waiting.front();
             const QPDFObjGen id(numbers[object.getObjGen()], 0);
             if (replaced.count(object.getObjGen()) != 0) {
-                Object dictionary = object.getDict().shallowCopy();
-                for (const char *key : {"/Filter", "/DecodeParms"}) dictionary.removeKey(key);
-                output.write_stream(id, keys_of(dictionary, true), replaced[object.getObjGen()]);
+                write_form(id, object, replaced[object.getObjGen()]);
             } else if (object.isStream()) {
                 const auto bytes = object.getRawStreamData();
                 output.write_stream(id, keys_of(object.getDict(), true), view(bytes->getBuffer(), bytes->getSize()));
@@ -231,6 +260,9 @@ struct pdf_writer {
     std::string keys_of(Object dictionary, bool is_of_stream) {
         std::string text;
         for (auto [key, value] : dictionary.ditems()) {
+            if (repairs_metrics && value.isNumber() && !is_credible(key, std::abs(value.getNumericValue()))) {
+                value = Object::newInteger(key == "/Ascent" ? usual_ascent : -usual_descent);
+            }
             const bool is_value = omits_values
                                   && (((key == "/V" || key == "/DV" || key == "/Opt") && !value.isName())
                                       || ((key == "/Contents" || key == "/RC" || key == "/CA") && value.isString()));
@@ -290,6 +322,7 @@ struct pdf_writer {
     std::set<QPDFObjGen> omitted;
     // The texts of form fields and comments.
     bool omits_values = false;
+    bool repairs_metrics = false;
 };
 
 pdf_writer *pdf_writer_create(pdf_sink sink, bool is_archival) {

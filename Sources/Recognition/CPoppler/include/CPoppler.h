@@ -105,6 +105,8 @@ enum {
     PDF_TEXT_HIDDEN = 8,
     /// The icon of a comment or an attachment, which hides the page only until it is moved.
     PDF_TEXT_ICON = 16,
+    /// No text, but images and paths, which an excerpt for `pdf_page_words` does without.
+    PDF_TEXT_GRAPHICS = 32,
 };
 
 /// Text operators in a row that have one font, angle, colour and clip, with nothing painted between them.
@@ -115,6 +117,7 @@ typedef struct pdf_run {
     int font;
     /// Of the baseline on the page as it is shown, clockwise.
     double degrees;
+    bool is_mirrored;
 } pdf_run;
 
 /// The runs of a page, from 0, which live until another page is looked at. Returns their number.
@@ -138,6 +141,10 @@ typedef struct pdf_look {
     double missing_share;
     /// Whether there is anything to see that is no image.
     bool has_other;
+    /// Whether there may be anything to see that is no text.
+    bool has_graphics;
+    /// Around the images of at least `dpi`.
+    pdf_box finest_images;
     /// A sum of PDF_TEXT_*.
     unsigned text_kinds;
     /// Whether the page is one image and nothing else to see, whose pixels can be taken as they are once it was turned
