@@ -59,6 +59,22 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         #expect(texts(TypesetWord.assembled(pieces)) == ["7", "1841"])
     }
 
+    @Test func `a raised letter before a word is apart, but one that is tucked into it is not`() throws {
+        let note = [try typeset("e", x: -12, y: -4, size: 24, spaceAfter: false), try typeset("Estimated")]
+        let logo = [try typeset("L", spaceAfter: false), try typeset("A", x: 8, size: 28)]
+        #expect(texts(TypesetWord.assembled(note) + TypesetWord.assembled(logo)) == ["e", "Estimated", "LA"])
+    }
+
+    @Test func `a word below its equal is no shadow`() throws {
+        #expect(TypesetWord.assembled([try typeset("ditto"), try typeset("ditto", y: 22)]).count == 2)
+    }
+
+    @Test func `a raised combining mark joins the letter on which it stands`() throws {
+        let mark = TypesetWord.Glyph(scalar: "\u{301}", box: PageBox(left: 30, top: -5, right: 30, bottom: 35))
+        let pieces = [try typeset("Lea", spaceAfter: false), try #require(TypesetWord([mark], size: 40))]
+        #expect(texts(TypesetWord.assembled(pieces)) == ["Le\u{301}a"])
+    }
+
     @Test func `a word loses the glyphs that are not seen, and the signs of covered letters`() throws {
         var (clipped, covered) = (try typeset("141,157"), try typeset("Fenwick,"))
         clipped.noteInk { _, box in box.left < 60 }
@@ -127,6 +143,10 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         #expect(try trusts(of: ["Москва", "столица", "России"], confidence: 30) == [.sound, .sound, .sound])
     }
 
+    @Test func `a font of symbols is no alphabet in the wrong code page`() throws {
+        #expect(try trusts(of: "←↑→↓∀∂∃∅∇∈、。「」".map(String.init)).allSatisfy { $0 == .sound })
+    }
+
     @Test func `a ligature that claims too few letters differs`() {
         let matches = GlyphAlignment.matches(of: Array("fnal".unicodeScalars), in: Array("final".unicodeScalars))
         #expect(matches == [.different, .different, .equal, .equal])
@@ -173,6 +193,12 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
             ("O", 0, 95), ("|", 100, 95), ("PY", 200, 60), ("signed", 400, 95), ("Kjar", 540, 30), ("today", 640, 95),
         ]
         #expect(overlaid([], on: read) == ["signed Kjar today"])
+    }
+
+    @Test(arguments: [(55, "Kjar olde"), (25, "")] as [(Float, String)])
+    func `a scan keeps uncertain readings, unless it is illegible`(confidence: Float, kept: String) {
+        let read = [("Kjar", 0.0, confidence), ("olde", 100, confidence)]
+        #expect(overlaid([], on: read, rest: WordOverlay.Rest(imageShare: 1)) == [kept])
     }
 
     @Test(arguments: [(90, "read"), (20, "text")] as [(Float, String)])

@@ -25,6 +25,7 @@ final class PDFDocument {
         var inches: (width: Double, height: Double)
 
         /// The whole page.
+        var sheet: PageBox { PageBox(left: 0, top: 0, right: Double(width), bottom: Double(height)) }
         var region: pdf_region {
             pdf_region(dpi: unitResolution, left: 0, top: 0, width: Int32(width), height: Int32(height))
         }

@@ -32,9 +32,6 @@ private struct ReadText {
 }
 
 extension Recogniser {
-    /// Tesseract's page segmentation mode for as much text as possible, in no order.
-    private static let sparseTextMode: Int = 11
-
     /// Reads a page of a file.
     ///
     /// - Parameter used: told each engine before it reads.
@@ -78,6 +75,21 @@ extension Recogniser {
         } else {
             read = try recognise(&page, job, existing: existing, keepsPicture: keepsPicture, used: used)
         }
+        if job.profile.existingText == .replace, let document = decoder.document,
+            let (remark, keepsLayer) = objection(toReplacingLayerOf: number, in: document, by: read.result, job)
+        {
+            if keepsLayer {
+                var keeping: PageJob = given
+                keeping.profile.existingText = .keep
+                var kept: ReadPage = try self.read(file, keeping, keepsPicture: keepsPicture, used: used)
+                kept.result.notes.add(remark: "page \(job.number): \(remark)")
+                return kept
+            }
+            read.result.notes.add(remark: "page \(job.number): \(remark)")
+        }
+        if extracts, let existing, let document = decoder.document {
+            try existing.omitCoveredWords(fromLayerOf: read.reading, ofPage: number, in: document, page, job)
+        }
         read.result.rotationDegrees = (read.result.rotationDegrees + 360 - 90 * ownTurns) % 360
         let remarks: [String] = (extracts ? existing?.remarks ?? [] : []).map { "page \(job.number): \($0)" }
         for remark in remarks + (number == 1 ? decoder.document?.unreadParts ?? [] : []) {
@@ -110,7 +122,8 @@ extension Recogniser {
             let extracts: Bool = job.profile.existingText != .ignore
             let (words, rest) = existing.placed(on: page, isUncovered: extracts)
             let overlay = WordOverlay(words, on: try reading.lines(), rest: rest)
-            try reading.replace(overlay.lines, of: page, job, judgesInk: reading.page.has_ink, isLayerOnly: !extracts)
+            let judgesInk: Bool = reading.page.has_ink || existing.isScan && overlay.omittedCount > 0
+            try reading.replace(overlay.lines, of: page, job, judgesInk: judgesInk, isLayerOnly: !extracts)
             if extracts, let survey {
                 try reading.arrange(by: survey, of: page, number: job.number, profile: job.profile)
             }
@@ -156,26 +169,15 @@ extension Recogniser {
         let survey: PageSurvey? =
             job.profile.quality == .plain ? nil : try PageSurvey(page, seeksColumns: engine.seeksColumns(job.profile))
         if survey?.proposesTables == true { return nil }
+        let pictures: [PositionedLine] = try existing.readPictures(with: engine, job)
+        // That reading drops punctuation.
+        if AddedWords.isPictureOfText(pictures.flatMap(\.words)) { return nil }
         let (words, rest) = existing.placed(on: page, isUncovered: true)
         let isAutomatic: Bool = engine.mode(of: job.profile) == Profile.standard.pageSegmentationMode
         let prose: [WordOverlay.Word]? =
-            isAutomatic && !existing.hasPictures && !existing.hasKeptWords ? ProseLayout.ordered(words) : nil
+            isAutomatic && AddedWords.plausible(among: pictures.map(\.words)).joined().isEmpty && !existing.hasKeptWords
+            ? ProseLayout.ordered(words) : nil
         let reading: PageReading = try engine.analyse(page, job, findsLines: prose == nil)
-        var pictures: [PositionedLine] = []
-        if existing.hasPictures {
-            guard let image = existing.pictures() else {
-                throw Failure(.outOfMemory, "no memory for a copy of the page")
-            }
-            var profile: Profile = job.profile
-            // Layout analysis would pass over scattered labels.
-            if isAutomatic { profile.pageSegmentationMode = Self.sparseTextMode }
-            pictures = try engine.read(
-                image, of: page, number: job.number, profile: profile,
-                remaining: ProcessorClock.now.duration(to: job.deadline), pass: ocr_look()
-            ).lines()
-            // That mode drops punctuation.
-            if AddedWords.isPictureOfText(pictures.flatMap(\.words)) { return nil }
-        }
         let overlay = WordOverlay(prose ?? words, on: try reading.lines(), rest: rest, pictures: pictures)
         try reading.replace(overlay.lines, of: page, job, judgesInk: existing.hasKeptWords, isLayerOnly: false)
         guard !reading.page.has_ink else { return nil }

@@ -18,6 +18,33 @@ enum AddedWords {
         static let pictureCount: Int = 100
         /// In heights of a word.
         static let phraseGap: Double = 1.5
+        /// To the next letter, in sizes of a mark.
+        static let letterGap: Double = 1
+        /// Letters that touch are so many times as long as high.
+        static let joinedAspect: Double = 1.5
+        /// In inches. A larger mark may be a photograph or a scan, whose letters are no marks of their own.
+        static let pictureSide: Double = 0.5
+        /// The mean confidence below which the readings of a whole scan, or of pictures on most of a page, are noise.
+        static let legible: (scan: Float, pictures: Float) = (40, 60)
+    }
+
+    /// Around the marks that may be words; nil where all stand alone, as bullets and icons do.
+    static func area(ofText marks: [PageBox], resolution: Double) -> PageBox? {
+        marks.reduce(nil) { (area: PageBox?, mark: PageBox) in
+            if area?.union(mark) == area, area != nil { return area }
+            let side: Double = max(mark.width, mark.height)
+            let near: PageBox = mark.grown(Rules.letterGap * side, Rules.letterGap * side)
+            let mayBeWord: Bool =
+                mark.width >= Rules.joinedAspect * mark.height || side >= Rules.pictureSide * resolution
+                || marks.contains { $0 != mark && $0.intersection(near).area > 0 }
+            return mayBeWord ? (area ?? mark).union(mark) : area
+        }
+    }
+
+    /// Whether the models can read a scan at all, or the pictures that cover most of a page.
+    static func isLegible(_ words: [PositionedWord], isWholePage: Bool) -> Bool {
+        words.reduce(0) { $0 + $1.confidence } >= Float(words.count)
+            * (isWholePage ? Rules.legible.scan : Rules.legible.pictures)
     }
 
     /// How many readings that might be words are not among the plausible ones.
@@ -38,7 +65,9 @@ enum AddedWords {
                 guard isAllText || isText(phrase, from: Rules.phraseCount, share: 0.5) else { return [] }
                 let isProse: Bool = isText(phrase, from: Rules.proseCount, share: 0.5)
                 let likely: [Bool] = phrase.map {
-                    $0.confidence >= (letters(of: $0).count > 1 ? Rules.likely : Rules.certain) || isProse && isWord($0)
+                    // An empty box is read as this letter with any confidence.
+                    $0.confidence >= (letters(of: $0).count > 1 ? Rules.likely : Rules.certain)
+                        && (isProse || $0.text != "O") || isProse && isWord($0)
                 }
                 guard let first = likely.firstIndex(of: true), let last = likely.lastIndex(of: true) else { return [] }
                 return (first...last).filter {

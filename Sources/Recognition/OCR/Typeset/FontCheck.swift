@@ -78,6 +78,8 @@ struct FontCheck {
         static let proof: Int = 2
         /// Distinct glyphs from which a font is no set of symbols.
         static let alphabetCount: Int = 12
+        /// Arrows, operators and East Asian punctuation begin here. A sound font may have nothing else.
+        static let firstSymbol: Unicode.Scalar = "\u{2190}"
         /// Characters from which a sample says something of its whole font.
         static let wordLength: Int = 3
     }
@@ -107,7 +109,8 @@ struct FontCheck {
                     let kind: GlyphKind = self.sorter.facts(glyph.scalar).kind
                     numbers[entry] = glyphs.count
                     glyphs.append(Evidence(entry: entry, kind: kind))
-                    if kind != .blank { fonts[font, default: Font()].kinds[kind, default: 0] += 1 }
+                    let isSymbol: Bool = kind == .weak && glyph.scalar >= Rules.firstSymbol
+                    if kind != .blank { fonts[font, default: Font()].kinds[isSymbol ? .sign : kind, default: 0] += 1 }
                     return glyphs.count - 1
                 }
                 // Beside others of its font, a glyph without a character is no bullet.
@@ -141,10 +144,11 @@ struct FontCheck {
 
     private func font(of sample: Int) -> Int { glyphs[samples[sample].glyphs[0]].entry.font }
 
-    /// Single glyphs are misread with confidence, and so are words that lie on others or stand in a column.
+    /// Single glyphs are misread with confidence, and so are words that lie on others, or are vertical, curved or mirrored.
     private func isLegible(_ sample: Int) -> Bool {
         let word: TypesetWord = words[samples[sample].place.word]
-        return samples[sample].glyphs.count > 1 && !word.isOverlapped && !word.isVertical
+        return samples[sample].glyphs.count > 1 && !word.isOverlapped && !word.isVertical && !word.isCurved
+            && word.slant?.isMirrored != true
     }
 
     /// Few samples that have every letter and digit which is still in question, the rarest first.

@@ -17,6 +17,7 @@ struct TextKinds: OptionSet {
     static let optional = TextKinds(rawValue: UInt32(PDF_TEXT_OPTIONAL))
     static let hidden = TextKinds(rawValue: UInt32(PDF_TEXT_HIDDEN))
     static let icon = TextKinds(rawValue: UInt32(PDF_TEXT_ICON))
+    static let graphics = TextKinds(rawValue: UInt32(PDF_TEXT_GRAPHICS))
     static let painted: TextKinds = [.inFront, .behind, .optional]
 }
 
@@ -55,41 +56,60 @@ extension PDFDocument {
         throws(Failure) -> [TypesetWord]
     {
         let runs: [pdf_run] = runs(ofPage: number)
-        let slants: [Double?] = runs.map { run in
-            let degrees: Double = run.degrees - 90 * (run.degrees / 90).rounded()
-            return kinds.rawValue & run.kind == 0 ? nil : abs(degrees) > Self.levelDegrees ? degrees : 0
-        }
         let scale: Double = rendering.unitResolution / 72
         let (width, height) = (Double(rendering.width), Double(rendering.height))
-        var words: [TypesetWord] = []
-        if kinds.contains(.optional) || slants.contains(0) {
-            let moves: [PageMap] = slants.map { $0 == 0 ? .identity : Self.offSheet }
-            // The values of form fields may have no operator, and so no run.
-            words = try pieces(ofPage: number, runs, moves, limits: limits)
-                .filter { kinds.contains(.optional) || $0.glyphs[0].run != nil }
-                .compactMap { Self.word($0, .scale(scale, scale), slant: nil) }
+        let slants: [TypesetWord.Slant?] = runs.map { run in
+            kinds.rawValue & run.kind == 0 ? nil : Self.slant(of: run, around: .shift(width / 2, height / 2))
         }
-        guard slants.contains(where: { $0 ?? 0 != 0 }) else { return words }
+        let areLevel: [Bool] = zip(runs, slants).map { kinds.rawValue & $0.kind != 0 && $1 == nil }
+        let hasSlants: Bool = slants.contains { $0 != nil }
+        var words: [TypesetWord] = []
+        if kinds.contains(.optional) || areLevel.contains(true) {
+            let moves: [PageMap] = areLevel.map { $0 ? .identity : Self.offSheet }
+            let own: [Piece] = try self.pieces(ofPage: number, moves, limits: limits)
+            words = own.compactMap { Self.word($0, .scale(scale, scale), slant: nil) }
+            let fontCount: Int = Set(zip(runs, areLevel).filter(\.1).map(\.0.font)).count
+            // Runs matter only to tell apart overlapping words, fonts of one name, and the values of form fields.
+            if hasSlants || textKinds(ofPage: number).contains(.optional)
+                || kinds != .hidden
+                    && (Set(own.lazy.flatMap(\.glyphs).map(\.font)).count != fontCount
+                        || !TypesetWord.overlaps(in: words, by: Self.leastOverlap).isEmpty)
+            {
+                // Those values may have no operator, and so no run.
+                words = try withRuns(own, ofPage: number, moves, limits: limits)
+                    .filter { kinds.contains(.optional) || $0.glyphs[0].run != nil }
+                    .compactMap { Self.word($0, .scale(scale, scale), slant: nil) }
+            }
+        }
+        guard hasSlants else { return words }
         // Shrunk, so that no corner leaves the sheet when it is turned around the middle.
         let share: Double = min(width, height) / (width * width + height * height).squareRoot()
         let shrink: PageMap = PageMap.scale(share / scale, share / scale).then(
             .shift(width / scale / 2, height / scale / 2))
-        func toPage(_ degrees: Double) -> PageMap {
-            PageMap.rotation(degrees: degrees).then(.shift(width / 2, height / 2))
+        let moves: [PageMap] = slants.map { slant in
+            slant.map { PageMap.scale(scale, scale).then($0.toPage.inverse).then(shrink) } ?? Self.offSheet
         }
-        let moves: [PageMap] = slants.map { degrees in
-            guard let degrees, degrees != 0 else { return Self.offSheet }
-            return PageMap.scale(scale, scale).then(toPage(degrees).inverse).then(shrink)
-        }
-        let levelled: [(run: Int, word: TypesetWord)] = try pieces(ofPage: number, runs, moves, limits: limits)
+        let own: [Piece] = try self.pieces(ofPage: number, moves, limits: limits)
+        let levelled: [(run: Int, word: TypesetWord)] = try withRuns(own, ofPage: number, moves, limits: limits)
             .compactMap { piece in
-                guard let run = piece.glyphs[0].run, let degrees = slants[run] else { return nil }
-                let slant = TypesetWord.Slant(degrees: degrees, toPage: toPage(degrees))
+                guard let run = piece.glyphs.lazy.compactMap(\.run).first, let slant = slants[run] else { return nil }
                 return Self.word(piece, shrink.inverse, slant: slant).map { (run, $0) }
             }
         // Lines of different angles may have come to lie among each other.
-        let firstRuns = Dictionary(levelled.map { (slants[$0.run], $0.run) }, uniquingKeysWith: min)
-        return words + levelled.sorted { firstRuns[slants[$0.run]] ?? 0 < firstRuns[slants[$1.run]] ?? 0 }.map(\.word)
+        let firstRuns = Dictionary(levelled.map { ($0.word.slant?.degrees, $0.run) }, uniquingKeysWith: min)
+        return words
+            + levelled.map(\.word).sorted { firstRuns[$0.slant?.degrees] ?? 0 < firstRuns[$1.slant?.degrees] ?? 0 }
+    }
+
+    /// Nil for a run that poppler reads as it stands.
+    private static func slant(of run: pdf_run, around middle: PageMap) -> TypesetWord.Slant? {
+        let turns: Double = (run.degrees / 90).rounded()
+        let degrees: Double = run.degrees - 90 * turns
+        guard abs(degrees) > levelDegrees || run.is_mirrored else { return nil }
+        let mirror: PageMap = !run.is_mirrored ? .identity : turns != 0 ? .scale(-1, 1) : .scale(1, -1)
+        return TypesetWord.Slant(
+            degrees: degrees, isMirrored: run.is_mirrored, toPage: mirror.then(.rotation(degrees: degrees)).then(middle)
+        )
     }
 
     private static func word(_ piece: Piece, _ toPixels: PageMap, slant: TypesetWord.Slant?) -> TypesetWord? {
@@ -101,19 +121,17 @@ extension PDFDocument {
     }
 
     /// The pieces of a page whose runs are moved, with the run and the font of each glyph.
-    private func pieces(ofPage number: Int, _ runs: [pdf_run], _ moves: [PageMap], limits: RecognitionLimits)
+    private func withRuns(_ pieces: [Piece], ofPage number: Int, _ moves: [PageMap], limits: RecognitionLimits)
         throws(Failure) -> [Piece]
     {
-        var own: [Piece] =
-            moves.allSatisfy { $0.a == 1 && $0.x == 0 }
-            ? pieces(ofPage: number)
-            : try withExcerpt(ofPage: number, moving: moves, limits: limits) { $0.pieces(ofPage: 1) }
+        var own: [Piece] = pieces
+        let runs: [pdf_run] = runs(ofPage: number)
         let marks: [PageMap] = moves.enumerated().map { run, move in
             let factor: Double = 1 + Double(run + 1) * Self.markStep
             return move.then(.scale(factor, factor))
         }
         // These cannot stand for the words, because poppler ends a word wherever the size changes.
-        let marked: [Piece] = try withExcerpt(ofPage: number, moving: marks, limits: limits) { $0.pieces(ofPage: 1) }
+        let marked: [Piece] = try self.pieces(ofPage: number, marks, limits: limits)
         var locations: [UInt32: [(piece: Int, glyph: Int, middle: (x: Double, y: Double))]] = [:]
         for (index, piece) in own.enumerated() {
             for (position, glyph) in piece.glyphs.enumerated() {
@@ -145,6 +163,13 @@ extension PDFDocument {
             }
         }
         return own
+    }
+
+    /// Never of the page itself: only its excerpt has credible font metrics, and an /ActualText that poppler can place.
+    private func pieces(ofPage number: Int, _ moves: [PageMap], limits: RecognitionLimits) throws(Failure) -> [Piece] {
+        try withExcerpt(ofPage: number, without: [.icon, .graphics], moving: moves, limits: limits) {
+            $0.pieces(ofPage: 1)
+        }
     }
 
     /// Until its run is known, the font of a glyph is a negative number for its name.

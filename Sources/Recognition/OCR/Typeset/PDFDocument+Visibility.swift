@@ -1,6 +1,8 @@
 // Which glyphs of a page's text are seen: those without which its rendering would differ.
 
 import CPoppler
+import CTesseract
+import Glibc
 import ClusterModel
 import PageLayout
 
@@ -20,7 +22,7 @@ extension PDFDocument {
     /// Renderings that tell overlapping runs apart. Further runs share the last.
     private static let layerLimit: Int = 8
     /// Of a font's size, by which a word must overlap another to lend it ink.
-    private static let leastOverlap: Double = 0.06
+    static let leastOverlap: Double = 0.06
     /// Of the resolution, for renderings in colour.
     private static let colourScale: Double = 0.5
 
@@ -33,11 +35,10 @@ extension PDFDocument {
     ) throws(Failure) -> PaintedText? {
         var pieces: [TypesetWord] = try pieces(.painted, ofPage: number, rendering, limits: limits)
         guard !pieces.isEmpty else { return nil }
-        let bare: OpaquePointer = try withExcerpt(ofPage: number, without: [.painted, .icon], limits: limits) {
-            copy throws(Failure) in
-            try copy.grey(rendering.region, ofPage: 1, resolution: rendering.resolution)
-        }
-        let ink = try TextInk(page, withoutText: DecodedPage(image: bare, orientation: .upright))
+        let ink = try TextInk(
+            page,
+            withoutText: withoutText(rendering.region, ofPage: number, resolution: rendering.resolution, limits: limits)
+        )
         for index in pieces.indices {
             pieces[index].noteInk { _, box in ink.contrast(in: box, upTo: Self.leastContrast) >= Self.leastContrast }
         }
@@ -53,6 +54,27 @@ extension PDFDocument {
             (Self.leastChange..<Self.leastContrast).contains(ink.contrast(in: $0.pageBox, upTo: Self.leastContrast))
         }
         return PaintedText(visible: visible, hidden: hidden, faintCount: faintCount, ink: ink)
+    }
+
+    /// Renders a part of a page without its text.
+    ///
+    /// - Throws: `undecodable`, `outOfMemory`.
+    func withoutText(_ region: pdf_region, ofPage number: Int, resolution: Double, limits: RecognitionLimits)
+        throws(Failure) -> DecodedPage
+    {
+        if !pageInfo(atPage: number).has_graphics,
+            let paper = ocr_image_grey(region.width, region.height, Int32(resolution.rounded()))
+        {
+            var rowByteCount: Int = 0
+            let rows: UnsafeMutablePointer<UInt8> = ocr_image_grey_rows(paper, &rowByteCount)
+            memset(rows, 0xFF, rowByteCount * Int(region.height))
+            return try DecodedPage(image: paper, orientation: .upright)
+        }
+        let image: OpaquePointer = try withExcerpt(ofPage: number, without: [.painted, .icon], limits: limits) {
+            copy throws(Failure) in
+            try copy.grey(region, ofPage: 1, resolution: resolution)
+        }
+        return try DecodedPage(image: image, orientation: .upright)
     }
 
     /// Measures the pieces again of which the grey rendering of all text says too little: a glyph without ink may only have
@@ -72,9 +94,9 @@ extension PDFDocument {
             for case let run? in own { rivals[run, default: []].formUnion(other.compactMap(\.self)) }
             for case let run? in other { rivals[run, default: []].formUnion(own.compactMap(\.self)) }
         }
-        let sheet = PageBox(left: 0, top: 0, right: Double(rendering.width), bottom: Double(rendering.height))
         let boxes: [PageBox] = suspects.map { pieces[$0].pageBox.grown(pieces[$0].size, pieces[$0].size) }
-        guard let first = boxes.first, case let area = boxes.reduce(first, { $0.union($1) }).intersection(sheet),
+        guard let first = boxes.first,
+            case let area = boxes.reduce(first, { $0.union($1) }).intersection(rendering.sheet),
             area.area > 0
         else { return }
         var layers: [Int: Int] = [:]
@@ -98,7 +120,7 @@ extension PDFDocument {
             let moves: [PageMap] = runs.map { layers[$0] == layer ? Self.offSheet : .identity }
             let others: [UInt32] = layer == nil ? bare : try rendered(without: .icon, moving: moves)
             // White text that is drawn over other text changes pixels too, but only toward the colour of the ground.
-            func hasInk(_ box: PageBox) -> Bool {
+            func hasInk(_ box: PageBox, from contrast: Int) -> Bool {
                 let own: PageBox = box.intersection(area)
                 guard own.area > 0 else { return false }
                 let (width, height) = (Int(region.width), Int(region.height))
@@ -108,22 +130,32 @@ extension PDFDocument {
                         let index: Int = row * width + column
                         return whole[index] != others[index]
                             && Self.distance(whole[index], bare[index]) - Self.distance(others[index], bare[index])
-                                >= Self.leastContrast
+                                >= contrast
                     }
                 }
             }
             for index in suspects {
                 let glyphs: [TypesetWord.Glyph] = pieces[index].glyphs
+                // The thin letters of a word that is just seen have less contrast than the others.
+                let box: PageBox = pieces[index].pageBox
+                let isFaint: Bool = hasInk(box, from: Self.leastContrast) && !hasInk(box, from: 2 * Self.leastContrast)
                 pieces[index].noteInk { position, core in
                     let glyph: TypesetWord.Glyph = glyphs[position]
                     guard glyph.run.flatMap({ layers[$0] }) == layer else { return glyph.isSeen }
-                    return layer == nil && glyph.isSeen || hasInk(core)
+                    return layer == nil && glyph.isSeen || hasInk(core, from: Self.leastContrast / (isFaint ? 2 : 1))
                 }
             }
         }
         // A glyph that is drawn twice changes no pixel either time, and poppler may report only the copy that is covered.
         let inLayers: [TypesetWord] = pieces
         for (index, others) in neighbours {
+            defer {
+                // A hidden word may have a glyph in common with the one above it by chance.
+                let seen: [TypesetWord.Glyph] = pieces[index].glyphs.filter { $0.isSeen && $0.scalar.isAlphanumeric }
+                if !seen.isEmpty, seen.allSatisfy({ glyph in others.contains { inLayers[$0].repeats(glyph) } }) {
+                    pieces[index] = inLayers[index]
+                }
+            }
             pieces[index].noteInk { position, core in
                 let glyph: TypesetWord.Glyph = inLayers[index].glyphs[position]
                 guard !glyph.isSeen, inGrey[index].glyphs[position].isSeen else { return glyph.isSeen }

@@ -1,6 +1,5 @@
 // Which of the text that a page of a PDF has already stands for what the page shows (docs/guides/pdfs.md#existing-text).
 
-import CImages
 import CPoppler
 import CTesseract
 import ClusterModel
@@ -16,7 +15,11 @@ struct ExistingText {
     var needsRecognition: Bool = false
     /// What was not checked, or left out by a threshold.
     var remarks: [String] = []
-    fileprivate var ink: TextInk?
+    /// What was read in pictures at their own resolution, with boxes in the pixels of `rendering`.
+    var smallPrint: [[PositionedWord]] = []
+    /// Around the marks that may be text, in those pixels; nil where there are none.
+    var pictureArea: PageBox?
+    fileprivate(set) var ink: TextInk?
 
     /// Words that are slanted by more cross the lines of the page.
     private static let steepDegrees: Double = 10
@@ -24,7 +27,7 @@ struct ExistingText {
     /// Whether images are most of the page.
     var isScan: Bool { rest.imageShare >= 0.5 }
     /// Whether pictures or drawings beside the text may have words.
-    var hasPictures: Bool { !hasKeptWords && rest.marks?.isEmpty != true }
+    var hasPictures: Bool { !hasKeptWords && pictureArea != nil }
     /// Whether recognition must be compared with it.
     var hasVisibleText: Bool { words.contains { $0.trust != .hidden } }
     var hasHiddenWords: Bool { words.contains { $0.trust == .hidden } }
@@ -57,11 +60,6 @@ struct ExistingText {
         for word in words where Self.isErased(word) { ink?.erase(word, from: page) }
     }
 
-    /// The rendering without text, turned by `uprightTurns`. The caller owns it.
-    func pictures() -> OpaquePointer? {
-        ink?.bare.shared().flatMap { ocr_image_turned($0, Int32(uprightTurns), false) }
-    }
-
     /// The words, and what else the page shows, on the page as it lies now.
     ///
     /// - Parameter isUncovered: whether `uncover` was called.
@@ -80,24 +78,41 @@ struct ExistingText {
             return (side.point(own.left, own.top).x >= 0 ? box.mapped(right) : own).intersection(sheet)
         }
         let placed: [WordOverlay.Word] = words.compactMap { word in
-            guard word.trust != .hidden, case let box = moved(word.pageBox), box.area > 0 else { return nil }
+            // A glyph that does not advance has a box without a width.
+            let own: PageBox = word.pageBox.area > 0 ? word.pageBox : word.pageBox.grown(1, 1)
+            guard word.trust != .hidden, case let box = moved(own), box.area > 0 else { return nil }
+            let runsLeftward: Bool = word.quarterTurns == 0 && word.levelToPage.a < 0
             let isSuspect: Bool = word.trust == .flawed || word.trust == .suspect
             return WordOverlay.Word(
                 placed: PositionedWord(
                     text: String(String.UnicodeScalarView(word.scalars)), box: box,
                     confidence: isSuspect ? WordOverlay.suspectWordConfidence : 100, isTypeset: true),
-                trust: word.trust, quarterTurns: (word.quarterTurns + turns) & 3, phrase: word.phrase,
+                trust: word.trust, quarterTurns: (word.quarterTurns + (runsLeftward ? 2 : 0) + turns) & 3,
+                phrase: word.phrase,
                 isErased: isUncovered && Self.isErased(word), isSteep: abs(word.slant?.degrees ?? 0) > Self.steepDegrees
             )
         }
         let rest = WordOverlay.Rest(
             marks: rest.marks?.map(moved), glyphs: rest.glyphs?.map(moved), imageShare: rest.imageShare)
-        return (placed, rest)
+        let read: [WordOverlay.Word] = smallPrint.enumerated().flatMap { line, words in
+            words.map {
+                WordOverlay.Word(
+                    placed: PositionedWord(
+                        text: $0.text, box: moved($0.box), confidence: $0.confidence, isRightToLeft: $0.isRightToLeft),
+                    trust: .sound, quarterTurns: turns & 3, phrase: .max - line)
+            }
+        }
+        return (placed + read, rest)
     }
 }
 
 extension Recogniser {
-    /// Nil where a page has no text that the profile takes, or its text cannot be told from the rest.
+    /// The confidence from which a reading replaces an OCR layer in another script.
+    private static let layerConfidence: Float = 80
+    /// Of the letters and digits of an OCR layer. A reading with fewer gets a remark.
+    private static let layerShare: Double = 0.95
+
+    /// Nil where a page has no text that the profile takes.
     ///
     /// - Parameters:
     ///   - page: as the document renders it.
@@ -121,7 +136,8 @@ extension Recogniser {
             if keeps { try keepLayer(in: &text, ofPage: number, in: document, job) }
         } catch {
             guard error.code == .undecodable else { throw error }
-            return nil
+            (text.words, text.needsRecognition) = ([], true)
+            text.remarks = ["its own text was recognised, because it cannot be extracted: \(error.detail)"]
         }
         return text
     }
@@ -148,15 +164,18 @@ extension Recogniser {
         let (judged, uncheckedCount) = check.verdicts()
         (text.words, text.ink) = (judged + painted.hidden, painted.ink)
         text.rest.glyphs = painted.ink.glyphs(outside: judged)
-        if !text.isScan { text.rest.marks = painted.ink.otherMarks() }
+        if !text.isScan {
+            text.rest.marks = painted.ink.otherMarks()
+            if job.profile.dpi == nil, job.profile.existingText != .ignore {
+                try text.readSmallPrint(ofPage: number, in: document, with: engine, job)
+            }
+            text.pictureArea =
+                text.rest.marks.map { AddedWords.area(ofText: $0, resolution: text.rendering.resolution) }
+                ?? text.rendering.sheet
+        }
         text.needsRecognition =
             text.isScan || text.rest.glyphs?.isEmpty != true
             || judged.contains { $0.trust == .refuted || $0.trust == .suspect }
-        if case let dpi = document.pageInfo(atPage: number).dpi, dpi >= 2 * text.rendering.resolution,
-            job.profile.dpi == nil, let wanted = Int(exactly: min(dpi, 2_400).rounded())
-        {
-            text.remarks.append("small print in a picture of \(wanted) dpi may be missing; --dpi \(wanted) reads it")
-        }
         if uncheckedCount > 0 {
             text.remarks.append(
                 "words extracted unchecked, because \(language) does not read their script: \(uncheckedCount)")
@@ -188,6 +207,30 @@ extension Recogniser {
         text.words = text.words.filter { $0.trust != .hidden } + layer
         // Whether the layer accounts for the scan shows when its words are laid on it.
         if !layer.isEmpty { text.needsRecognition = text.words.contains { $0.trust == .refuted } }
+    }
+
+    /// Compares the reading of a scan with the OCR layer that it is to replace.
+    ///
+    /// - Returns: nil where nothing suggests that the layer is better.
+    func objection(toReplacingLayerOf number: Int, in document: PDFDocument, by result: PageResult, _ job: PageJob)
+        -> (remark: String, keepsLayer: Bool)?
+    {
+        let pageInfo: pdf_look = document.pageInfo(atPage: number)
+        guard pageInfo.image_share >= 0.5, !result.isBlank, TextKinds(rawValue: pageInfo.text_kinds).contains(.hidden),
+            let rendering = try? document.rendering(ofPage: number, pageInfo, limits: job.limits),
+            let layer = try? document.pieces(.hidden, ofPage: number, rendering, limits: job.limits)
+        else { return nil }
+        let language: String = sampleLanguage(job, for: layer)
+        var sorter = GlyphSorter(languages: LanguageSpecification.names(in: language) ?? [])
+        // A layer with a wrong character map looks foreign too, but its scan is read well.
+        if result.reviewConfidence ?? 0 < Self.layerConfidence, sorter.areForeign(layer) {
+            return ("its OCR layer was kept unchecked, because \(language) does not read its script", true)
+        }
+        let count: Int = layer.lazy.flatMap(\.glyphs).count(where: \.scalar.isAlphanumeric)
+        guard Double(result.text.unicodeScalars.count(where: \.isAlphanumeric)) < Self.layerShare * Double(count) else {
+            return nil
+        }
+        return ("less text was recognised than its OCR layer has; --existing-text keep keeps the layer", false)
     }
 
     /// The models that check typeset text. Of the candidates of `auto`, the first that reads its script.

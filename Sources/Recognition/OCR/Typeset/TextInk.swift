@@ -9,7 +9,7 @@ import PageLayout
 final class TextInk {
     private let handle: OpaquePointer
     /// The rendering without text.
-    let bare: DecodedPage
+    private let bare: DecodedPage
 
     /// Shares of a word's height by which its ink may lie outside its box: along its line, and across.
     private static let overhang: (along: Double, across: Double) = (0.06, 0.25)
@@ -79,6 +79,28 @@ final class TextInk {
         var marks = [ocr_box](repeating: ocr_box(), count: Self.markLimit)
         let count: Int = find(&marks, Self.markLimit)
         return count < marks.count ? marks.prefix(count).map(PageBox.init) : nil
+    }
+
+    /// A part of the rendering without text.
+    ///
+    /// - Parameter area: within the page. It is rounded to the pixels that are copied.
+    /// - Throws: `outOfMemory`.
+    func withoutText(in area: inout PageBox) throws(Failure) -> DecodedPage {
+        var box = ocr_box(area)
+        // Leptonica stores four pixels in a machine word.
+        box.left &= ~3
+        area = PageBox(box)
+        guard let part = ocr_image_grey(box.right - box.left, box.bottom - box.top, Int32(bare.resolution)) else {
+            throw Self.noMemory
+        }
+        var (rowByteCount, partByteCount) = (0, 0)
+        let rows: UnsafeMutablePointer<UInt8> = ocr_image_grey_rows(bare.image, &rowByteCount)
+        let copy: UnsafeMutablePointer<UInt8> = ocr_image_grey_rows(part, &partByteCount)
+        for row in 0..<Int(area.height) {
+            (copy + row * partByteCount).update(
+                from: rows + (Int(box.top) + row) * rowByteCount + Int(box.left), count: partByteCount)
+        }
+        return try DecodedPage(image: part, orientation: .upright)
     }
 
     /// Takes a word off the rendering with text, and leaves what is under it.

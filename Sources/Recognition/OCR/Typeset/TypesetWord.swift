@@ -18,6 +18,7 @@ struct TypesetWord {
     struct Slant {
         /// Clockwise from the nearest quarter turn.
         let degrees: Double
+        let isMirrored: Bool
         let toPage: PageMap
     }
 
@@ -48,6 +49,7 @@ struct TypesetWord {
     let slant: Slant?
     /// Its characters stand upright, one below the other.
     private(set) var isVertical: Bool = false
+    private(set) var isCurved: Bool = false
     /// Equal for words that follow each other closely on a line.
     private(set) var phrase: Int = 0
     /// It overlaps another word, so that their ink cannot be told apart.
@@ -62,14 +64,19 @@ struct TypesetWord {
     /// Shares of a word's height.
     private enum Gap {
         static let glued: ClosedRange<Double> = -0.25...0.125
+        /// A letter of another size may be tucked so far under its neighbour.
+        static let tucked: Double = -0.65
         static let phrase: Double = 1
         static let raised: Double = 0.2
+        static let curved: Double = 0.2
         static let space: Double = 0.22
         static let overlap: Double = 0.3
         /// By which the gaps between spaced-out letters may differ.
         static let spacedOut: Double = 0.06
     }
 
+    /// Of the greatest angle between two letters on a curve.
+    private static let curveCosine: Double = 0.8
     /// Single letters in a row that make a spaced-out line.
     private static let spacedOutCount: Int = 4
     /// Letters of such a line that kerning may bring close enough for poppler to join them.
@@ -214,11 +221,13 @@ extension TypesetWord {
                     || $0.scalar.value < 0x20 && min($0.box.width, $0.box.height) < piece.size / 8
             }
         }
-        let (columns, others) = verticalWords(among: withoutShadows(parts))
+        let (columns, others) = verticalWords(among: withCurvesJoined(withMarksAttached(withoutShadows(parts))))
         var words: [TypesetWord] = []
         for var piece in others {
             let gap: Double? = words.last.flatMap { $0.gap(to: piece) }
-            if let gap, let last = words.last, Gap.glued.contains(gap), !last.hasSpaceAfter, !last.isApart(from: piece)
+            if let gap, let last = words.last, !last.hasSpaceAfter, !last.isApart(from: piece),
+                Gap.glued.contains(gap)
+                    || (Gap.tucked..<0).contains(gap) && last.glyphs.count == 1 && piece.size < last.size
             {
                 words[words.count - 1].append(piece)
                 continue
@@ -258,8 +267,57 @@ extension TypesetWord {
         let areNumbers: [Bool] = [last, next.glyphs[0]].map { $0.scalar.properties.numericType != nil }
         return areNumbers == [true, true] && abs(rise) > Gap.raised / 4
             || areNumbers[1] && rise > Gap.raised && next.size < size
-            || areNumbers[0] && -rise > Gap.raised && size < next.size && next.glyphs[0].scalar.isAlphanumeric
+            || (areNumbers[0] || glyphs.count == 1) && -rise > Gap.raised && size < next.size
+                && next.glyphs[0].scalar.isAlphanumeric
             || last.scalar == next.glyphs[0].scalar && other.right <= own.right + size / 20
+    }
+
+    /// Text on a curve has an angle and a run for each letter. Joins those that continue each other, at the first one's angle.
+    private static func withCurvesJoined(_ pieces: [TypesetWord]) -> [TypesetWord] {
+        let slanted: [(run: Int, index: Int)] = pieces.indices.compactMap { index in
+            pieces[index].slant == nil ? nil : pieces[index].glyphs[0].run.map { ($0, index) }
+        }.sorted(by: <)
+        var joined: [TypesetWord] = pieces
+        var firsts: [Int: Int] = [:]
+        for (last, next) in zip(slanted, slanted.dropFirst()) where next.run == last.run + 1 {
+            var piece: TypesetWord = pieces[next.index]
+            let (own, toOwn) = (
+                pieces[last.index].levelBox, piece.levelToPage.then(pieces[last.index].levelToPage.inverse)
+            )
+            let start = toOwn.point(piece.levelBox.left, piece.levelBox.middle.y)
+            let first: Int = firsts[last.index] ?? last.index
+            guard let from = piece.slant, let to = joined[first].slant,
+                from.degrees != pieces[last.index].slant?.degrees,
+                toOwn.a > curveCosine, abs(start.x - own.right) < Gap.curved * own.height,
+                abs(start.y - own.middle.y) < Gap.curved * own.height
+            else { continue }
+            let toFirst: PageMap = from.toPage.then(to.toPage.inverse)
+            for index in piece.glyphs.indices { piece.glyphs[index].box = piece.glyphs[index].box.mapped(toFirst) }
+            piece.box = piece.box.mapped(toFirst)
+            joined[first].append(piece)
+            (joined[first].isCurved, firsts[next.index]) = (true, first)
+        }
+        return joined.indices.filter { firsts[$0] == nil }.map { joined[$0] }
+    }
+
+    /// poppler makes a piece of a combining mark that is raised or lowered. It belongs behind the glyph on which it stands.
+    private static func withMarksAttached(_ pieces: [TypesetWord]) -> [TypesetWord] {
+        var pieces: [TypesetWord] = pieces
+        for (index, mark) in pieces.enumerated().reversed()
+        where mark.glyphs.allSatisfy({ $0.scalar.properties.generalCategory == .nonspacingMark }) {
+            let near: PageBox = mark.box.grown(mark.size / 8, mark.size / 8)
+            let bases = pieces.indices.dropFirst(max(index - 1, 0)).prefix(3).filter { $0 != index }.flatMap { piece in
+                pieces[piece].glyphs.enumerated().map {
+                    (piece: piece, glyph: $0, area: $1.box.intersection(near).area)
+                }
+            }
+            guard let base = bases.max(by: { $0.area < $1.area }), base.area > 0 else { continue }
+            let marks: [Glyph] = pieces[index].glyphs
+            pieces[base.piece].glyphs.insert(contentsOf: marks, at: base.glyph + 1)
+            pieces[base.piece].hasSpaceAfter = pieces[max(base.piece, index)].hasSpaceAfter
+            pieces.remove(at: index)
+        }
+        return pieces
     }
 
     /// Text that is drawn twice counts once: for a shadow, for bold type, or in parts under different clips.
@@ -270,7 +328,9 @@ extension TypesetWord {
             let isFirstKept: Bool = (pieces[pair.0].glyphs.count, pair.1) > (pieces[pair.1].glyphs.count, pair.0)
             let (kept, other) = isFirstKept ? pair : (pair.1, pair.0)
             let (own, copy) = (pieces[kept], pieces[other])
-            let isShadow: Bool = own.scalars == copy.scalars && own.box.intersection(copy.box).area > 0.4 * own.box.area
+            let isShadow: Bool =
+                own.scalars == copy.scalars && own.box.intersection(copy.box).area > 0.4 * own.box.area
+                && abs(own.levelBox.top - copy.levelBox.top) < own.size / 2
             guard own.slant?.degrees == copy.slant?.degrees, isShadow || copy.glyphs.allSatisfy(own.repeats) else {
                 continue
             }

@@ -68,7 +68,7 @@ struct WordOverlay {
     /// Whether nothing was recognised in the place of a refuted word.
     private(set) var hasLoss: Bool = false
     /// Readings with letters that were left out for their low confidence.
-    private var omittedCount: Int = 0
+    private(set) var omittedCount: Int = 0
     private var words: [Word]
 
     /// What was left out.
@@ -143,7 +143,9 @@ struct WordOverlay {
         let isScan: Bool =
             rest.imageShare >= Rules.scanShare || rest.imageShare >= 0.5 && addedCount >= Rules.scanLength
         let plausible: [[PositionedWord]] =
-            isScan && addedCount > typesetCount ? added : AddedWords.plausible(among: added)
+            isScan && addedCount > typesetCount
+                && AddedWords.isLegible(Array(added.joined()), isWholePage: rest.imageShare >= Rules.scanShare)
+            ? added : AddedWords.plausible(among: added)
         omittedCount = AddedWords.omittedCount(added, plausible)
         for index in lines.indices {
             let staying: [PageBox] = (replacing[index] + plausible[index]).map(\.box)
@@ -158,7 +160,7 @@ struct WordOverlay {
                 rest.mayBeText(read.box)
                     && !words.contains {
                         $0.box.intersection(read.box).area > read.box.area / 2
-                            && Self.letters($0.placed.text) == Self.letters(read.text)
+                            && (!$0.placed.isTypeset || Self.letters($0.placed.text) == Self.letters(read.text))
                     }
             }
         }

@@ -1,0 +1,117 @@
+// Recognises the pictures and drawings of a digital page, without its text.
+
+import CPageText
+import CPoppler
+import CTesseract
+import ClusterModel
+import PageLayout
+
+extension ExistingText {
+    /// Tesseract's page segmentation mode for as much text as possible, in no order.
+    private static let sparseTextMode: Int = 11
+    /// Pixels around the marks that are read.
+    private static let margin: Double = 40
+    /// Pixels of the rendering. Lower words are not read reliably at its resolution.
+    private static let smallHeight: Double = 20
+    /// A picture is read by itself at so many times the resolution of its page, and with no more pixels than the page has.
+    private static let enlargements: ClosedRange<Double> = 2...8
+
+    /// Reads `pictureArea`, and gives its lines on the page as `uprightTurns` turn it.
+    ///
+    /// - Throws: as `Engine.read`.
+    func readPictures(with engine: Engine, _ job: PageJob) throws(Failure) -> [PositionedLine] {
+        guard hasPictures, let pictureArea, let ink else { return [] }
+        var area: PageBox = pictureArea.grown(Self.margin, Self.margin).intersection(rendering.sheet)
+        var part: DecodedPage = try ink.withoutText(in: &area)
+        try part.turn(quarterTurns: uprightTurns)
+        let turn = Orientation(quarterTurns: uprightTurns, isMirrored: false)
+        area = area.mapped(.turn(turn, width: rendering.sheet.width, height: rendering.sheet.height))
+        var job: PageJob = job
+        // Layout analysis would pass over scattered labels.
+        if engine.mode(of: job.profile) == Profile.standard.pageSegmentationMode {
+            job.profile.pageSegmentationMode = Self.sparseTextMode
+        }
+        return try Self.read(part, to: .shift(area.left, area.top), with: engine, job)
+    }
+
+    /// Finds `smallPrint` in the pictures that are much finer than the rendering, and takes its marks out of `rest`.
+    ///
+    /// - Throws: `undecodable`, and as `Engine.read`.
+    mutating func readSmallPrint(ofPage number: Int, in document: PDFDocument, with engine: Engine, _ job: PageJob)
+        throws(Failure)
+    {
+        let pageInfo: pdf_look = document.pageInfo(atPage: number)
+        let (units, scale) = (pageInfo.finest_images, rendering.unitResolution / 72)
+        let area: PageBox = PageBox(left: units.left, top: units.top, right: units.right, bottom: units.bottom)
+            .mapped(.scale(scale, scale)).intersection(rendering.sheet)
+        let wanted: Double = min(pageInfo.dpi.rounded() / rendering.resolution, Self.enlargements.upperBound)
+        guard Self.enlargements.contains(wanted), area.area > 0 else { return }
+        let factor: Double = min(wanted, (rendering.sheet.area / area.area).squareRoot())
+        guard Self.enlargements.contains(factor), uprightTurns == 0,
+            factor * max(area.width, area.height) < Double(RecognitionLimits.engineSidePixels - 1)
+        else {
+            let dpi = Int((wanted * rendering.resolution).rounded())
+            return remarks.append("small print in a picture of \(dpi) dpi may be missing; --dpi \(dpi) reads it")
+        }
+        let box = ocr_box(area.mapped(.scale(factor, factor)))
+        let region = pdf_region(
+            dpi: factor * rendering.unitResolution, left: box.left, top: box.top, width: max(box.right - box.left, 1),
+            height: max(box.bottom - box.top, 1))
+        // At its true resolution, Tesseract would take the letters for noise.
+        let part: DecodedPage = try document.withoutText(
+            region, ofPage: number, resolution: rendering.resolution, limits: job.limits)
+        let toPage: PageMap = PageMap.scale(1 / factor, 1 / factor).then(.shift(area.left, area.top))
+        let typeset: [PageBox] = words.filter { $0.trust != .hidden }.map(\.pageBox)
+        let lines: [PositionedLine] = try Self.read(part, to: toPage, with: engine, job).filter { line in
+            line.box.height < Self.smallHeight && !typeset.contains { $0.intersection(line.box).area > 0 }
+        }
+        smallPrint = AddedWords.plausible(among: lines.map(\.words))
+        if case let count = AddedWords.omittedCount(lines.map(\.words), smallPrint), count > 0 {
+            remarks.append("words of small print left out for their low confidence: \(count)")
+        }
+        let read: [PageBox] = smallPrint.joined().map(\.box)
+        rest.marks?.removeAll { mark in read.reduce(0) { $0 + $1.intersection(mark).area } > mark.area / 3 }
+    }
+
+    /// Leaves a reading out of the text layer where the picture covers the same word, and the PDF has to keep that word.
+    ///
+    /// - Throws: `outOfMemory`.
+    func omitCoveredWords(
+        fromLayerOf reading: PageReading, ofPage number: Int, in document: PDFDocument, _ page: borrowing DecodedPage,
+        _ job: PageJob
+    ) throws(Failure) {
+        guard hasHiddenWords, hasVisibleText, job.profile.outputs.contains(where: { $0 == .pdf || $0 == .pdfLayer })
+        else { return }
+        var covered = ExistingText(
+            words: words.filter { $0.trust == .hidden }, rendering: rendering, rest: WordOverlay.Rest())
+        for index in covered.words.indices { covered.words[index].trust = .sound }
+        let locations = Dictionary(
+            grouping: covered.placed(on: page, isUncovered: false).words.map(\.placed), by: \.text)
+        var lines: [PositionedLine] = try reading.lines()
+        var hasRepeats: Bool = false
+        for line in lines.indices {
+            for (index, word) in lines[line].words.enumerated()
+            where !word.isTypeset
+                && locations[word.text, default: []].contains(where: { $0.box.intersection(word.box).area > 0 })
+            {
+                (lines[line].words[index].isTypeset, hasRepeats) = (true, true)
+            }
+        }
+        guard hasRepeats, document.removableText(ofPage: number, limits: job.limits).kinds.isDisjoint(with: .painted)
+        else { return }
+        try reading.replace(lines, of: page, job, judgesInk: false, isLayerOnly: true)
+    }
+
+    private static func read(_ part: borrowing DecodedPage, to toPage: PageMap, with engine: Engine, _ job: PageJob)
+        throws(Failure) -> [PositionedLine]
+    {
+        try engine.read(
+            part.shared(), of: part, number: job.number, profile: job.profile,
+            remaining: ProcessorClock.now.duration(to: job.deadline), pass: ocr_look()
+        ).lines().map { line in
+            var words: [PositionedWord] = line.words
+            for index in words.indices { words[index].box = words[index].box.mapped(toPage) }
+            return PositionedLine(words: words, box: line.box.mapped(toPage), quarterTurns: line.quarterTurns)
+        }
+    }
+}

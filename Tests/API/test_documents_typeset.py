@@ -1,0 +1,94 @@
+"""A PDF's own text survives the ways in which programs write it, and is never replaced by less in silence."""
+
+from __future__ import annotations
+
+import math
+
+from documents import DocumentTest, image, pdf, stream, tool, typeset
+
+# No model reads these from pixels.
+EXACT = "Kjrgrd IO01-l1O0"
+SHOWN = f"BT /F 12 Tf ({EXACT}) Tj ET"
+PICTURE = "/XObject<</I 5 0 R>>"
+
+
+def jpeg(data: bytes) -> bytes:
+    return stream("/Subtype/Image/Width 800/Height 200/ColorSpace/DeviceRGB/BitsPerComponent 8/Filter/DCTDecode", data)
+
+
+class TypesetTests(DocumentTest):
+    def test_words_are_exact_however_they_are_drawn(self) -> None:
+        flat = "/FontDescriptor<</FontName/Helvetica/Flags 32/Ascent 20/Descent -200>>"
+        font = f"<</Type/Font/Subtype/Type1/BaseFont/Helvetica{flat}>>".encode()
+        form = "/Subtype/Form/BBox[0 -9 200 72]"
+        step = f"{math.cos(0.1):f} {-math.sin(0.1):f} {math.sin(0.1):f} {math.cos(0.1):f} 6.7 0 cm "
+        curve = step.join(f"BT /F 12 Tf ({letter}) Tj ET " for letter in "dnubp 1841")
+        cases = {
+            "curve": (pdf(f"0.9 0.43 -0.43 0.9 12 30 cm {curve}"), "dnubp 1841"),
+            "faint": (pdf("1 1 0.945 rg 0 0 288 72 re f 1 g BT /F 8 Tf 12 40 Td (Millinium) Tj ET"), "Millinium"),
+            "upside-down-mirror": (pdf(f"1 0 0 -1 12 40 cm {SHOWN}"), EXACT),
+            "mirror": (pdf(f"1 0 0 1 200 40 cm -100 Tz {SHOWN}"), EXACT),
+            "flat-boxes": (
+                pdf(
+                    "1 0 0 1 12 40 cm /I Do",
+                    stream(f"{form}/Resources<</Font<</F 6 0 R>>>>", SHOWN.encode()),
+                    font,
+                    resources=PICTURE,
+                ),
+                EXACT,
+            ),
+            "actual-text-outlasts-its-font": (
+                pdf(
+                    "/Span<</ActualText(\\376\\377\\0\\7\\0K)>>BDC q 1 0 0 1 12 40 cm BT /F 12 Tf (K) Tj ET Q EMC "
+                    f"1 0 0 1 20 40 cm BT /G 12 Tf ({EXACT[1:]}) Tj ET",
+                    font.replace(flat.encode(), b""),
+                    resources="/Font<</F 5 0 R/G 5 0 R>>",
+                ),
+                EXACT,
+            ),
+            "slanted-form-twice": (
+                pdf(
+                    "1 0 0 1 12 12 cm /I Do 1 0 0 1 140 0 cm /I Do",
+                    stream(form, f"0.94 0.34 -0.34 0.94 0 0 cm {SHOWN}".encode()),
+                    resources=PICTURE,
+                ),
+                f"{EXACT} {EXACT}",
+            ),
+            "clipped-under-an-equal-digit": (
+                pdf("q 0 0 50 72 re W n BT /F 12 Tf 99 40 Td (154) Tj ET Q BT /F 12 Tf 100 40 Td (26409) Tj ET"),
+                "26409",
+            ),
+        }
+        for name, (content, _) in cases.items():
+            self.write(f"in/{name}.pdf", content)
+        for name, row in zip(sorted(cases), self.rows("in"), strict=True):
+            with self.subTest(name):
+                self.assertEqual(row["text"].split(), cases[name][1].split())
+
+    def test_small_print_is_read_at_the_resolution_of_its_picture(self) -> None:
+        drawing = f"q 48 0 0 12 12 10 cm /I Do Q 1 0 0 1 12 50 cm {SHOWN}"
+        source = self.write("in.pdf", pdf(drawing, jpeg(image("anchor", "-jpeg")), resources=PICTURE))
+        expected = f"{EXACT} The register lists the anchor today and nothing else of value"
+        self.assertEqual(self.ocr("run", source).stdout.split(), expected.split())
+
+    def test_a_word_under_its_own_picture_is_in_the_searchable_pdf_once(self) -> None:
+        drawing = f"q 1 0 0 1 12 150 cm {SHOWN} Q BT /F 17 Tf 137 44 Td (anchor) Tj ET 288 0 0 72 0 0 cm /I Do"
+        source = self.write("in.pdf", pdf(drawing, jpeg(image("anchor", "-jpeg")), resources=PICTURE, size="288 170"))
+        self.ocr("run", source, "-o", "out.pdf")
+        text = tool("pdftotext", "-raw", self.folder / "out.pdf", "-")
+        self.assertEqual((text.count(b"anchor"), text.count(b"register")), (1, 1))
+
+    def test_a_layer_in_another_script_is_kept_unless_its_scan_is_read_well(self) -> None:
+        greek = typeset("anchor").replace(b"Helvetica", b"Symbol   ")
+        lines = "(The register lists the anchor today) Tj 0 -22 Td (and nothing else of value at all today) Tj"
+        scans = {"a": tool("pdftoppm", "-r", "200", "-jpeg", "-", given=greek), "b": image("anchor", "-jpeg")}
+        for name, scan in scans.items():
+            content = pdf(
+                f"q 288 0 0 72 0 0 cm /I Do Q BT 3 Tr /F 14 Tf 12 44 Td {lines} ET", jpeg(scan), resources=PICTURE
+            )
+            self.write(f"in/{name}.pdf", content.replace(b"Helvetica", b"Symbol   "))
+        kept, replaced = self.rows("in")
+        self.assertIn("λιστσ", kept["text"])
+        self.assertIn("kept unchecked", kept["remark"])
+        self.assertIn("lists", replaced["text"])
+        self.assertIn("less text", replaced["remark"])
