@@ -3,7 +3,8 @@
 
 FOLDER has a checkout of each repository in REPOSITORIES, under its name. A verdict in public_pdf_verdicts.csv holds for
 one disagreement on one page, by its digest: `right` (ours is what the page shows), `wrong` (we change or lose a word),
-`noise` (we only add what is no word) or `undecidable`. The exit status is 1 if a disagreement has no verdict.
+`noise` (we only add what is no word) or `undecidable` (also where both are wrong).
+The exit status is 1 if a disagreement has no verdict.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ from __future__ import annotations
 import argparse
 import csv
 import hashlib
+import re
 import resource
 import sys
 import unicodedata
@@ -31,8 +33,11 @@ REPOSITORIES = {
     "py-pdf/pypdf": "f6853ccd3ff492309c84060186aabc88ed472ffd",
     "Unstructured-IO/unstructured": "3e5482bfcdc843b5218ad98d2845b4b71ab013b7",
     "jsvine/pdfplumber": "147f2c4c07dc1191fc1d05bb589b4f6af3aaf74a",
+    "smalot/pdfparser": "2cfa0d92bd557875c9f52a75fde0e8392302a354",
+    "pymupdf/PyMuPDF-Utilities": "4d266de74be4c4d6dfb9925007b0d1a3818bf78a",
 }
 VERDICTS = Path(__file__).with_name("public_pdf_verdicts.csv")
+WORD_BOX = re.compile(r'xMin="(.*?)" yMin="(.*?)" xMax="(.*?)" yMax="(.*?)">(.*?)</word>')
 LIMIT_SECONDS = 3_600
 SHOWN_WORDS = 25
 # Of a file with so many pages, the first page is taken too.
@@ -55,9 +60,9 @@ def words_of(text: str) -> Counter[str]:
     return Counter(plain.split())
 
 
-def text_of(file: Path) -> bytes:
+def text_of(file: Path, mode: str = "-layout") -> bytes:
     """With -layout, pdftotext leaves hyphenated words as they stand."""
-    return run([system_tool("pdftotext", "poppler-utils"), "-layout", "-cropbox", str(file), "-"], 60).out
+    return run([system_tool("pdftotext", "poppler-utils"), mode, "-cropbox", str(file), "-"], 60).out
 
 
 def pages_of(folder: Path, cache: Path) -> list[Page]:
@@ -123,15 +128,30 @@ def judge(page: Page, output: Path, verdicts: dict[tuple[str, str, str], str]) -
     return verdict
 
 
+def doubled_words(file: Path) -> Counter[str]:
+    """The words of a PDF whose middle lies in an equal word."""
+    boxes: dict[str, list[list[float]]] = {}
+    doubled: Counter[str] = Counter()
+    for *sides, word in WORD_BOX.findall(text_of(file, "-bbox").decode(errors="replace")):
+        box = list(map(float, sides))
+        x, y = (box[0] + box[2]) / 2, (box[1] + box[3]) / 2
+        doubled[word] += any(left < x < right and top < y < bottom for left, top, right, bottom in boxes.get(word, []))
+        boxes.setdefault(word, []).append(box)
+    return doubled
+
+
 def judge_searchable(page: Page, output: Path) -> list[str]:
-    """Whether the searchable PDF lacks a word of our text that its input had, or has one more often than both."""
+    """Whether the searchable PDF lacks a word of our text that its input had, or has one twice in a place."""
     written = output / f"{page.file.name}.pdf"
     if not written.exists():
         return []
     before = words_of(page.file.with_suffix(".txt").read_text(errors="replace"))
     ours = words_of(written.with_suffix(".txt").read_text())
-    after = words_of(text_of(written).decode(errors="replace"))
-    repeated = Counter({word: count for word, count in (after - (before | ours)).items() if word in before})
+    # With -layout alone, pdftotext splits a word on a skewed line, and joins words that overlap.
+    after = Counter[str]()
+    for mode in ("-layout", "-raw"):
+        after |= words_of(text_of(written, mode).decode(errors="replace"))
+    repeated = doubled_words(written) - doubled_words(page.file)
     faults = {"PDF loses words": (before & ours) - after, "PDF repeats words": repeated}
     for fault, words in faults.items():
         if words:
