@@ -111,7 +111,7 @@ package struct BackupClaim: Claim, Hashable {
     package var batchCount: Int
     /// Whether the file exists and has a batch; nil if it cannot be read.
     package var replacesBatches: Bool?
-    /// The batches in the file of which the cluster lacks jobs, although nobody has removed them.
+    /// The batches in the file of which the new backup lacks jobs or texts, although nobody has removed them.
     package var lostBatches: [String]
 
     package init(completeness: Completeness?, batchCount: Int, replacesBatches: Bool?, lostBatches: [String]) {
@@ -141,12 +141,12 @@ package struct BackupClaim: Claim, Hashable {
     }
 
     private var earlierBackup: Finding {
-        if batchCount > 0, let name = lostBatches.first {
-            return .refuted("the existing backup has jobs of batch \(name) that the cluster lacks", isFinal: true)
+        guard let replacesBatches else { return .unknown("the existing backup cannot be read") }
+        if let name = lostBatches.first {
+            return .refuted("the existing backup has jobs of batch \(name) that the new one lacks", isFinal: true)
         }
-        if batchCount > 0 || replacesBatches == false { return .proved("no backup is replaced by an empty one") }
-        return replacesBatches == nil
-            ? .unknown("the cluster has no batch, and the existing file cannot be read")
+        return batchCount > 0 || !replacesBatches
+            ? .proved("no job of an existing backup is lost")
             : .refuted("the cluster has no batch, but the existing backup has", isFinal: true)
     }
 }

@@ -99,6 +99,13 @@ package final class BackupReader: Sendable {
         (sections, id) = try blocks.verify()
     }
 
+    /// False if there is no file at a path, or one that is known to be something else. Blocks.
+    package static func mayBeBackup(_ path: [UInt8]) -> Bool {
+        guard FileStatus(path)?.isFile == true else { return false }
+        let start: [UInt8]? = try? Files.read(String(decoding: path, as: UTF8.self), upTo: BackupFormat.family.count)
+        return start?.starts(with: BackupFormat.family) ?? true
+    }
+
     /// The block at an offset, and the offset of the next.
     package func block(at offset: Int) throws -> (block: Ocr_V1_BackupBlock, next: Int) {
         guard let frame = try blocks.frame(at: offset) else { throw blocks.damage(at: offset) }

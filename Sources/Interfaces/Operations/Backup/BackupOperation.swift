@@ -32,16 +32,25 @@ extension OperationContext {
                 known.batches, named: request.batches, in: "the cluster"
             ) { ($0.counts.name, $0.hasImproves ? $0.improves : nil) }
             let queue = BlockingQueue("backup")
+            let replaced = try await queue.run { try ReplacedBackup(path: request.acceptsPartial ? nil : request.path) }
             let writer = try await queue.run { try BackupWriter(path: request.path) }
-            let run = BackupRun(request: request, admin: admin, writer: writer, queue: queue, report: report)
+            let run = BackupRun(
+                request: request, admin: admin, writer: writer, replaced: replaced, queue: queue, report: report)
             defer { report(.phaseEnded) }
             do {
-                try await Self.requireProof(request, known, admin, queue)
+                // A node that has just started, or is cut off, may not know every batch. Named ones need no such proof.
+                let completeness: Ocr_V1_CompletenessStatus = try await admin.status(.init()).work.completeness
+                var claim = BackupClaim(
+                    completeness: request.batches.isEmpty ? completeness.value : .complete, batchCount: chosen.count,
+                    replacesBatches: replaced.hasBatches, lostBatches: [])
+                try Self.require(claim, completeness)
                 var summaries: [BackupSummary] = []
                 // Second passes first: a job of one is done only after it has improved the result of the first pass.
                 for batch in chosen.reversed() {
                     if let summary = try await run.copy(batch.counts) { summaries.append(summary) }
                 }
+                claim.lostBatches = try replaced.lostBatches(known, chosen: chosen).map { HumanText.printable($0) }
+                try Self.require(claim, completeness)
                 try await queue.run { try writer.finish() }
                 return summaries.reversed()
             } catch {
@@ -53,28 +62,9 @@ extension OperationContext {
         }
     }
 
-    /// Throws unless a backup may be written, and replace the file of its name. A node that has just started, or is cut
-    /// off, may not know every batch.
-    private static func requireProof(
-        _ request: BackupRequest, _ known: Ocr_V1_BatchesResponse, _ admin: AdminClient, _ queue: BlockingQueue
-    ) async throws {
-        let completeness: Ocr_V1_CompletenessStatus = try await admin.status(.init()).work.completeness
-        var replaced: [BackupReader.Section]? = []
-        if !request.acceptsPartial, let path = request.path {
-            replaced = await queue.run {
-                guard FileStatus(path)?.isFile == true,
-                    (try? Files.read(String(decoding: path, as: UTF8.self), upTo: 1)) != []
-                else { return [] }
-                return try? BackupReader(path: path).sections
-            }
-        }
-        let lost: [BackupReader.Section] = (replaced ?? []).filter { !known.accounts(for: $0) }
-        let verdict = Verdict(
-            BackupClaim(
-                // A batch that is named needs no proof that there are no others.
-                completeness: request.batches.isEmpty ? completeness.value : .complete, batchCount: known.batches.count,
-                replacesBatches: replaced.map { !$0.isEmpty },
-                lostBatches: lost.map { HumanText.printable($0.header.batch.name) }))
+    /// Throws unless a backup may be written, and replace the file of its name.
+    private static func require(_ claim: BackupClaim, _ completeness: Ocr_V1_CompletenessStatus) throws {
+        let verdict = Verdict(claim)
         guard verdict.success == nil else { return }
         throw OperationError(
             "\(verdict.reason)\(completeness.problem.map { ", because \($0)" } ?? "")",
@@ -82,17 +72,6 @@ extension OperationContext {
                 ? "choose another file, or replace this one with --partial"
                 : "try again, or name the batches with --batch",
             kind: .incomplete)
-    }
-}
-
-extension Ocr_V1_BatchesResponse {
-    /// Whether the cluster has all jobs of a batch in a backup, as far as counts tell, or has removed it on request.
-    fileprivate func accounts(for section: BackupReader.Section) -> Bool {
-        guard let saved = try? BackupCodec.batch(section.header) else { return false }
-        // The results of a second pass are in the batch that it improves.
-        return saved.improves != nil
-            || removed.contains { $0.name == saved.id.name && $0.createdSeconds == saved.createdSeconds }
-            || batches.contains { section.isOf($0) && $0.counts.total >= section.counts.total }
     }
 }
 
@@ -108,6 +87,7 @@ private struct BackupRun: Sendable {
     let request: BackupRequest
     let admin: AdminClient
     let writer: BackupWriter
+    let replaced: ReplacedBackup
     let queue: BlockingQueue
     let report: @Sendable (OperationEvent) -> Void
 
@@ -148,7 +128,9 @@ private struct BackupRun: Sendable {
             guard case .row(let row) = message.kind else { continue }
             guard row.hasRecord else { throw Self.olderNode }
             rows += 1
-            let full = try blocks.add(BackupCodec.job(of: row))
+            let job: Ocr_V1_CopyMessage = BackupCodec.job(of: row)
+            try replaced.match(job, of: listed.name)
+            let full = try blocks.add(job)
             guard !full.isEmpty else { continue }
             try await write(full)
             report(.exporting(rows: rows, total: header.counts.total))

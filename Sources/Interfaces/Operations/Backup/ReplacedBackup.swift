@@ -1,0 +1,85 @@
+// Compares a new backup with the file that it is about to replace, job by job. Counts cannot do that, because new jobs make
+// up for lost ones.
+
+import ClusterModel
+import FoundationEssentials
+import Results
+import Synchronization
+import SystemSupport
+import Wire
+
+/// The jobs of an existing backup that the new one has yet to match. Takes about 40 bytes for each.
+final class ReplacedBackup: Sendable {
+    /// Those of first passes, which also have the results of second passes. Nil if the file is a backup that cannot be read.
+    private let sections: [BackupReader.Section]?
+    /// By the name of their batch and a hash of their source and pages: the version of the file whose text the backup has.
+    private let jobs: Mutex<[String: [Int: UInt64?]]>
+
+    /// Reads the file, if there is one. Blocks.
+    init(path: [UInt8]?) throws {
+        var jobs: [String: [Int: UInt64?]] = [:]
+        if let path, BackupReader.mayBeBackup(path) {
+            let reader: BackupReader? = try? BackupReader(path: path)
+            sections = reader?.sections.filter { !$0.header.batch.hasImproves }
+            for section in sections ?? [] {
+                let hasTexts: Bool = try BackupCodec.batch(section.header).sink == nil
+                var offset: Int = section.offset
+                while let (block, next) = try reader?.block(at: offset), case .jobs(let held) = block.kind {
+                    offset = next
+                    for job in held.jobs {
+                        let saved = try SavedJob(job)
+                        guard !saved.isWithdrawn else { continue }
+                        jobs[section.header.batch.name, default: [:]][saved.id] = .some(
+                            hasTexts && saved.hasText ? saved.version : nil)
+                    }
+                }
+            }
+        } else {
+            sections = []
+        }
+        self.jobs = Mutex(jobs)
+    }
+
+    /// Whether the file has a batch; nil if it cannot be read.
+    var hasBatches: Bool? { sections.map { !$0.isEmpty } }
+
+    /// Notes a job of the new backup. It must have text where the old one had, unless its file has changed.
+    func match(_ job: Ocr_V1_CopyMessage, of batch: String) throws {
+        guard hasBatches == true else { return }
+        let saved = try SavedJob(job)
+        jobs.withLock { jobs in
+            guard let version = jobs[batch]?[saved.id], saved.hasText || version != saved.version else { return }
+            jobs[batch]?[saved.id] = nil
+        }
+    }
+
+    /// The batches with jobs that the new backup lacks, unless they were removed on request, or left out of it while the
+    /// cluster has them.
+    func lostBatches(_ known: Ocr_V1_BatchesResponse, chosen: [Ocr_V1_BatchDetail]) throws -> [String] {
+        let isEmpty: Bool = chosen.allSatisfy { $0.counts.total == 0 }
+        return try (sections ?? []).filter { section in
+            let saved: Batch = try BackupCodec.batch(section.header)
+            guard jobs.withLock({ $0[saved.id.name]?.isEmpty == false }) else { return false }
+            guard let live = known.batches.first(where: section.isOf) else {
+                return !known.removed.contains { $0.name == saved.id.name && $0.createdSeconds == saved.createdSeconds }
+            }
+            return isEmpty || chosen.contains(live) || live.counts.total < section.counts.total
+        }.map(\.header.batch.name)
+    }
+}
+
+/// What is compared of a job. Its key would not do, because that changes when a removed batch is restored.
+private struct SavedJob {
+    let id: Int
+    let version: UInt64
+    let hasText: Bool
+    /// A part beyond the end of its file.
+    let isWithdrawn: Bool
+
+    init(_ job: Ocr_V1_CopyMessage) throws {
+        let record: Record = try BackupCodec.record(job.record)
+        id = [record.specification.source.hashValue, record.specification.pages.hashValue].hashValue
+        version = record.specification.fingerprint?.version ?? 0
+        (hasText, isWithdrawn) = (record.outcome == .done || !job.earlier.isEmpty, record.part.isBeyondEnd)
+    }
+}
