@@ -82,12 +82,16 @@ class Departures(APITest):
 
     def test_the_same_path_on_another_machine_replaces_no_text(self) -> None:
         self.submit()
-        self.node = self.start("second", seed=self.node)
-        self.inbox.rename(self.folder / "on the first machine")
+        first, self.node = self.node, self.start("second", seed=self.node)
+        self.add("cargo", name="anchor")
+        self.submit()
+        self.assertEqual(self.words(), ["cargo"], "both nodes see the new version")
+        self.node.run("stop")
+        self.node = first
         self.add("barrel", name="anchor")
-        self.assertIn("on node first", self.ocr("submit", self.inbox, "--batch", "b", status=1))
+        self.assertIn("on node second", self.ocr("submit", self.inbox, "--batch", "b", status=1))
         self.ocr("wait", status=1)
-        self.assertEqual(self.words(), ["anchor"])
+        self.assertEqual(self.words(), ["cargo"])
 
     def test_an_open_standard_input_keeps_the_fleet_from_being_idle(self) -> None:
         words = [BINARY, "submit", "--watch", "-", "--batch", "b", "--data-dir", str(self.node.data)]
@@ -110,6 +114,21 @@ class Departures(APITest):
         self.ocr("batch", "rm", "b", "--yes")
         self.ocr("submit", self.inbox, "--batch", "c")
         self.ocr("backup", "file")
+
+    def test_new_jobs_do_not_make_up_for_those_that_only_a_backup_has(self) -> None:
+        self.submit()
+        self.ocr("backup", "older")
+        self.add("barrel")
+        self.submit()
+        self.ocr("backup", "newer")
+        self.node = self.start("replacement")
+        self.ocr("restore", "older")
+        (self.inbox / "barrel.png").rename(self.inbox / "other.png")
+        self.submit()
+        self.ocr("backup", "newer", status=2)
+        self.ocr("backup", "older")
+        (self.folder / "older").write_bytes((self.folder / "older").read_bytes()[:-1])
+        self.assertIn("cannot be read", self.ocr("backup", "older", status=2))
 
     def test_a_restored_batch_is_incomplete_until_its_watch_runs(self) -> None:
         self.watch()

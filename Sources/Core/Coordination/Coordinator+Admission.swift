@@ -156,6 +156,7 @@ extension Coordinator {
         submissions.byRequest[request]?.isExtended = false
         submissions.byRequest[request]?.add(
             new: answer.new, known: answer.known, changed: answer.changed, otherLanguage: answer.otherLanguage,
+            otherOrigin: answer.otherOrigin,
             copies: answer.copies)
         if let refusal = answer.refusal { submissions.byRequest[request]?.admission.refusal = refusal }
         settle(request, in: &step)
@@ -247,6 +248,13 @@ extension Coordinator {
                     where owed[peer]?[entry.key] == nil {
                         owed[peer, default: [:]][entry.key] = try owe(entry.key, to: peer, ledger: step.ledger)
                     }
+                    continue
+                }
+                if entry.keepsOtherOrigin, existing.specification.fingerprint != nil,
+                    existing.specification.origin != entry.specification.origin
+                {
+                    admission.known += 1
+                    admission.otherOrigin += 1
                     continue
                 }
                 record.epoch = epoch
@@ -373,13 +381,14 @@ extension Coordinator {
             submissions.byRequest[request]?.ownParts -= 1
             submissions.byRequest[request]?.add(
                 new: admission.new, known: admission.known, changed: admission.changed,
-                otherLanguage: admission.otherLanguage, copies: admission.copies)
+                otherLanguage: admission.otherLanguage, otherOrigin: admission.otherOrigin, copies: admission.copies)
             settle(request, in: &step)
         case .peer(let peer, let number):
             var answer = AdmitAnswer(
                 number: number, new: admission.new, known: admission.known, changed: admission.changed,
                 copies: admission.copies)
             (answer.marks, answer.otherLanguage) = (pending.marks, admission.otherLanguage)
+            answer.otherOrigin = admission.otherOrigin
             submissions.keep(answer, to: peer)
             send(.admitted(answer), to: peer, in: &step)
         case .secondPass(let runner, let number): answerImprovement(number, of: runner, in: &step)

@@ -258,6 +258,8 @@ package struct Admission: Hashable, Sendable {
     package var changed = 0
     /// Known ones that keep another language than the submitted one.
     package var otherLanguage: Int = 0
+    /// Known ones that `Submission.keepsOtherOrigin` has kept from restarting.
+    package var otherOrigin: Int = 0
     /// Nodes that have committed the chunk when the reply is released.
     package var copies = 1
     package var wantedCopies = 1

@@ -27,8 +27,9 @@ struct PendingSubmission: Sendable {
     static let postponementCount: Int = 5
 
     /// A primary has admitted some of the jobs. The part with the fewest copies counts.
-    mutating func add(new: Int, known: Int, changed: Int, otherLanguage: Int, copies: Int) {
+    mutating func add(new: Int, known: Int, changed: Int, otherLanguage: Int, otherOrigin: Int, copies: Int) {
         admission.otherLanguage += otherLanguage
+        admission.otherOrigin += otherOrigin
         admission.new += new
         admission.known += known
         admission.changed += changed

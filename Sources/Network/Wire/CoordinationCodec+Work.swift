@@ -16,7 +16,7 @@ extension CoordinationCodec {
             message.specification = encode(entry.specification)
             message.fileEpoch = entry.fileEpoch
             message.isBeyondEnd = entry.isBeyondEnd
-            message.isRestored = entry.isRestored
+            (message.isRestored, message.keepsOtherOrigin) = (entry.isRestored, entry.keepsOtherOrigin)
             if let sinkEntry = entry.sinkEntry { message.sunk = Self.message(of: sinkEntry) }
             if let rejection = entry.rejection {
                 message.rejection.code = UInt32(rejection.code.rawValue)
@@ -35,6 +35,7 @@ extension CoordinationCodec {
         message.knownCount = UInt32(clamping: answer.known)
         message.changedCount = UInt32(clamping: answer.changed)
         message.otherLanguageCount = UInt32(clamping: answer.otherLanguage)
+        message.otherOriginCount = UInt32(clamping: answer.otherOrigin)
         message.copies = UInt32(clamping: answer.copies)
         if let refusal = answer.refusal { message.refusal = cut(refusal, toByteCount: refusalByteCount) }
         message.marks = Data(answer.marks.bytes)
@@ -140,6 +141,7 @@ extension CoordinationCodec {
                     isBeyondEnd: entry.isBeyondEnd,
                     rejection: entry.hasRejection ? try decode(entry.rejection).failure : nil,
                     sinkEntry: entry.hasSunk ? try sinkEntry(entry.sunk, of: key) : nil, isRestored: entry.isRestored))
+            entries[entries.count - 1].keepsOtherOrigin = entry.keepsOtherOrigin
         }
         return AdmitRequest(number: message.number, batch: batch, entries: entries, floor: message.floor)
     }
@@ -154,6 +156,7 @@ extension CoordinationCodec {
             number: message.number, new: Int(message.newCount), known: Int(message.knownCount),
             changed: Int(message.changedCount), copies: Int(message.copies),
             refusal: message.hasRefusal ? message.refusal : nil)
+        answer.otherOrigin = Int(min(message.otherOriginCount, message.knownCount))
         answer.otherLanguage = Int(min(message.otherLanguageCount, message.knownCount))
         answer.marks = try inventory(message.marks, layout)
         return answer

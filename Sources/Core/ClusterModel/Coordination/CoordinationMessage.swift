@@ -267,6 +267,9 @@ package struct Submission: Hashable, Sendable {
     /// The job comes from a backup: it ended as `sinkEntry`, whose result may be whole, or is pending in `fileEpoch`. It says
     /// nothing about the source as it is now, so a known job changes only if the backup has a later state of it.
     package let isRestored: Bool
+    /// Whether a job that came through another node stays as it is, although its fingerprint differs. The same path may be
+    /// another file there.
+    package var keepsOtherOrigin: Bool = false
 
     /// Few entries have a copy. Stored inline, it would more than double the memory of the chunks in flight.
     private indirect enum Boxed: Hashable, Sendable { case copy(RecordCopy) }
@@ -310,6 +313,8 @@ package struct AdmitAnswer: Hashable, Sendable {
     package var changed: Int
     /// See `Admission.otherLanguage`.
     package var otherLanguage: Int = 0
+    /// See `Admission.otherOrigin`.
+    package var otherOrigin: Int = 0
     /// Nodes that have committed all of it.
     package var copies: Int
     /// Why nothing was admitted; nil when it was.

@@ -2568,14 +2568,22 @@ package nonisolated struct Ocr_V1_WatchProgress: Sendable {
   /// Messages taken from the queue.
   package var messageCount: UInt64 = 0
 
-  /// The scan that ReportRequest.rescan has asked for has not ended.
-  package var rescanning: Bool = false
+  /// The scan that ReportRequest.rescan has asked for has not ended. A node before 0.4 leaves it out.
+  package var rescanning: Bool {
+    get {_rescanning ?? false}
+    set {_rescanning = newValue}
+  }
+  /// Returns true if `rescanning` has been explicitly set.
+  package var hasRescanning: Bool {self._rescanning != nil}
+  /// Clears the value of `rescanning`. Subsequent reads from it will return its default value.
+  package mutating func clearRescanning() {self._rescanning = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _lastLookSecondsAgo: Double? = nil
+  fileprivate var _rescanning: Bool? = nil
 }
 
 package nonisolated struct Ocr_V1_WaitRequest: Sendable {
@@ -8191,7 +8199,7 @@ nonisolated extension Ocr_V1_WatchProgress: SwiftProtobuf.Message, SwiftProtobuf
       case 10: try { try decoder.decodeSingularStringField(value: &self.error) }()
       case 11: try { try decoder.decodeSingularStringField(value: &self.note) }()
       case 12: try { try decoder.decodeSingularUInt64Field(value: &self.messageCount) }()
-      case 13: try { try decoder.decodeSingularBoolField(value: &self.rescanning) }()
+      case 13: try { try decoder.decodeSingularBoolField(value: &self._rescanning) }()
       default: break
       }
     }
@@ -8238,9 +8246,9 @@ nonisolated extension Ocr_V1_WatchProgress: SwiftProtobuf.Message, SwiftProtobuf
     if self.messageCount != 0 {
       try visitor.visitSingularUInt64Field(value: self.messageCount, fieldNumber: 12)
     }
-    if self.rescanning != false {
-      try visitor.visitSingularBoolField(value: self.rescanning, fieldNumber: 13)
-    }
+    try { if let v = self._rescanning {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 13)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -8257,7 +8265,7 @@ nonisolated extension Ocr_V1_WatchProgress: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.error != rhs.error {return false}
     if lhs.note != rhs.note {return false}
     if lhs.messageCount != rhs.messageCount {return false}
-    if lhs.rescanning != rhs.rescanning {return false}
+    if lhs._rescanning != rhs._rescanning {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1020,6 +1020,12 @@ package nonisolated struct Ocr_V1_SubmissionMessage: @unchecked Sendable {
     set {_uniqueStorage()._isRestored = newValue}
   }
 
+  /// A job whose file was submitted through another node does not restart. A node before 0.4 ignores it.
+  package var keepsOtherOrigin: Bool {
+    get {_storage._keepsOtherOrigin}
+    set {_uniqueStorage()._keepsOtherOrigin = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1084,6 +1090,9 @@ package nonisolated struct Ocr_V1_AdmittedMessage: Sendable {
 
   /// Of the known jobs, those that keep another language than the submitted one.
   package var otherLanguageCount: UInt32 = 0
+
+  /// Of the known jobs, those that `keeps_other_origin` has kept from restarting.
+  package var otherOriginCount: UInt32 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3088,7 +3097,7 @@ nonisolated extension Ocr_V1_InventoryUpdateMessage: SwiftProtobuf.Message, Swif
 
 nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmissionMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}specification\0\u{3}file_epoch\0\u{3}is_beyond_end\0\u{1}rejection\0\u{2}\u{5}sunk\0\u{3}is_restored\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}specification\0\u{3}file_epoch\0\u{3}is_beyond_end\0\u{1}rejection\0\u{2}\u{5}sunk\0\u{3}is_restored\0\u{3}keeps_other_origin\0")
 
   fileprivate class _StorageClass {
     var _key: Data = Data()
@@ -3098,6 +3107,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
     var _rejection: Ocr_V1_AttemptFailureMessage? = nil
     var _sunk: Ocr_V1_CopyMessage? = nil
     var _isRestored: Bool = false
+    var _keepsOtherOrigin: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -3115,6 +3125,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
       _rejection = source._rejection
       _sunk = source._sunk
       _isRestored = source._isRestored
+      _keepsOtherOrigin = source._keepsOtherOrigin
     }
   }
 
@@ -3140,6 +3151,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
         case 5: try { try decoder.decodeSingularMessageField(value: &_storage._rejection) }()
         case 10: try { try decoder.decodeSingularMessageField(value: &_storage._sunk) }()
         case 11: try { try decoder.decodeSingularBoolField(value: &_storage._isRestored) }()
+        case 12: try { try decoder.decodeSingularBoolField(value: &_storage._keepsOtherOrigin) }()
         default: break
         }
       }
@@ -3173,6 +3185,9 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
       if _storage._isRestored != false {
         try visitor.visitSingularBoolField(value: _storage._isRestored, fieldNumber: 11)
       }
+      if _storage._keepsOtherOrigin != false {
+        try visitor.visitSingularBoolField(value: _storage._keepsOtherOrigin, fieldNumber: 12)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3189,6 +3204,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
         if _storage._rejection != rhs_storage._rejection {return false}
         if _storage._sunk != rhs_storage._sunk {return false}
         if _storage._isRestored != rhs_storage._isRestored {return false}
+        if _storage._keepsOtherOrigin != rhs_storage._keepsOtherOrigin {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -3249,7 +3265,7 @@ nonisolated extension Ocr_V1_AdmitMessage: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_AdmittedMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AdmittedMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{3}new_count\0\u{3}known_count\0\u{3}changed_count\0\u{1}copies\0\u{1}refusal\0\u{1}marks\0\u{3}other_language_count\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{3}new_count\0\u{3}known_count\0\u{3}changed_count\0\u{1}copies\0\u{1}refusal\0\u{1}marks\0\u{3}other_language_count\0\u{3}other_origin_count\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3265,6 +3281,7 @@ nonisolated extension Ocr_V1_AdmittedMessage: SwiftProtobuf.Message, SwiftProtob
       case 6: try { try decoder.decodeSingularStringField(value: &self._refusal) }()
       case 7: try { try decoder.decodeSingularBytesField(value: &self.marks) }()
       case 8: try { try decoder.decodeSingularUInt32Field(value: &self.otherLanguageCount) }()
+      case 9: try { try decoder.decodeSingularUInt32Field(value: &self.otherOriginCount) }()
       default: break
       }
     }
@@ -3299,6 +3316,9 @@ nonisolated extension Ocr_V1_AdmittedMessage: SwiftProtobuf.Message, SwiftProtob
     if self.otherLanguageCount != 0 {
       try visitor.visitSingularUInt32Field(value: self.otherLanguageCount, fieldNumber: 8)
     }
+    if self.otherOriginCount != 0 {
+      try visitor.visitSingularUInt32Field(value: self.otherOriginCount, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3311,6 +3331,7 @@ nonisolated extension Ocr_V1_AdmittedMessage: SwiftProtobuf.Message, SwiftProtob
     if lhs._refusal != rhs._refusal {return false}
     if lhs.marks != rhs.marks {return false}
     if lhs.otherLanguageCount != rhs.otherLanguageCount {return false}
+    if lhs.otherOriginCount != rhs.otherOriginCount {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

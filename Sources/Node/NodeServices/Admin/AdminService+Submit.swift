@@ -47,10 +47,10 @@ extension AdminService {
                     call.backpressure.close()
                 }
                 while let answer = try await call.answers.next() {
-                    let progress = try await answer.progress()
+                    let (progress, rejectedKeys) = try await answer.settled()
                     if let flight = answer.flight { call.backpressure.end(flight) }
                     await call.intake?.note(
-                        accepted: answer.entryCount - Int(clamping: progress.unanswered), rejected: answer.rejectedKeys)
+                        accepted: answer.entryCount - Int(clamping: progress.unanswered), rejected: rejectedKeys)
                     try await response.write(progress)
                 }
             }

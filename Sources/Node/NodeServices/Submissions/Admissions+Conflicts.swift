@@ -1,56 +1,85 @@
-// Finds local files whose paths a batch already has from another machine. A job is named by its path, so the second file
-// would count as a new version of the first, and replace its text.
+// Tells a new version of a file from another machine's file with the same path. A job is named by its path, so the second
+// machine's file would replace the text of the first.
+//
+// A primary restarts no job for a file from another origin (`Submission.keepsOtherOrigin`). The submitting node then compares
+// the files, and submits each again: as a new version, or as a rejected input.
 
 import ClusterModel
-import Coordination
 import FoundationEssentials
-import Ledger
+import ImageSources
 import Membership
-import NodeEngine
+import NodeCluster
 import NodeSupport
 import enum Submission.FolderFacts
+import Synchronization
 import SystemSupport
+import Transport
 import Wire
 
+/// What a local file is to a job that has its path, but another origin and fingerprint.
+enum PathClash: Sendable {
+    case newVersion
+    /// The job's file is on the node with this name.
+    case otherFile(node: String)
+}
+
 extension Admissions {
-    /// The paths among `entries` that name another file on a live node, each with the name of that node.
-    func conflicts(among entries: [Ocr_V1_SubmitEntry], in batch: BatchID) async throws -> [SourceReference: String] {
-        // Of the paths, only an upload has a tag.
-        let local = entries.lazy.filter { $0.hasByteCount && !$0.hasTag && $0.source.first == UInt8(ascii: "/") }
-        let origins: Set<String> = local.isEmpty ? [] : try await otherMachines(in: batch)
-        guard !origins.isEmpty else { return [:] }
-        let files: [(SourceReference, Ocr_V1_SubmitEntry)] = local.map {
-            (SourceReference(bytes: Array($0.source)), $0)
+    /// The clashes of some entries. One whose job cannot be looked up is left out.
+    func clashes(of entries: [Ocr_V1_SubmitEntry], in batch: BatchID) async throws -> [SourceReference: PathClash] {
+        let files: [SourceRequest] = entries.compactMap { entry in
+            let source = SourceReference(bytes: Array(entry.source))
+            guard source.isPath, entry.hasByteCount, !entry.hasTag else { return nil }
+            return SourceRequest(
+                key: JobKeys.key(batch: batch, source: source, pages: .all), batch: batch, source: source, pages: .all,
+                fingerprint: SourceFingerprint(
+                    byteCount: entry.byteCount, modifiedNanoseconds: entry.modifiedNanoseconds),
+                isDigestOnly: true)
         }
-        let keys: [JobKey] = files.map { JobKeys.key(batch: batch, source: $0.0, pages: .all) }
-        let (found, missing) = try await questions.details(of: keys)
-        guard missing.isEmpty else {
-            throw OperationError(
-                "the paths cannot be compared with those from other machines, because a node is not responding",
-                hint: "repeat the command", kind: .incomplete)
-        }
-        var conflicts: [SourceReference: String] = [:]
-        for ((source, entry), key) in zip(files, keys) {
-            guard let job = found[key], origins.contains(job.originID), let known = job.fingerprint,
-                (known.byteCount, known.modifiedNanoseconds) != (entry.byteCount, entry.modifiedNanoseconds)
+        guard !files.isEmpty else { return [:] }
+        let jobs: [JobKey: Ocr_V1_JobDetail] = try await questions.details(of: files.map(\.key)).found
+        let members: [MemberView] = await questions.cluster.value?.loop.inspect { core, _ in core.members } ?? []
+        let ownID: String = facts.id.description
+        var clashes: [SourceReference: PathClash] = [:]
+        for file in files {
+            guard let job = jobs[file.key], job.originID != ownID, let known = job.fingerprint,
+                known != file.fingerprint
             else { continue }
-            conflicts[source] = job.origin
+            clashes[file.source] = .newVersion
+            if let origin = members.first(where: { $0.identity.id.description == job.originID && $0.status != .left }),
+                try await !isVersion(file, of: job, at: origin)
+            {
+                clashes[file.source] = .otherFile(node: job.origin)
+            }
         }
-        return await tasks.files.run { [conflicts] in conflicts.filter { !FolderFacts.isOnNetwork($0.key.bytes) } }
+        return clashes
     }
 
-    /// The IDs of the live nodes that have submitted files to a batch, unless this node is known to see the same.
-    private func otherMachines(in batch: BatchID) async throws -> Set<String> {
-        let node: NodeID = facts.id
-        guard own.reader.accountedSubmissions()[batch]?.contains(where: { $0.owner != node }) == true else { return [] }
-        let live: Set<NodeID> = Set(await questions.otherNodes().map(\.member.identity.id))
-        let recipes: [Ocr_V1_SubmitRecipe] = RecordedSource.all(
-            of: batch, try await changes.inventory(of: batch), watches: loop.snapshot?.watches ?? []
-        ).compactMap(\.recipe)
-        return await tasks.files.run {
-            Set(
-                recipes.filter { $0.isList || !$0.isVisible(on: node) }.compactMap(\.originID).filter(live.contains)
-                    .map(\.description))
+    /// Whether a local file is shared, or has the bytes that the job's origin has now or that were recognised.
+    private func isVersion(_ file: SourceRequest, of job: Ocr_V1_JobDetail, at origin: MemberView) async throws -> Bool
+    {
+        if await tasks.files.run({ FolderFacts.isOnNetwork(file.source.bytes) }) { return true }
+        let digest: SourceDigest? = try? await tasks.files.run {
+            try SourceDigest.compute(FileSource.openFile(file.source, maximumBytes: .max).get(), of: file.source)
         }
+        guard let own = digest?.bytes else { return false }
+        if origin.status.isPresent, await self.digest(of: file, at: origin) == own { return true }
+        guard job.byteCount == file.fingerprint?.byteCount else { return false }
+        guard let done = try await questions.answered([file.key], withResult: true).first, done.hasResult else {
+            // Copies of the files of a lost machine, for which only their size is known.
+            return !origin.status.isPresent
+        }
+        return try ResultCodec.decode(Array(done.result), withOutputs: false).sourceSHA256 == own
+    }
+
+    /// The SHA-256 of a job's file on another node; nil if that does not give it.
+    private func digest(of file: SourceRequest, at origin: MemberView) async -> [UInt8]? {
+        guard let clients = questions.cluster.value?.clients else { return nil }
+        let digest = Mutex<[UInt8]?>(nil)
+        try? await RemoteNode(member: origin, clients: clients).follow(
+            PeerMethod.ReadSource.self, SourceCodec.encode(file)
+        ) { chunk in
+            digest.withLock { $0 = Array(chunk.header.sha256) }
+        }
+        return digest.withLock { $0 }
     }
 }

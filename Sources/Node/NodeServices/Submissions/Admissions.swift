@@ -32,12 +32,14 @@ package struct Admissions: ClusterUser {
     func admit(
         _ entries: [Ocr_V1_SubmitEntry], to batch: Batch, _ header: Ocr_V1_SubmitHeader, submission: UInt64
     ) async throws -> Ocr_V1_SubmitProgress {
-        try await begin(entries, to: batch, header, submission: submission).progress()
+        try await begin(entries, to: batch, header, submission: submission).settled().progress
     }
 
     /// Hands a chunk to the step loop, in the order of the calls. An entry that cannot be processed becomes a failed job.
+    /// - Parameter compared: the clashes of the entries, if these are known.
     func begin(
-        _ entries: [Ocr_V1_SubmitEntry], to batch: Batch, _ header: Ocr_V1_SubmitHeader, submission: UInt64
+        _ entries: [Ocr_V1_SubmitEntry], to batch: Batch, _ header: Ocr_V1_SubmitHeader, submission: UInt64,
+        compared: [SourceReference: PathClash]? = nil
     ) async throws -> SubmissionAnswer {
         guard entries.count <= Limits.submissionChunkCount else {
             throw OperationError.badUsage("a chunk has at most \(Limits.submissionChunkCount) entries")
@@ -51,7 +53,11 @@ package struct Admissions: ClusterUser {
         let origin: NodeID = header.isFromRemoteCaller ? .remoteCaller : facts.id
         var olderNode: String??
         let outputs: Set<[UInt8]> = try await sinkOutputs(among: entries, for: batch, header)
-        let conflicts: [SourceReference: String] = try await conflicts(among: entries, in: batch.id)
+        // The journal of a sink gets a new version before its primary does.
+        let clashes: [SourceReference: PathClash] =
+            if let compared { compared } else if batch.sink == nil { [:] } else {
+                try await self.clashes(of: entries, in: batch.id)
+            }
         for entry in entries {
             let given = SourceReference(bytes: Array(entry.source))
             if outputs.contains(given.bytes) {
@@ -97,13 +103,14 @@ package struct Admissions: ClusterUser {
                             + "\(Limits.sourceByteCount) bytes"))
                 continue
             }
-            if let other = conflicts[source] {
+            if case .otherFile(let other) = clashes[source] {
                 // The failure needs a job of its own, or `wait` would not see it.
                 source = SourceReference(bytes: source.bytes + " (on \(facts.name))".utf8)
                 reject(
                     Failure(
                         .sourceChanged,
-                        "the batch has another file with this path, on node \(other); rename it, or use another batch"))
+                        "the batch has another file with this path, on node \(other); "
+                            + "submit this one under another name or to another batch, and cancel this job"))
                 continue
             }
             if source.remoteScheme == .gs, case .some(let name?) = olderNode {
@@ -136,6 +143,11 @@ package struct Admissions: ClusterUser {
         if !header.dryRun, batch.sink != nil { try await sinks.openSink(of: batch.id) }
         let adopted = try await sinks.adopt(submissions, of: batch, isDryRun: header.dryRun)
         submissions = adopted.entries
+        for index in submissions.indices where !header.isFromRemoteCaller {
+            let job: JobSpecification = submissions[index].specification
+            submissions[index].keepsOtherOrigin =
+                job.source.isPath && job.fingerprint?.tag == nil && clashes[job.source] == nil
+        }
         // A source that is gone now may have been recognised before.
         rejections = try await sinks.adopt(rejections, of: batch, isDryRun: header.dryRun).entries
         progress.sunkCount = UInt64(adopted.deliveredCount)
@@ -150,6 +162,11 @@ package struct Admissions: ClusterUser {
             answer.told.note(Admission())
         } else {
             answer.reply = loop.enqueue { .submit($0, submissions) }
+            answer.resubmitClashes = { [self] in
+                let found = try await self.clashes(of: entries, in: batch.id).filter { clashes[$0.key] == nil }
+                let clashing = entries.filter { found[SourceReference(bytes: Array($0.source))] != nil }
+                return try await begin(clashing, to: batch, header, submission: submission, compared: found)
+            }
         }
         return answer
     }
@@ -192,12 +209,27 @@ struct SubmissionAnswer: Sendable {
     var reply: StepLoop.Reply?
     var rejectionReply: StepLoop.Reply?
     var flight: SubmissionWindow.Flight?
+    /// Submits the entries again that their primaries have kept for another origin.
+    var resubmitClashes: (@Sendable () async throws -> SubmissionAnswer)?
 
-    func progress() async throws -> Ocr_V1_SubmitProgress {
-        var progress = told
-        if let reply { progress.note(try await Self.admission(reply)) }
+    /// Waits for the commits. Returns what the client is told, and the keys of all rejected inputs.
+    func settled() async throws -> (progress: Ocr_V1_SubmitProgress, rejectedKeys: [JobKey]) {
+        var (progress, rejectedKeys) = (told, rejectedKeys)
+        if let reply {
+            let admission: Admission = try await Self.admission(reply)
+            progress.note(admission)
+            if admission.otherOrigin > 0, let second = try await resubmitClashes?() {
+                let (more, keys) = try await second.settled()
+                progress.knownCount += more.knownCount
+                progress.knownCount -= UInt64(admission.otherOrigin)
+                progress.changedCount += more.changedCount
+                progress.rejected += more.rejected
+                progress.unanswered += more.unanswered + UInt64(max(0, admission.otherOrigin - second.entryCount))
+                rejectedKeys += keys
+            }
+        }
         if let rejectionReply { progress.unanswered += UInt64(try await Self.admission(rejectionReply).unanswered) }
-        return progress
+        return (progress, rejectedKeys)
     }
 
     private static func admission(_ reply: StepLoop.Reply) async throws -> Admission {
