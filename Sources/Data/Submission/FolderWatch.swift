@@ -85,6 +85,8 @@ package final class FolderWatch: @unchecked Sendable {
     /// The end of the pause that follows a scan, so that slow scans do not run back to back.
     private var restsUntil: Int64 = 0
     private var unreadable = 0
+    /// The folders below the root on which a scan has found something mounted.
+    private var mountPoints: Set<String> = []
     private var deafness = ""
     private var state = FolderWatchState()
 
@@ -218,6 +220,11 @@ package final class FolderWatch: @unchecked Sendable {
         current = nil
         flush()
         guard isWhole else { return }
+        let mounted: Set<String> = MountLocation.points(below: root)
+        mountPoints = mounted.union(mountPoints.filter { access($0, F_OK) == 0 })
+        if let dropped = mountPoints.subtracting(mounted).min() {
+            state.error = "has lost the mount at \(dropped); mount it again, or remove that folder"
+        }
         state.scanCount += 1
         state.servedRescan = rescan
         restsUntil = Self.now() + (Self.now() - start) * Self.restFactor

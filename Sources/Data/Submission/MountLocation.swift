@@ -17,14 +17,31 @@ package enum MountLocation {
         // As the C library's macros take a device number apart.
         let number = UInt64(facts.st_dev)
         let device = "\(number >> 8 & 0xFFF | number >> 32 & ~0xFFF):\(number & 0xFF | number >> 12 & ~0xFF)"
+        return lines().lazy.compactMap { text(ofLine: $0, device: device) }.first
+    }
+
+    /// The mount points below a folder.
+    static func points(below folder: [UInt8]) -> Set<String> {
+        guard let real = CPath.with(folder, { realpath($0, nil) }) else { return [] }
+        defer { free(real) }
+        let prefix: String = String(cString: real) + "/"
+        let points: [String] = lines().compactMap { $0.split(separator: " ").dropFirst(4).first }.map { field in
+            [("\\040", " "), ("\\011", "\t"), ("\\012", "\n"), ("\\134", "\\")].reduce(String(field)) {
+                $0.replacing($1.0, with: $1.1)
+            }
+        }
+        return Set(points.filter { $0.hasPrefix(prefix) })
+    }
+
+    private static func lines() -> [String] {
         let list = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC)
-        guard list >= 0 else { return nil }
+        guard list >= 0 else { return [] }
         defer { close(list) }
-        var found: [UInt8]?
+        var found: [String] = []
         let source = ByteSource(descriptor: list, name: "mountinfo")
         _ = try? RecordReader.read(source, separator: 0x0A, limit: lineByteLimit) { line, _ in
-            found = line.flatMap { text(ofLine: String(decoding: $0, as: UTF8.self), device: device) }
-            return found == nil
+            if let line { found.append(String(decoding: line, as: UTF8.self)) }
+            return true
         }
         return found
     }

@@ -36,13 +36,16 @@ extension AdminService {
         guard !request.detach, !request.monitor, !request.cancel else {
             throw OperationError.badUsage("stopping the whole cluster cannot be detached, monitored or cancelled")
         }
-        try await questions.rescan(loop.snapshot?.watches ?? [], within: deadline(of: request))
-        var fleet: FleetSurvey = try await surveyFleet(asIdleCheck: false)
         let end = ContinuousClock.now + deadline(of: request)
+        let watches: [Watch] = (loop.snapshot?.watches ?? []).filter(\.isRunning)
+        let isScanned: Bool =
+            request.restart ? false : try await questions.rescan(watches, within: deadline(of: request))
+        var fleet: FleetSurvey = try await surveyFleet(asIdleCheck: false)
         while fleet.state.isFinishing, !request.dryRun, !request.restart, ContinuousClock.now < end {
             try await Task.sleep(for: Self.flushPause)
             fleet = try await surveyFleet(asIdleCheck: false)
         }
+        if !isScanned { fleet.state.work.accounting.watches.activeCount = watches.count }
         await checkSinks(request.dryRun ? .forecast : .shutdown, of: &fleet)
         let targets = DrainTargets(others: await questions.otherNodes(), includesSelf: true)
         var claim: ShutdownClaim = fleet.state.shutdown
@@ -81,7 +84,7 @@ extension AdminService {
     private func recheck(_ claim: inout ShutdownClaim, _ fleet: FleetSurvey, after outcomes: [DrainOutcome]) async {
         // Each node counted again after closing its ledger.
         let changed: [DrainOutcome] = outcomes.filter { outcome in
-            guard outcome.last.hasHoldings else { return true }
+            guard outcome.last.hasHoldings, outcome.last.filesLeft == 0 else { return true }
             let holdings = NodeHoldings(outcome.last.holdings)
             return !(fleet.state.nodes.first { $0.id == outcome.id }?.needed(of: holdings) ?? holdings).isEmpty
         }
