@@ -7,7 +7,7 @@ import re
 from difflib import SequenceMatcher
 from itertools import groupby
 
-from column_pages import ColumnPage
+from column_pages import LEADING, SURNAMES, ColumnPage
 from documents import DocumentTest, tool
 
 BETTER = ("--quality", "better")
@@ -59,6 +59,17 @@ class ColumnTests(DocumentTest):
         self.assertEqual([len(row) for row in rows], [11] * 14, text)
         right = sum(a == b for row, own in zip(rows, cells, strict=True) for a, b in zip(row, own, strict=True))
         self.assertGreater(right, 0.9 * 11 * 14, text)
+
+    def test_spaces_that_line_up_in_some_rows_do_not_break_a_ruled_table(self) -> None:
+        page = ColumnPage(1, 330, 260)
+        for row in range(20):
+            remark = "the men and the boy are out" if row < 12 else "transferred elsewhere afterwards"
+            for x, cell in (20, str(101 + row)), (50, page.chance.choice(SURNAMES)), (100, remark), (260, "clerk"):
+                page.put(x, page.y - row * LEADING, cell)
+        for x in 43, 93, 253:
+            page.line(x, page.y + 9, x, page.y - 212)
+        text = self.ocr("run", self.write("in.png", page.scan()), *BETTER).stdout
+        self.assertEqual([line.count("\t") for line in text.splitlines()], [3] * 20, text)
 
     def test_one_block_is_read_across_if_the_job_says_so(self) -> None:
         scan = self.write("in.png", newspaper().scan())

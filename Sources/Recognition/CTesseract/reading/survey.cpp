@@ -20,8 +20,12 @@ constexpr double upright_confidence = 80;
 constexpr double table_confidence = 55, cell_confidence = 65;
 // The first of these for a dense table.
 constexpr double dense_confidence = 35;
+// Implied rules must leave this share of the rows that are found without them.
+constexpr double least_dense_rows = 0.75;
 // The least share of rows with several such cells, with rules or leaders and without.
 constexpr double least_marked_share = 0.2, least_plain_share = 0.4;
+// In a column of the page, both fields of a table with only two have words in so many cells, and in this share of the rows.
+constexpr double least_field_cells = 5, least_field_share = 0.6;
 constexpr size_t least_rows = 3, least_sentence_words = 4;
 // In capital heights: the frame of a table and the rules of its header lie this close to its cells.
 constexpr double rule_reach = 4;
@@ -131,7 +135,7 @@ bool is_running_text(const Block &table) {
     return 4 * continued >= row_count && 2 * *std::max_element(keys.begin(), keys.end()) < row_count;
 }
 
-bool is_credible(const Block &table, bool is_marked, double least_confidence) {
+bool is_credible(const Block &table, bool is_marked, bool is_in_column, double least_confidence) {
     Sureness all;
     std::vector<int> readable(table.paragraphs.back().row + 1);
     for (const Paragraph &cell : table.paragraphs) {
@@ -139,6 +143,13 @@ bool is_credible(const Block &table, bool is_marked, double least_confidence) {
         readable[cell.row] += is_readable(cell) ? 1 : 0;
     }
     const auto whole_rows = static_cast<size_t>(std::count_if(readable.begin(), readable.end(), [](int count) { return count > 1; }));
+    // A list in a column of the page gets a second field from specks, or from the hanging numbers of the next column.
+    const auto has_word = [](const Paragraph &cell) { return is_readable(cell) && letter_count(joined(cell.lines[0].words)) > 1; };
+    std::vector<size_t> filled(table.column_count + 2);
+    for (const Paragraph &cell : table.paragraphs) filled[cell.column] += has_word(cell) ? 1 : 0;
+    std::sort(filled.rbegin(), filled.rend());
+    const double least_filled = std::max(least_field_cells, least_field_share * table.paragraphs.back().row);
+    if (is_in_column && filled[2] < least_rows && static_cast<double>(filled[1]) < least_filled) return false;
     return !is_running_text(table) && all.confidence() >= least_confidence && whole_rows >= least_rows
         && static_cast<double>(whole_rows) >= (is_marked ? least_marked_share : least_plain_share) * table.paragraphs.back().row;
 }
@@ -223,9 +234,21 @@ const std::vector<Table> &ocr_survey::candidates() {
     for (const Piece &piece : ink.pieces) {
         if (!ink.is_sideways) parts[regions.at(piece.middle())].push_back(piece);
     }
-    std::vector<Table> found;
-    for (const auto &[region, pieces] : parts) {
-        for (Table &table : tables_in(rows_of(pieces, ink), ink)) found.push_back(std::move(table));
+    const auto search = [&] {
+        std::pair<std::vector<Table>, size_t> result;
+        for (const auto &[region, pieces] : parts) {
+            for (Table &table : tables_in(rows_of(pieces, ink), ink)) result.second += result.first.emplace_back(std::move(table)).rows.size();
+        }
+        return result;
+    };
+    auto [found, row_count] = search();
+    if (has_dense_table) {
+        // Spaces also line up by chance, and the rules that they imply then run through the cells of a table.
+        std::swap(ink.vertical_rules, printed_rules);
+        auto [printed, printed_row_count] = search();
+        has_dense_table = static_cast<double>(row_count) >= least_dense_rows * static_cast<double>(printed_row_count);
+        if (!has_dense_table) return proposed.emplace(std::move(printed));
+        std::swap(ink.vertical_rules, printed_rules);
     }
     return proposed.emplace(std::move(found));
 }
@@ -284,7 +307,7 @@ void ocr_survey::read_tables(StripReader &reader) {
         PageText text{{std::move(blocks[&table - found.data()])}};
         const Area area = trim(text.blocks[0], table);
         text.tidy();
-        if (text.blocks.empty() || !is_credible(text.blocks[0], table.is_marked, has_dense_table ? dense_confidence : table_confidence)) continue;
+        if (text.blocks.empty() || !is_credible(text.blocks[0], table.is_marked, !regions.labels.empty(), has_dense_table ? dense_confidence : table_confidence)) continue;
         if (rest == nullptr) rest = owned(pixCopy(nullptr, flat.get()));
         const double margin = 0.2 * ink.size;
         whiten(rest.get(), Area{area.left - margin, area.top - margin, area.right + margin, area.bottom + margin}, ink);
