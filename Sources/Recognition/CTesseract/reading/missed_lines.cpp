@@ -10,14 +10,14 @@ using namespace ocr;
 
 namespace {
 
-// Confidences, 0...100: of a new line, and below which Tesseract may have held a line the wrong way.
+// Confidences, 0...100: of a new line, and of one that has a sure word.
 constexpr double sure = 75, unreadable = 45;
 // A less certain line is still text if it has a sure word of so many letters.
 constexpr int telling_letters = 6;
 // The line model's mean probability of a new line's characters.
 constexpr double sure_probability = 0.88;
 constexpr size_t turned_line_limit = 12, inverted_line_limit = 3, unread_line_limit = 400;
-constexpr int least_inverted_characters = 8;
+constexpr size_t least_inverted_letters = 8;
 // Heights of a letter between two pieces of one line.
 constexpr double line_gap = 3;
 // Longer lines are read in parts.
@@ -168,33 +168,47 @@ void insert(PageText &text, Line line) {
     }
 }
 
+// Tries the lines with the most doubtful letters upside down. Each success allows more attempts, also on less doubtful lines.
+bool add_inverted_lines(PageText &text, ocr_survey &survey, StripReader &reader) {
+    if (survey.ink.is_sideways || survey.ink.size == 0) return false;
+    Coverage read(survey.flat.get(), survey.ink.size);
+    std::vector<Phrase> lines = unread_lines(survey, read);
+    text.each_line([&](const Line &line, const Block &) {
+        for (const Word &word : line.words) {
+            if (word.confidence >= sure) read.add(word.box);
+        }
+    });
+    std::vector<std::pair<size_t, const Phrase *>> doubtful;
+    for (const Phrase &line : lines) {
+        const size_t count = std::count_if(line.pieces.begin(), line.pieces.end(), [&](const Piece &piece) { return !read.contains(piece.box.middle()); });
+        if (count > 0) doubtful.emplace_back(count, &line);
+    }
+    std::stable_sort(doubtful.begin(), doubtful.end(), [](const auto &a, const auto &b) { return a.first > b.first; });
+    size_t successes = 0, failures = 0;
+    for (const auto &[count, line] : doubtful) {
+        if (failures >= inverted_line_limit * (successes + 1)) break;
+        if (successes == 0 && (count < least_inverted_letters || 3 * count <= line->pieces.size())) continue;
+        // With room for punctuation, which is not among its pieces.
+        const double margin = survey.ink.size / 8;
+        const Area area{line->left - 6 * margin, line->top - margin, line->right + margin, line->bottom + margin};
+        (replace_by(text, reader.read(survey.grey(), {Snippet::turned(area, 2, survey.ink)})[0]) ? successes : failures) += 1;
+    }
+    return successes > 0;
+}
+
 }  // namespace
 
 bool ocr::add_turned_lines(PageText &text, ocr_survey &survey, StripReader &reader) {
-    std::vector<std::vector<Snippet>> candidates;
-    for (const Area &area : survey.cross_lines) {
-        if (candidates.size() < turned_line_limit) candidates.push_back({Snippet::turned(area, 1, survey.ink), Snippet::turned(area, 3, survey.ink)});
-    }
-    const size_t limit = candidates.size() + inverted_line_limit;
-    text.each_line([&](const Line &line, const Block &block) {
-        const Sureness own = sureness(line.words);
-        if (block.kind != Block::Kind::text || !line.is_level() || own.confidence() >= unreadable
-            || own.characters < least_inverted_characters || candidates.size() >= limit) {
-            return;
-        }
-        const Area area{line.box.left - 1.0, line.box.top - 1.0, line.box.right + 1.0, line.box.bottom + 1.0};
-        candidates.push_back({Snippet::turned(area, 2, Ink())});
-    });
     bool has_changed = false;
-    for (const std::vector<Snippet> &ways : candidates) {
+    for (size_t index = 0; index < std::min(survey.cross_lines.size(), turned_line_limit); index++) {
         Line best;
-        for (const Snippet &way : ways) {
-            Line line = reader.read(survey.grey(), {way})[0];
+        for (const int quarter_turns : {1, 3}) {
+            Line line = reader.read(survey.grey(), {Snippet::turned(survey.cross_lines[index], quarter_turns, survey.ink)})[0];
             if (sureness(line.words).confidence() > sureness(best.words).confidence()) best = std::move(line);
         }
         has_changed = replace_by(text, std::move(best)) || has_changed;
     }
-    return has_changed;
+    return add_inverted_lines(text, survey, reader) || has_changed;
 }
 
 bool ocr::add_unread_lines(PageText &text, ocr_survey &survey, StripReader &reader, LineNetwork *network, const ProcessorMonitor &monitor) {
