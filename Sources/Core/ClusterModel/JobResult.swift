@@ -71,8 +71,9 @@ package struct PageResult: Hashable, Sendable {
             notes: PageNotes(damage: PageNotes.unreadMark + failure.text, isUnread: true))
     }
 
-    /// What the review goes by: 0 if much ink gave no words, however confident the few words are. Nil for an empty page.
-    package var reviewConfidence: Float? { notes.hasUnreadInk ? 0 : confidence }
+    /// What the review goes by: 0 if much ink gave no words or their order is a guess, however confident the words are. Nil
+    /// for an empty page.
+    package var reviewConfidence: Float? { notes.hasUnreadInk || notes.hasAmbiguousLayout ? 0 : confidence }
 
     /// Whether the page has neither text nor anything else on it.
     package var isEmpty: Bool { isBlank && !notes.hasUnreadInk && !notes.isUnread }

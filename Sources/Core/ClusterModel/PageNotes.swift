@@ -9,6 +9,9 @@ package struct PageNotes: Hashable, Sendable {
     package static let noPDFMark: String = "no PDF: "
     /// How `JobResult.relabelFailure` begins. The language of the text follows.
     package static let notRelabelledMark: String = "not relabelled from "
+    /// In the `remark` of a page whose reading order is a guess. Results keep these words, and no other mark of such pages.
+    package static let ambiguousLayoutMark: String =
+        "ambiguous layout: the columns may be separate texts or one table"
 
     /// What of the page is damaged or why it was not read, for people; nil where nothing is: "5 of 940 rows are damaged:
     /// Fax4Decode: …".
@@ -124,6 +127,9 @@ package struct PageEnhancement: Hashable, Sendable {
 extension PageNotes {
     /// Adds to `remark`.
     package mutating func add(remark text: String) { remark = remark.map { "\($0); \(text)" } ?? text }
+
+    /// Whether a person should check the reading order.
+    package var hasAmbiguousLayout: Bool { remark?.contains(Self.ambiguousLayoutMark) == true }
 
     /// Whether the damage of a job has the mark of a page that was not read.
     package static func marksUnreadPages(_ damage: String) -> Bool { damage.contains(unreadMark) }

@@ -50,8 +50,11 @@ package struct PageReview {
 
     package init(_ line: Ocr_V1_JobLine) { self.line = line }
 
-    /// Nil from a node that does not tell the quality level.
-    private var advice: String? { line.hasQuality ? LowConfidencePages.nextOption(after: line.quality) : nil }
+    /// The option to try. Nil from a node that does not tell the quality level, and if only the layout is in doubt.
+    package var advice: String? {
+        line.hasQuality && line.ambiguousPages.count < max(line.poorPages.count, 1)
+            ? LowConfidencePages.nextOption(after: line.quality) : nil
+    }
 
     /// "confidence 41, pages 2, 3; try --quality better".
     var text: String {
@@ -59,12 +62,14 @@ package struct PageReview {
             pages.isEmpty
                 ? "" : (pages.count == 1 ? ", page " : ", pages ") + pages.map(String.init).joined(separator: ", ")
         }
-        var parts: [String] = []
-        if line.unreadInkPages.isEmpty {
+        var parts: [String] = [
+            ("large unrecognised areas", line.unreadInkPages), ("ambiguous layout", line.ambiguousPages),
+        ]
+        .filter { !$1.isEmpty }.map { $0 + listed(line.poorPages.isEmpty ? [] : $1) }
+        if parts.isEmpty {
             parts.append("confidence \(Int(line.confidence))" + listed(line.poorPages))
         } else {
-            parts.append("large unrecognised areas" + listed(line.poorPages.isEmpty ? [] : line.unreadInkPages))
-            let others: [UInt32] = line.poorPages.filter { !line.unreadInkPages.contains($0) }
+            let others: [UInt32] = line.poorPages.filter { !(line.unreadInkPages + line.ambiguousPages).contains($0) }
             if !others.isEmpty { parts.append("low confidence" + listed(others)) }
         }
         return (parts + [advice.map { "try \($0)" }].compactMap(\.self)).joined(separator: "; ")
@@ -75,7 +80,8 @@ package struct PageReview {
         func array(_ pages: [UInt32]) -> JSONValue { .array(pages.map { .unsigned(UInt64($0)) }) }
         return [
             ("confidence", .float(line.confidence)), ("poor_pages", array(line.poorPages)),
-            ("unread_ink_pages", array(line.unreadInkPages)), ("advice", JSONValue(advice)),
+            ("unread_ink_pages", array(line.unreadInkPages)), ("ambiguous_pages", array(line.ambiguousPages)),
+            ("advice", JSONValue(advice)),
         ]
     }
 }

@@ -25,7 +25,7 @@ package struct RunSummary: Sendable {
     package private(set) var cancelled: UInt64 = 0
     /// Jobs that have not ended.
     package private(set) var pending: UInt64 = 0
-    /// The number of low-confidence pages, including those with unread ink.
+    /// The number of low-confidence pages, including those with unread ink or an ambiguous layout.
     package private(set) var lowConfidencePages: UInt64 = 0
     /// The quality level of the run, on which the advice for those pages depends.
     package var quality: String?
@@ -79,7 +79,9 @@ package struct RunSummary: Sendable {
         for page in record.result?.lowConfidencePages(below: Limits.lowConfidenceThreshold) ?? [] {
             lowConfidencePages += 1
             // `damage` names it.
-            if record.result?.pages[page.index].notes.hasUnreadInk == true { continue }
+            if let notes = record.result?.pages[page.index].notes, notes.hasUnreadInk || notes.hasAmbiguousLayout {
+                continue
+            }
             if worst.count == Self.namedPageCount, let last = worst.last, last.confidence <= page.confidence {
                 continue
             }
@@ -119,13 +121,13 @@ package struct RunSummary: Sendable {
             return ["\(HumanText.count(group.count)) \(name)" + (fix.map { " → \($0)" } ?? "")]
                 + group.sources.map { "  \($0)" } + (more > 0 ? ["  … and \(HumanText.count(more)) more"] : [])
         }
-        return lines + damage.notes + damage.unreadInkNotes(advice: LowConfidencePages.nextOption(after: quality))
+        return lines + damage.notes + damage.reviewNotes(advice: LowConfidencePages.nextOption(after: quality))
     }
 
     /// `problems`, then the pages with the lowest confidence.
     package var notes: [String] {
         var lines: [String] = problems + [damage.existingTextNote].compactMap(\.self)
-        let count: UInt64 = lowConfidencePages - UInt64(damage.unreadInkCount)
+        let count: UInt64 = lowConfidencePages - UInt64(damage.reviewCount)
         if let note = LowConfidencePages.note(count, quality: quality, isListed: false) {
             lines.append("to review: \(note)")
             lines += worst.map { "  \(HumanText.printable($0.source)) page \($0.page): \(Int($0.confidence))" }

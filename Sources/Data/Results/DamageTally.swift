@@ -25,6 +25,7 @@ package struct DamageTally: Sendable {
     private var readInPart = Group()
     private var wordless = Group()
     private var partlyRead = Group()
+    private var ambiguous = Group()
     private var remarks = Group()
     private var extractedCount: Int = 0
     private var keptCount: Int = 0
@@ -40,9 +41,10 @@ package struct DamageTally: Sendable {
             if page.notes.textOrigin == .extracted { extractedCount += 1 }
             if page.notes.textOrigin == .kept { keptCount += 1 }
             if let remark = page.notes.remark { remarks.add("\(record.source.text): \(remark)") }
-            guard page.notes.damage != nil || page.notes.hasUnreadInk else { continue }
+            guard page.notes.damage != nil || page.notes.hasUnreadInk || page.notes.hasAmbiguousLayout else { continue }
             let name = "\(record.source.text) page \((record.page ?? 1) + index)"
             if page.notes.hasUnreadInk { if page.isBlank { wordless.add(name) } else { partlyRead.add(name) } }
+            if page.notes.hasAmbiguousLayout, !page.notes.hasUnreadInk { ambiguous.add(name) }
             guard let damage = page.notes.damage else { continue }
             if page.notes.isUnread {
                 unread.add("\(name): \(damage.trimmingPrefix(PageNotes.unreadMark))")
@@ -72,13 +74,17 @@ package struct DamageTally: Sendable {
     }
 
     /// Pages on which much ink gave no words.
-    package var unreadInkCount: Int { wordless.count + partlyRead.count }
+    private var unreadInkCount: Int { wordless.count + partlyRead.count }
+
+    /// Pages that are to be reviewed whatever their confidence.
+    package var reviewCount: Int { unreadInkCount + ambiguous.count }
 
     /// Lines that name those pages for review, with the option to try.
-    package func unreadInkNotes(advice option: String) -> [String] {
+    package func reviewNotes(advice option: String) -> [String] {
         partlyRead.lines("with large unrecognised areas → try \(option)", prefix: "to review: ")
             + wordless.lines(
                 "with content but no recognised text (a picture? handwriting?) → try \(option)", prefix: "to review: ")
+            + ambiguous.lines("with an ambiguous layout → if it is a table, try --psm 6", prefix: "to review: ")
     }
 
     /// Says how many pages were not recognised, because they had their text; nil if there are none.

@@ -176,7 +176,8 @@ extension JobRow {
             detail: line.hasFailure ? line.failure.detail : nil, confidence: line.hasConfidence ? line.confidence : nil,
             poorPages: line.poorPages.map { Int($0) })
         unreadInkPages = line.unreadInkPages.map { Int($0) }
-        if line.hasQuality { advice = LowConfidencePages.nextOption(after: line.quality) }
+        ambiguousPages = line.ambiguousPages.map { Int($0) }
+        advice = PageReview(line).advice
     }
 }
 

@@ -50,7 +50,7 @@ extension JobResult {
     /// confidence of words, whereas the worker that rereads a page decides by that of characters.
     package var needsFallback: Bool {
         pages.contains { page in
-            page.reviewConfidence.map { $0 < TextChoice.lowConfidenceThreshold } ?? false
+            page.notes.hasUnreadInk || page.confidence.map { $0 < TextChoice.lowConfidenceThreshold } ?? false
         }
     }
 }

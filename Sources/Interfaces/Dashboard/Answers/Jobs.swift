@@ -63,8 +63,9 @@ package struct JobRow: Encodable, Hashable, Sendable {
     @Known package var confidence: Float?
     /// The numbers of the job's low-confidence pages. The name is serialised as a JSON key, so it must not change.
     package var poorPages: [Int]
-    /// Of a job to review: its pages on which much ink gave no words, and the option to try next.
+    /// Of a job to review: its pages on which much ink gave no words, those with an ambiguous layout, and the option to try next.
     package var unreadInkPages: [Int] = []
+    package var ambiguousPages: [Int] = []
     package var advice: String?
 
     package init(

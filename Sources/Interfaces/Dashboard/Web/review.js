@@ -41,7 +41,8 @@ async function part(batch, below, offset, found) {
   const rows = answer.jobs.flatMap((/** @type {any} */ job) =>
     (job.poor_pages.length > 0 ? job.poor_pages : [job.page]).map((/** @type {number | null} */ page) =>
       ({ job: job.job, page, confidence: job.confidence, source: job.source, batch: job.batch, advice: job.advice,
-        isUnread: job.unread_ink_pages.includes(page ?? 1), hasUnread: job.unread_ink_pages.length > 0 })));
+        isUnread: job.unread_ink_pages.includes(page ?? 1), isAmbiguous: job.ambiguous_pages.includes(page ?? 1),
+        countsAsZero: job.unread_ink_pages.length + job.ambiguous_pages.length > 0 })));
   return [answer, rows, rows.filter((/** @type {any} */ row) => !found.has(mark(row)))];
 }
 
@@ -98,10 +99,11 @@ function table(rows) {
   return h("table", {},
     h("thead", {}, h("tr", {}, h("th.number.narrow", { title: "Confidence" }, "Conf."), h("th", {}, "Page"), h("th.optional", {}, "Batch"))),
     h("tbody", {}, rows.map((row) => h("tr", {},
-      h("td.number", {}, row.confidence === null || row.hasUnread ? "–" : `${Math.round(row.confidence)} %`),
+      h("td.number", {}, row.confidence === null || row.countsAsZero ? "–" : `${Math.round(row.confidence)} %`),
       h("td", {}, h("a", { href: address("./page", { job: row.job, page: row.page }) }, thumbnail(row), name(row.source)),
         row.page > 1 && h("span.quiet", {}, ` page ${row.page}`),
         row.isUnread && h("span.damaged", {}, " · large unrecognised areas"),
+        row.isAmbiguous && h("span.damaged", {}, " · ambiguous layout"),
         row.advice && h("span.quiet", {}, " · try ", h("code", {}, row.advice))),
       h("td.quiet.optional", {}, name(row.batch))))));
 }

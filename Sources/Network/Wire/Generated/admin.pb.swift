@@ -3031,6 +3031,12 @@ package nonisolated struct Ocr_V1_JobLine: @unchecked Sendable {
   /// Clears the value of `quality`. Subsequent reads from it will return its default value.
   package mutating func clearQuality() {_uniqueStorage()._quality = nil}
 
+  /// With `confidence`: the numbers of the pages whose reading order is a guess, which count as confidence 0 too.
+  package var ambiguousPages: [UInt32] {
+    get {_storage._ambiguousPages}
+    set {_uniqueStorage()._ambiguousPages = newValue}
+  }
+
   /// Instead of all others, where a form was asked for.
   package var printed: Ocr_V1_PrintedJobs {
     get {_storage._printed ?? Ocr_V1_PrintedJobs()}
@@ -8707,7 +8713,7 @@ nonisolated extension Ocr_V1_PrintedJobs: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobLine"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}running\0\u{1}language\0\u{1}priority\0\u{1}attempts\0\u{1}epoch\0\u{1}failure\0\u{1}damage\0\u{1}version\0\u{1}content\0\u{2}\u{19}confidence\0\u{3}poor_pages\0\u{3}unread_ink_pages\0\u{1}quality\0\u{2}\u{7}printed\0\u{2}L\u{2}distribution\0\u{2}\u{a}file\0\u{3}file_pages\0\u{3}next_files\0\u{3}sorts_naturally\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}running\0\u{1}language\0\u{1}priority\0\u{1}attempts\0\u{1}epoch\0\u{1}failure\0\u{1}damage\0\u{1}version\0\u{1}content\0\u{2}\u{19}confidence\0\u{3}poor_pages\0\u{3}unread_ink_pages\0\u{1}quality\0\u{3}ambiguous_pages\0\u{2}\u{6}printed\0\u{2}L\u{2}distribution\0\u{2}\u{a}file\0\u{3}file_pages\0\u{3}next_files\0\u{3}sorts_naturally\0")
 
   fileprivate class _StorageClass {
     var _job: String = String()
@@ -8729,6 +8735,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _poorPages: [UInt32] = []
     var _unreadInkPages: [UInt32] = []
     var _quality: String? = nil
+    var _ambiguousPages: [UInt32] = []
     var _printed: Ocr_V1_PrintedJobs? = nil
     var _distribution: [UInt64] = []
     var _file: Ocr_V1_FileSummary? = nil
@@ -8764,6 +8771,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _poorPages = source._poorPages
       _unreadInkPages = source._unreadInkPages
       _quality = source._quality
+      _ambiguousPages = source._ambiguousPages
       _printed = source._printed
       _distribution = source._distribution
       _file = source._file
@@ -8807,6 +8815,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 41: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._poorPages) }()
         case 42: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._unreadInkPages) }()
         case 43: try { try decoder.decodeSingularStringField(value: &_storage._quality) }()
+        case 44: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._ambiguousPages) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._printed) }()
         case 190: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._distribution) }()
         case 200: try { try decoder.decodeSingularMessageField(value: &_storage._file) }()
@@ -8882,6 +8891,9 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
       try { if let v = _storage._quality {
         try visitor.visitSingularStringField(value: v, fieldNumber: 43)
       } }()
+      if !_storage._ambiguousPages.isEmpty {
+        try visitor.visitPackedUInt32Field(value: _storage._ambiguousPages, fieldNumber: 44)
+      }
       try { if let v = _storage._printed {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
       } }()
@@ -8928,6 +8940,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._poorPages != rhs_storage._poorPages {return false}
         if _storage._unreadInkPages != rhs_storage._unreadInkPages {return false}
         if _storage._quality != rhs_storage._quality {return false}
+        if _storage._ambiguousPages != rhs_storage._ambiguousPages {return false}
         if _storage._printed != rhs_storage._printed {return false}
         if _storage._distribution != rhs_storage._distribution {return false}
         if _storage._file != rhs_storage._file {return false}

@@ -93,9 +93,11 @@ extension NodeAnswers {
         if result.pages.count > 1 || first > 1 {
             line.poorPages = lowConfidence.map { UInt32(clamping: first + $0.index) }
         }
-        line.unreadInkPages = lowConfidence.filter { result.pages[$0.index].notes.hasUnreadInk }.map {
-            UInt32(clamping: first + $0.index)
+        func numbers(where test: (PageNotes) -> Bool) -> [UInt32] {
+            lowConfidence.filter { test(result.pages[$0.index].notes) }.map { UInt32(clamping: first + $0.index) }
         }
+        line.unreadInkPages = numbers(where: \.hasUnreadInk)
+        line.ambiguousPages = numbers(where: \.hasAmbiguousLayout)
         if let quality = quality(of: result, entry.record.specification, batches) { line.quality = quality.rawValue }
         return line
     }
