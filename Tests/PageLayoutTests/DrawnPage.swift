@@ -123,7 +123,7 @@ struct DrawnPage {
 }
 
 extension [[PageBox]] {
-    var layout: [LayoutLine] { map { LayoutLine(words: $0.map { LayoutLine.Word(box: $0) }) } }
+    var layout: [LayoutLine] { map { LayoutLine(words: $0.map { LayoutLine.Word(box: $0, text: "word") }) } }
 
     func ordered(by regions: PageRegions, isRightToLeft: Bool = false) -> [[PageBox]] {
         regions.order(layout, isRightToLeft: isRightToLeft).map { [PageBox](self[$0.line][$0.words]) }

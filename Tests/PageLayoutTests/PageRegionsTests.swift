@@ -65,7 +65,8 @@ import Testing
         let verdicts = [[], [0], [0, 1, 2]].map { numbered in
             regions.areFields(
                 by: page.lines.map { line in
-                    LayoutLine(words: line.words.map { .init(box: $0, hasDigit: numbered.contains(line.column)) })
+                    LayoutLine(
+                        words: line.words.map { .init(box: $0, text: numbered.contains(line.column) ? "12" : "word") })
                 })
         }
         #expect(verdicts == [false, true, false])
@@ -111,7 +112,7 @@ import Testing
         var lines = page.lines.map(\.words).layout
         // Cells of one row, the right one first, as in a right-to-left table.
         let cells = [400.0, 150].map { PageBox(left: $0, top: 760, right: $0 + 100, bottom: 780) }
-        lines += cells.map { LayoutLine(words: [LayoutLine.Word(box: $0)], table: 1) }
+        lines += cells.map { LayoutLine(words: [LayoutLine.Word(box: $0, text: "word")], table: 1) }
         let parts = try #require(PageRegions(page.ink)).order(lines, isRightToLeft: false)
         #expect(parts.map(\.line) == Array(0..<20) + [40, 41] + Array(20..<40))
         #expect(parts.map(\.region) == Array(repeating: 1, count: 22) + Array(repeating: 2, count: 20))

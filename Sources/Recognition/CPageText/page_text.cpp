@@ -58,18 +58,17 @@ void PageText::scale(double x, double y) {
     });
 }
 
-void PageText::shear(double slope, double x) {
-    const auto moved = [&](Point point) { return Point{point.x, point.y + slope * (point.x - x)}; };
-    const auto shear_box = [&](Rectangle &box) {
+void PageText::move(const std::function<Point(Point)> &moved) {
+    const auto move_box = [&](Rectangle &box) {
         const double left = box.left, top = box.top, right = box.right, bottom = box.bottom;
         box = Rectangle::around(moved({left, top}), moved({right, bottom})).united(Rectangle::around(moved({left, bottom}), moved({right, top})));
     };
-    for (Block &block : blocks) shear_box(block.box);
+    for (Block &block : blocks) move_box(block.box);
     each_line([&](Line &line, Block &) {
         line.from = moved(line.from);
         line.to = moved(line.to);
-        shear_box(line.box);
-        for (Word &word : line.words) shear_box(word.box);
+        move_box(line.box);
+        for (Word &word : line.words) move_box(word.box);
     });
 }
 

@@ -261,6 +261,8 @@ extension ocr_request {
 /// What one reading of a page gave.
 final class PageReading {
     var page = ocr_page()
+    /// Whether `arrange` could not tell rows from columns.
+    var hasAmbiguousLayout: Bool = false
 
     deinit { ocr_page_free(&page) }
 

@@ -13,6 +13,8 @@ final class PageSurvey {
     private(set) var regions: PageRegions?
     /// Whether the page lies sideways and shows columns once it is rotated.
     var hasColumnsWhenRotated: Bool = false
+    /// For each column of pixels, if this is the survey of a dewarped copy.
+    private(set) var removedCurl: [ocr_curl]?
     private let seeksColumns: Bool
 
     private static let noMemory: Failure = Failure(.outOfMemory, "no memory for a copy of the page")
@@ -55,6 +57,21 @@ final class PageSurvey {
         try PageSurvey(handle: ocr_survey_turned(handle, Int32(quarterTurns)), seeksColumns: seeksColumns)
     }
 
+    /// The survey of the page with its lines straightened; nil if they are not curved.
+    ///
+    /// - Parameter width: of the page, in pixels.
+    /// - Throws: `outOfMemory`.
+    func dewarped(width: Int) throws(Failure) -> PageSurvey? {
+        let toPage: PageMap = facts.to_level.inverse
+        guard !facts.is_sideways, let curl = PageCurl(ink.pieces.map { $0.mapped(toPage) }, size: facts.letter_size)
+        else { return nil }
+        let columns: [ocr_curl] = (0..<width).map { curl.heights(atColumn: Double($0)) }
+            .map { ocr_curl(offset: $0.offset, factor: $0.factor) }
+        let survey = try PageSurvey(handle: ocr_survey_dewarped(handle, columns), seeksColumns: seeksColumns)
+        survey.removedCurl = columns
+        return survey
+    }
+
     var facts: ocr_survey_facts { ocr_survey_facts_of(handle) }
 
     /// By geometry alone: only reading their cells tells that they are tables.
@@ -80,18 +97,5 @@ final class PageSurvey {
         return PageInk(
             size: facts.letter_size, pieces: pieces(areMarks: false), marks: pieces(areMarks: true),
             verticalRules: rules(areVertical: true), horizontalRules: rules(areVertical: false))
-    }
-
-    /// The lines of a reading of this page as `PageRegions` takes them.
-    func layout(of lines: [PositionedLine]) -> [LayoutLine] {
-        let level: PageMap = facts.to_level
-        return lines.map { line in
-            LayoutLine(
-                words: line.words.map {
-                    LayoutLine.Word(
-                        box: $0.box.mapped(level), isSubstantial: $0.text.count { $0.isLetter || $0.isNumber } > 1,
-                        hasDigit: $0.text.contains(where: \.isNumber))
-                }, isLevel: line.quarterTurns == 0, table: line.table)
-        }
     }
 }

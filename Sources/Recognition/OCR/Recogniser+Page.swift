@@ -95,6 +95,9 @@ extension Recogniser {
         for remark in remarks + (number == 1 ? decoder.document?.unreadParts ?? [] : []) {
             read.result.notes.add(remark: remark)
         }
+        if read.reading.hasAmbiguousLayout {
+            read.result.notes.add(remark: "page \(job.number): \(PageNotes.ambiguousLayoutMark)")
+        }
         layer.setText(read.reading.page.layer, shown: page.shown)
         layer.quarterTurns = Int(((page.inFile.left_degrees - shownDegrees) / 90).rounded()) % 4
         if page.inFile.left_degrees == page.inFile.right_degrees {
@@ -124,7 +127,7 @@ extension Recogniser {
             let overlay = WordOverlay(words, on: try reading.lines(), rest: rest)
             let judgesInk: Bool = reading.page.has_ink || existing.isScan && overlay.omittedCount > 0
             try reading.replace(overlay.lines, of: page, job, judgesInk: judgesInk, isLayerOnly: !extracts)
-            if extracts, let survey {
+            if extracts, survey != nil || !existing.isScan, engine.seeksColumns(job.profile) {
                 try reading.arrange(by: survey, of: page, number: job.number, profile: job.profile)
             }
             if extracts { (origin, remarks) = (existing.origin(of: overlay), overlay.remarks) }
@@ -181,8 +184,8 @@ extension Recogniser {
         let overlay = WordOverlay(prose ?? words, on: try reading.lines(), rest: rest, pictures: pictures)
         try reading.replace(overlay.lines, of: page, job, judgesInk: existing.hasKeptWords, isLayerOnly: false)
         guard !reading.page.has_ink else { return nil }
-        if let survey, let regions = survey.regions {
-            guard !regions.areFields(by: survey.layout(of: try reading.lines())) else { return nil }
+        if let regions = survey?.regions, regions.areFields(by: try reading.lines().layout(in: survey)) { return nil }
+        if engine.seeksColumns(job.profile) {
             try reading.arrange(by: survey, of: page, number: job.number, profile: job.profile)
         }
         var result: PageResult = reading.result(of: page, job.profile.coordinates)

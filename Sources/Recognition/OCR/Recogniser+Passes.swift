@@ -38,7 +38,7 @@ private struct BestReading {
     /// Mean of the characters, 0...100.
     var confidence: Double { reading.page.character_confidence }
 
-    /// The one rule that chooses between readings: sure characters less unsure ones, less those that `other` separates from
+    /// The rule that chooses between readings: sure characters less unsure ones, less those that `other` separates from
     /// their rows and this reading does not.
     func isBeaten(by other: PageReading, margin: Double) -> Bool {
         let torn = Double(max(other.page.torn_character_count - reading.page.torn_character_count, 0))
@@ -71,6 +71,8 @@ extension Recogniser {
         static let margin = 1.1
         /// An upright reading that shows the columns may be a little less sure.
         static let columnMargin: Double = 0.9
+        /// So may one with straight lines, whose order is more reliable.
+        static let dewarpedMargin: Double = 0.98
         /// Page segmentation modes in which tables are sought, and those in which missed lines are.
         static let tableModes: Set<Int> = [1, 3, 4, 6]
         static let pageModes: Set<Int> = [1, 3, 4, 6, 11, 12]
@@ -85,19 +87,24 @@ extension Recogniser {
             let enhancement = PageEnhancement(scale: pass.scale ?? 1, readings: 1, droppedLines: 0)
             return (try read(page, pass, context), enhancement, nil, nil)
         }
-        var best: BestReading = try firstReading(&page, context, seeksColumns: true)
-        if let regions = best.survey.regions, regions.areFields(by: best.survey.layout(of: try best.reading.lines())) {
+        let findsLayout: Bool = try withEngine(context) { $0.seeksColumns(context.profile) }
+        var best: BestReading = try firstReading(&page, context, seeksColumns: findsLayout)
+        if let regions = best.survey.regions, regions.areFields(by: try best.reading.lines().layout(in: best.survey)) {
             best = try firstReading(&page, context, seeksColumns: false)
             best.count += 1
         }
         var omission: Failure?
         do throws(Failure) { try runFurtherPasses(&page, context, best: &best) } catch { omission = error }
+        do throws(Failure) { try tryDewarped(page, context, best: &best) } catch { omission = omission ?? error }
         do throws(Failure) { try rereadCrossedColumns(best, page, context) } catch { omission = omission ?? error }
         do throws(Failure) { try complete(best, page, context) } catch {
             guard error.code == .timeout else { throw error }
             omission = omission ?? error
         }
-        try best.reading.arrange(by: best.survey, of: page, number: context.number, profile: context.profile)
+        if findsLayout {
+            try best.reading.arrange(by: best.survey, of: page, number: context.number, profile: context.profile)
+        }
+        try best.reading.restoreCurl(of: best.survey, on: page, context)
         let enhancement = PageEnhancement(
             scale: best.pass.scale ?? 1, readings: best.count, droppedLines: Int(best.reading.page.dropped_line_count))
         return (
@@ -122,7 +129,7 @@ extension Recogniser {
         -> PageSurvey
     {
         let (survey, turns): (PageSurvey, Int) = try withEngine(context) { engine throws(Failure) in
-            let own = try PageSurvey(page, seeksColumns: seeksColumns && engine.seeksColumns(context.profile))
+            let own = try PageSurvey(page, seeksColumns: seeksColumns)
             guard Rules.tableModes.contains(engine.mode(of: context.profile)) else { return (own, 0) }
             let levelling: Int = own.facts.is_sideways ? 1 : 0
             let level: PageSurvey = levelling == 0 ? own : try own.turned(quarterTurns: levelling)
@@ -143,7 +150,7 @@ extension Recogniser {
         throws(Failure)
     {
         guard let regions = best.survey.regions else { return }
-        for region in regions.crossed(by: best.survey.layout(of: try best.reading.lines())) {
+        for region in regions.crossed(by: try best.reading.lines().layout(in: best.survey)) {
             guard let body = regions.bodies[region] else { continue }
             let column = ocr_column(
                 region: Int32(region),
@@ -216,6 +223,24 @@ extension Recogniser {
             throw error
         }
         try page.turn(quarterTurns: 4 - turns)
+    }
+
+    /// Reads a page whose lines are curved again with straight ones.
+    private func tryDewarped(_ page: borrowing DecodedPage, _ context: PageContext, best: inout BestReading)
+        throws(Failure)
+    {
+        guard let survey = try best.pass.survey?.dewarped(width: page.width) else { return }
+        try withEngine(context) { engine throws(Failure) in
+            guard Rules.tableModes.contains(engine.mode(of: context.profile)), survey.proposesTables else { return }
+            try engine.readTables(survey, of: page, context)
+        }
+        var pass: RecognitionPass = best.pass
+        (pass.survey, pass.usesTables) = (survey, survey.facts.table_count > 0)
+        best.count += 1
+        let reading: PageReading = try read(page, pass, context)
+        // Not `isBeaten`: curved cells share no baseline, so only the straight ones would count as separated.
+        guard reading.page.score >= Rules.dewarpedMargin * max(best.reading.page.score, 0) else { return }
+        (best.reading, best.pass, best.survey) = (reading, pass, survey)
     }
 
     /// Runs one more recognition pass, and stores its reading in `best` if it is better. Returns whether it was.

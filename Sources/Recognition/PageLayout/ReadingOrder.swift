@@ -8,38 +8,68 @@
 /// A recognised line, in level coordinates.
 package struct LayoutLine: Sendable {
     package struct Word: Sendable {
-        package var box: PageBox
-        /// Whether it has several letters or digits. The remains of a rule are read as one sign.
-        package var isSubstantial: Bool
-        package var hasDigit: Bool
+        private static let legibleConfidence: Float = 60
 
-        package init(box: PageBox, isSubstantial: Bool = true, hasDigit: Bool = false) {
-            (self.box, self.isSubstantial, self.hasDigit) = (box, isSubstantial, hasDigit)
+        package var box: PageBox
+        package var text: String
+        /// The height on the page at which it stands.
+        package var baseline: Double
+        /// 0...100.
+        package var confidence: Float
+
+        /// Without a `baseline`, it stands on the bottom of its box.
+        package init(box: PageBox, text: String, baseline: Double? = nil, confidence: Float = 100) {
+            (self.box, self.text, self.baseline, self.confidence) = (box, text, baseline ?? box.bottom, confidence)
         }
+
+        /// Whether it has several letters or digits. The remains of a rule are read as one sign.
+        var isSubstantial: Bool { text.count { $0.isLetter || $0.isNumber } > 1 }
+        var isLegible: Bool { confidence >= Self.legibleConfidence }
+        var hasDigit: Bool { text.contains(where: \.isNumber) }
     }
 
     /// In reading order; at least one.
     package var words: [Word]
-    /// A line that runs up or down the page is never cut.
-    package var isLevel: Bool
+    /// Clockwise. A line that is rotated is never cut.
+    package var quarterTurns: Int
     /// The lines of one table are consecutive, and stay together.
     package var table: Int?
 
-    package init(words: [Word], isLevel: Bool = true, table: Int? = nil) {
-        (self.words, self.isLevel, self.table) = (words, isLevel, table)
+    package init(words: [Word], quarterTurns: Int = 0, table: Int? = nil) {
+        (self.words, self.quarterTurns, self.table) = (words, quarterTurns, table)
     }
+
+    var isLevel: Bool { quarterTurns == 0 }
+
+    func sharesTable(with other: LayoutLine) -> Bool { table != nil && table == other.table }
 
     fileprivate var baseline: Double { words.map(\.box.middle.y).sorted()[words.count / 2] }
 }
 
 /// Words of one line that lie in one region.
 package struct LinePart: Hashable, Sendable {
+    /// A place among records, which replaces the block and the paragraph in which the words were read.
+    package struct Record: Hashable, Sendable {
+        /// The same for all parts of one block.
+        package var block: Int
+        /// The paragraph, or the row of a table, from 0.
+        package var row: Int
+        /// In a table, from 0.
+        package var column: Int?
+    }
+
     package var line: Int
     package var words: Range<Int>
-    /// From 1, in reading order.
+    /// From 1, in reading order; 0 on a page without regions.
     package var region: Int
     /// It belongs to the line of the part before it.
     package var continuesLine: Bool = false
+    package var record: Record?
+
+    /// Each line as it is.
+    package static func whole(_ lines: [LayoutLine]) -> [LinePart] {
+        lines.enumerated().map { LinePart(line: $0, words: $1.words.indices, region: 0) }
+    }
 }
 
 extension PageRegions {
@@ -87,7 +117,7 @@ extension PageRegions {
             for words in line.isLevel && line.table == nil ? cuts(of: line) : [line.words.indices] {
                 let box: PageBox = words.reduce(line.words[words.lowerBound].box) { $0.union(line.words[$1].box) }
                 let part = LinePart(line: index, words: words, region: 0)
-                if line.table != nil, index > 0, lines[index - 1].table == line.table {
+                if index > 0, line.sharesTable(with: lines[index - 1]) {
                     items[items.count - 1].parts.append(part)
                     items[items.count - 1].box = items[items.count - 1].box.union(box)
                 } else {
@@ -161,7 +191,7 @@ extension PageRegions {
     ) {
         let (first, second, isBinding): (Division, Division, Bool)
         switch division {
-        case .region: return (downward(items), 0)
+        case .region: return (items.map(\.box).downward().map { items[$0] }, 0)
         case .stack(let upper, let lower, let isClosed):
             (first, second, isBinding) = (upper, lower, isClosed || hasSpanningLine(items))
         case .columns(let left, let right):
@@ -194,20 +224,24 @@ extension PageRegions {
         }
         return least
     }
+}
 
-    /// Holds each item back until all that lie above it have come, and otherwise keeps their order.
-    private static func downward(_ items: [Item]) -> [Item] {
-        let boxes: [PageBox] = items.map(\.box)
-        func isAbove(_ upper: PageBox, _ lower: PageBox) -> Bool {
-            upper.left < lower.right && upper.right > lower.left && upper.middle.y < lower.top
-                && upper.bottom < lower.middle.y
+extension [PageBox] {
+    /// The indices in an order that holds each box back until all that lie above it have come, and is otherwise unchanged.
+    ///
+    /// - Parameter binds: whether the order of two indices matters.
+    func downward(binds: (Int, Int) -> Bool = { _, _ in true }) -> [Int] {
+        func isAbove(_ one: Int, _ other: Int) -> Bool {
+            let (upper, lower) = (self[one], self[other])
+            return upper.left < lower.right && upper.right > lower.left && upper.middle.y < lower.top
+                && upper.bottom < lower.middle.y && binds(one, other)
         }
-        var blockers: [Int] = boxes.map { box in boxes.count { isAbove($0, box) } }
-        var (waiting, sorted): ([Int], [Item]) = (Array(items.indices), [])
+        var blockers: [Int] = indices.map { index in indices.count { isAbove($0, index) } }
+        var (waiting, sorted): ([Int], [Int]) = ([Int](indices), [])
         while let position = waiting.firstIndex(where: { blockers[$0] == 0 }) {
             let next: Int = waiting.remove(at: position)
-            for other in waiting where isAbove(boxes[next], boxes[other]) { blockers[other] -= 1 }
-            sorted.append(items[next])
+            for other in waiting where isAbove(next, other) { blockers[other] -= 1 }
+            sorted.append(next)
         }
         return sorted
     }

@@ -36,6 +36,16 @@ bool ocr_survey_set_regions(ocr_survey *survey, ocr_region_grid grid);
 // Adds column rules that a table has although they are not seen. False if out of memory.
 bool ocr_survey_add_rules(ocr_survey *survey, const ocr_rule *rules, size_t count);
 
+// In one column of pixels, what belongs at the height `y` lies at `offset + factor * y` on the page.
+typedef struct ocr_curl {
+    double offset, factor;
+} ocr_curl;
+
+// The survey of the same page with straight lines. `columns` has an entry for each column of pixels. Null if out of memory.
+ocr_survey *ocr_survey_dewarped(const ocr_survey *survey, const ocr_curl *columns);
+// Moves the words of a reading of that survey to their places on the page, and writes its outputs again.
+ocr_status ocr_page_warp(ocr_page *page, const ocr_request *request, const ocr_curl *columns);
+
 typedef struct ocr_column {
     int region;
     // The box around its lines.
@@ -53,6 +63,8 @@ typedef struct ocr_line_part {
     int region;
     // It belongs to the line of the part before it.
     bool continues_line;
+    // From 1, for a part that leaves its block for one of records: that block, its paragraph or row, and in a table its column.
+    int block, row, column;
 } ocr_line_part;
 
 // Gives the page these lines in this order, and writes its outputs again.

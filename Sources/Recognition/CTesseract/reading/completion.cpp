@@ -84,7 +84,7 @@ void ocr::write_outputs(const ocr_request &request, ocr_page &page) {
 void ocr::keep_layout(PageText text, const Sheet &sheet, const ocr_look &look, ocr_page &page) {
     const bool has_tables = look.tables != nullptr && !look.tables->tables.empty();
     if (has_tables) {
-        text.shear(look.tables->rest_slope, sheet.width / 2);
+        text.move([&](Point point) { return Point{point.x, point.y + look.tables->rest_slope * (point.x - sheet.width / 2)}; });
         const ocr_survey &survey = *look.tables;
         text.each_line([&](Line &line, Block &) {
             const auto shares_region = [&](const Area &table) {

@@ -2,6 +2,8 @@
 
 #include "regions.h"
 
+#include <cmath>
+
 #include "column_reading.h"
 #include "completion.h"
 
@@ -28,10 +30,16 @@ PageText arranged(const PageText &text, const ocr_line_part *parts, size_t count
         const auto first = source.line->words.begin() + static_cast<long>(part->first_word);
         const std::vector<Word> words(first, first + static_cast<long>(part->word_count));
         if (!part->continues_line) {
-            const bool begins_block = source.block != last.block || part->region != result.blocks.back().region;
-            if (begins_block) result.blocks.push_back({source.block->kind, {}, {}, source.block->column_count, part->region});
+            const bool is_record = part->block > 0, is_cell = part->column > 0;
+            const bool begins_block = part == parts || part->block != part[-1].block || (!is_record && source.block != last.block)
+                || part->region != result.blocks.back().region;
+            const Block::Kind kind = is_cell ? Block::Kind::table : is_record ? Block::Kind::text : source.block->kind;
+            if (begins_block) result.blocks.push_back({kind, {}, {}, is_record ? 0 : source.block->column_count, part->region});
+            result.blocks.back().column_count = std::max(result.blocks.back().column_count, part->column);
             std::vector<Paragraph> &paragraphs = result.blocks.back().paragraphs;
-            if (begins_block || source.paragraph != last.paragraph) {
+            if (is_record && (begins_block || part->row != part[-1].row || part->column != part[-1].column)) {
+                paragraphs.push_back({{}, source.paragraph->language, is_cell ? part->row : 0, part->column});
+            } else if (!is_record && (begins_block || source.paragraph != last.paragraph)) {
                 paragraphs.push_back({{}, source.paragraph->language, source.paragraph->row, source.paragraph->column});
             }
             paragraphs.back().lines.emplace_back(*source.line).words.clear();
@@ -49,6 +57,24 @@ PageText arranged(const PageText &text, const ocr_line_part *parts, size_t count
     }
     std::copy_if(text.blocks.begin(), text.blocks.end(), std::back_inserter(result.blocks), [](const Block &block) { return block.paragraphs.empty(); });
     result.tidy();
+    return result;
+}
+
+PixOwner dewarped(Pix *flat, const ocr_curl *columns) {
+    const PixOwner grey = owned(pixConvertTo8(flat, 0));
+    PixOwner result = owned(pixCreateTemplate(grey.get()));
+    const int width = pixGetWidth(flat), height = pixGetHeight(flat);
+    const l_uint32 *data = pixGetData(grey.get());
+    const long stride = pixGetWpl(grey.get());
+    for (int y = 0; y < height; y++) {
+        l_uint32 *row = row_of(result.get(), y);
+        for (int x = 0; x < width; x++) {
+            const double source = columns[x].offset + columns[x].factor * y;
+            const auto upper = static_cast<long>(std::floor(source));
+            const auto pixel = [&](long line) { return line >= 0 && line < height ? GET_DATA_BYTE(data + line * stride, x) : 255; };
+            SET_DATA_BYTE(row, x, static_cast<int>(pixel(upper) + (source - upper) * (pixel(upper + 1) - pixel(upper))));
+        }
+    }
     return result;
 }
 
@@ -89,6 +115,24 @@ bool ocr_survey_add_rules(ocr_survey *survey, const ocr_rule *rules, size_t coun
         std::stable_sort(all.begin(), all.end(), [](const Rule &a, const Rule &b) { return a.begin < b.begin; });
     };
     return status_of(add) == OCR_STATUS_DONE;
+}
+
+ocr_survey *ocr_survey_dewarped(const ocr_survey *survey, const ocr_curl *columns) {
+    ocr_survey *straight = nullptr;
+    status_of([&] { straight = new ocr_survey(dewarped(survey->flat.get(), columns)); });
+    return straight;
+}
+
+ocr_status ocr_page_warp(ocr_page *page, const ocr_request *request, const ocr_curl *columns) {
+    const Sheet &sheet = page->layout->sheet;
+    return status_of([&] {
+        page->layout->text.move([&](Point point) {
+            const ocr_curl &column = columns[std::clamp(static_cast<int>(point.x), 0, sheet.width - 1)];
+            return Point{point.x, std::clamp<double>(column.offset + column.factor * point.y, 0, sheet.height)};
+        });
+        page->layout->text.tidy();
+        write_outputs(*request, *page);
+    });
 }
 
 ocr_status ocr_page_reread_column(ocr_page *page, ocr_engine *engine, const ocr_request *request, ocr_survey *survey, ocr_column column) {

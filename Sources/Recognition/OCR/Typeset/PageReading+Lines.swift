@@ -41,26 +41,8 @@ extension PageReading {
             lines.withCLines { ocr_page_replace_lines(&page, &request, $0.baseAddress, $0.count, image, isLayerOnly) })
     }
 
-    /// Cuts the lines at the gutters of the page, brings them into reading order, and writes the outputs again. Changes
-    /// nothing on a page that is not set in columns.
-    ///
-    /// - Throws: `outOfMemory`.
-    func arrange(by survey: PageSurvey, of decoded: borrowing DecodedPage, number: Int, profile: Profile)
-        throws(Failure)
-    {
-        guard let regions = survey.regions else { return }
-        let lines: [PositionedLine] = try lines()
-        let parts: [ocr_line_part] = regions.order(survey.layout(of: lines), isRightToLeft: lines.areRightToLeft).map {
-            ocr_line_part(
-                line: $0.line, first_word: $0.words.lowerBound, word_count: $0.words.count, region: Int32($0.region),
-                continues_line: $0.continuesLine)
-        }
-        var request = ocr_request(decoded, number: number, profile: profile)
-        try Self.check(ocr_page_arrange(&page, &request, parts, parts.count))
-    }
-
     /// - Throws: `outOfMemory`, which is all that can go wrong without recognition.
-    private static func check(_ status: ocr_status) throws(Failure) {
+    static func check(_ status: ocr_status) throws(Failure) {
         guard status == OCR_STATUS_DONE else { throw Failure(.outOfMemory, "no memory for the words of the page") }
     }
 }

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -76,8 +77,8 @@ struct PageText {
     void tidy();
     // Multiplies all coordinates.
     void scale(double x, double y);
-    // Moves everything down by `slope` for each pixel that it lies to the right of the column `x`.
-    void shear(double slope, double x);
+    // Maps all coordinates. A box becomes the one around its mapped corners.
+    void move(const std::function<Point(Point)> &moved);
     // Adds a block before the first one that begins below it and overlaps it horizontally, or else by its height alone.
     void insert(Block block);
 

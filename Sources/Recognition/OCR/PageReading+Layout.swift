@@ -1,0 +1,58 @@
+// Applies the decisions of `PageLayout` to a reading.
+
+import CTesseract
+import ClusterModel
+import PageLayout
+
+extension PageReading {
+    /// Cuts the lines at the gutters of the page, brings them into reading order, joins records, and writes the outputs
+    /// again. Changes nothing on a page without columns.
+    ///
+    /// - Parameter survey: nil at plain quality, which has neither regions nor tables.
+    /// - Throws: `outOfMemory`.
+    func arrange(by survey: PageSurvey?, of decoded: borrowing DecodedPage, number: Int, profile: Profile)
+        throws(Failure)
+    {
+        let read: [PositionedLine] = try lines()
+        let (lines, isRightToLeft) = (read.layout(in: survey), read.areRightToLeft)
+        let records = RecordLayout(
+            survey?.regions?.order(lines, isRightToLeft: isRightToLeft) ?? LinePart.whole(lines), of: lines,
+            isRightToLeft: isRightToLeft, findsTables: survey != nil)
+        hasAmbiguousLayout = records.isAmbiguous
+        guard records.parts != LinePart.whole(lines) else { return }
+        func fromOne(_ index: Int?) -> Int32 { index.map { Int32($0 + 1) } ?? 0 }
+        let parts: [ocr_line_part] = records.parts.map {
+            ocr_line_part(
+                line: $0.line, first_word: $0.words.lowerBound, word_count: $0.words.count, region: Int32($0.region),
+                continues_line: $0.continuesLine, block: fromOne($0.record?.block), row: fromOne($0.record?.row),
+                column: fromOne($0.record?.column))
+        }
+        var request = ocr_request(decoded, number: number, profile: profile)
+        try Self.check(ocr_page_arrange(&page, &request, parts, parts.count))
+    }
+
+    /// If the survey was dewarped, moves the words back to where the page has them.
+    ///
+    /// - Throws: `outOfMemory`.
+    func restoreCurl(of survey: PageSurvey, on decoded: borrowing DecodedPage, _ context: PageContext) throws(Failure) {
+        guard let curl = survey.removedCurl else { return }
+        var request = ocr_request(decoded, number: context.number, profile: context.profile)
+        try Self.check(ocr_page_warp(&page, &request, curl))
+    }
+}
+
+extension [PositionedLine] {
+    /// The lines as `PageLayout` takes them, without the skew that a survey has found.
+    func layout(in survey: PageSurvey?) -> [LayoutLine] {
+        let level: PageMap = survey?.facts.to_level ?? .scale(1, 1)
+        return map { line in
+            LayoutLine(
+                words: line.words.map { word in
+                    let x: Double = word.box.middle.x
+                    return LayoutLine.Word(
+                        box: word.box.mapped(level), text: word.text,
+                        baseline: level.point(x, line.baseline + line.slope * x).y, confidence: word.confidence)
+                }, quarterTurns: line.quarterTurns, table: line.table)
+        }
+    }
+}

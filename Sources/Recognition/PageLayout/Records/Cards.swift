@@ -1,0 +1,97 @@
+// Records that are blocks of lines side by side: index cards, labels and addresses.
+
+struct Cards {
+    private enum Rules {
+        /// In line pitches: the gaps between any cards, and between those that have a common wording.
+        static let wideGap: Double = 2.5
+        static let narrowGap: Double = 1.45
+        static let lineCounts: ClosedRange<Int> = 2...14
+        /// In heights of the text, between the lines of an upside-down card.
+        static let reach: Double = 4
+        /// Of the lines of a column, those on cards. The others are headings and footers.
+        static let coveredShare: Double = 0.6
+        /// By so much a line resembles one on the next card more than any on its own.
+        static let lead: Double = 0.12
+        /// More lines of a table's column have one pattern.
+        static let uniformShare: Double = 0.75
+    }
+
+    /// The lines of each, in reading order.
+    let blocks: [[Phrase]]
+    /// Whether their wording shows them to be cards, and not only the space around them.
+    let areCertain: Bool
+
+    /// Nil unless each of the columns consists of cards.
+    init?(_ columns: [PhraseColumn]) {
+        guard columns.allSatisfy({ $0.isWide && $0.resembles(columns[0]) }) else { return nil }
+        let areVaried: Bool = columns.allSatisfy { $0.uniformity <= Rules.uniformShare }
+        for (gap, needsWording) in [(Rules.wideGap, true), (Rules.narrowGap, true), (Rules.wideGap, false)] {
+            let all: [[[Phrase]]] = columns.map { $0.blocks(gap: gap) }
+            let cards: [[[Phrase]]] = all.map { $0.filter { Rules.lineCounts.contains($0.count) } }
+            guard
+                zip(cards, columns).allSatisfy({
+                    Double($0.joined().count) >= Rules.coveredShare * Double($1.lines.count)
+                })
+            else { continue }
+            let (below, beside) = (cards.flatMap(\.neighbours), cards.neighbours.flatMap(zip))
+            // A pair of short blocks is too little evidence.
+            guard
+                cards.joined().count(where: { $0.count > Rules.lineCounts.lowerBound }) > 1
+                    || needsWording && below.count > 1
+            else { continue }
+            // A single line may belong to the card above it or below it, and stays with both only in a column.
+            let isGrid: Bool =
+                all.joined().count == cards.joined().count
+                && beside.allSatisfy { abs($0[0].baseline - $1[0].baseline) < 2 * columns[0].pitch }
+            let areCards: Bool =
+                needsWording
+                ? Self.shareWording(beside) && (below.isEmpty ? areVaried : Self.shareWording(below))
+                : isGrid && areVaried && below.count >= columns.count
+                    && !columns.contains(where: \.isLoose)
+            guard areCards else { continue }
+            let runAcross: Bool = isGrid && !PhraseColumn.areSorted(cards.map { $0.map { $0[0] } })
+            let numbered: [(offset: Int, element: [Phrase])] = all.flatMap { $0.enumerated() }
+            blocks = (runAcross ? numbered.sorted { $0.offset < $1.offset } : numbered).map(\.element)
+            areCertain = needsWording
+            return
+        }
+        return nil
+    }
+
+    /// The positions of the upside-down lines that lie together, from the bottom of the page up.
+    static func inverted(among phrases: [Phrase]) -> [[Int]] {
+        var cards: [[Phrase]] = []
+        for var phrase in phrases {
+            phrase.box = phrase.box.levelled(quarterTurns: 2)
+            phrase.baseline = phrase.box.middle.y
+            let reach: PageBox = phrase.box.grown(Rules.reach * phrase.height, Rules.reach * phrase.height)
+            let first: Int = cards.partition { $0.contains { $0.box.intersection(reach).area > 0 } }
+            cards[first...] = [cards[first...].joined() + [phrase]]
+        }
+        return cards.map(Phrase.rows).filter { Rules.lineCounts.contains($0.count) }.map {
+            $0.joined().flatMap(\.positions)
+        }
+    }
+
+    /// Whether pairs of blocks were filled in on one form.
+    private static func shareWording(_ pairs: [([Phrase], [Phrase])]) -> Bool {
+        let leads: [Double] = pairs.flatMap { one, other in
+            let (own, others) = (one.map(terms), other.map(terms))
+            return own.indices.map { index in
+                func similarity(_ lines: some Sequence<Set<String>>) -> Double {
+                    lines.map { Double($0.intersection(own[index]).count) / Double($0.union(own[index]).count) }.max()
+                        ?? 0
+                }
+                return similarity(others) - similarity(own[..<index] + own[(index + 1)...])
+            }
+        }
+        return leads.reduce(0, +) >= Rules.lead * Double(leads.count)
+    }
+
+    /// The words of a line, with all numbers as one, and the pattern in which it has them.
+    private static func terms(of line: Phrase) -> Set<String> {
+        Set(
+            line.words.map { $0.hasDigit ? "0" : $0.text.lowercased() }
+                + (line.words.contains(where: \.hasDigit) ? [line.pattern] : []))
+    }
+}

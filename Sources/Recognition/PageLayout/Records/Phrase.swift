@@ -1,0 +1,83 @@
+// Recognised words as the search for records sees them: in phrases, which end at wide gaps.
+
+/// Words on one baseline. On a right-to-left page the box is mirrored, so that text always runs to the right.
+struct Phrase {
+    /// The positions in the reading of the phrases that it was joined from.
+    var positions: [Int]
+    var words: [LayoutLine.Word]
+    var box: PageBox
+    var baseline: Double
+    /// Of its words.
+    var height: Double
+
+    /// In heights: the most by which the baselines of one row differ, and those of cells that were set together.
+    private static let rowTolerance: Double = 0.55
+    private static let baselineTolerance: Double = 0.3
+
+    /// - Parameter words: at least one.
+    init(_ words: [LayoutLine.Word], position: Int, isRightToLeft: Bool) {
+        (self.words, positions) = (words, [position])
+        box = words.reduce(words[0].box) { $0.union($1.box) }
+        if isRightToLeft { (box.left, box.right) = (-box.right, -box.left) }
+        (baseline, height) = (words.map(\.baseline).quantile(0.5), words.map(\.box.height).quantile(0.75))
+    }
+
+    /// - Parameter row: at least one phrase, from left to right.
+    init(joining row: [Phrase]) {
+        self = row.max { $0.box.width < $1.box.width } ?? row[0]
+        (positions, words) = (row.flatMap(\.positions), row.flatMap(\.words))
+        box = row.reduce(box) { $0.union($1.box) }
+    }
+
+    /// Without the spaces.
+    var characters: [Character] { words.flatMap(\.text) }
+    var beginsInLowerCase: Bool { words[0].text.first?.isLowercase == true }
+    /// Of its words, those that were read with some confidence.
+    var legibleShare: Double { words.share(where: \.isLegible) }
+
+    /// The kinds of its words, without repetition: "9A9" for "3 May 1801".
+    var pattern: String {
+        words.compactMap { $0.text.first { $0.isLetter || $0.isNumber } }.reduce(into: "") { pattern, first in
+            let kind: Character = first.isNumber ? "9" : first.isLowercase ? "a" : "A"
+            if pattern.last != kind { pattern.append(kind) }
+        }
+    }
+
+    func isLevel(with other: Phrase) -> Bool {
+        abs(baseline - other.baseline) <= Self.baselineTolerance * max(height, other.height)
+    }
+
+    /// From top to bottom, and each from left to right.
+    static func rows(of phrases: [Phrase]) -> [[Phrase]] {
+        let tolerance: Double = rowTolerance * phrases.map(\.height).quantile(0.5)
+        return phrases.sorted { $0.baseline < $1.baseline }
+            .runs { row, next in next.baseline - row[row.count / 2].baseline <= tolerance }
+            .map { $0.sorted { $0.box.left < $1.box.left } }
+    }
+}
+
+extension [LayoutLine.Word] {
+    /// The usual one. Unlike the height of a word's box, it is the same in a scan and in a PDF's own text.
+    var characterWidth: Double { map { $0.box.width / Double(Swift.max($0.text.count, 1)) }.quantile(0.5) }
+}
+
+extension Collection {
+    /// Of the elements, those that pass a test; 0 without any.
+    func share(where test: (Element) -> Bool) -> Double { Double(count(where: test)) / Double(Swift.max(count, 1)) }
+
+    /// Each element with the next.
+    var neighbours: [(Element, Element)] { Array(zip(self, dropFirst())) }
+
+    /// Divides the elements wherever one does not continue the run before it.
+    func runs(while continues: ([Element], Element) -> Bool) -> [[Element]] {
+        reduce(into: []) { runs, next in
+            if runs.last.map({ continues($0, next) }) != true { runs.append([]) }
+            runs[runs.count - 1].append(next)
+        }
+    }
+}
+
+extension [Double] {
+    /// The value that has a share (0...1) of the others below it; 0 without values.
+    func quantile(_ share: Double) -> Double { isEmpty ? 0 : sorted()[Int((share * Double(count - 1)).rounded())] }
+}

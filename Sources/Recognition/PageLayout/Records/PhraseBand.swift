@@ -1,0 +1,80 @@
+// Finds the parts of a page in which text stands side by side.
+
+/// Consecutive rows with white space that runs down between their phrases.
+struct PhraseBand {
+    /// What a column covers, and how many phrases it has.
+    private typealias Span = (left: Double, right: Double, count: Int)
+
+    /// The gap between two columns with fewer phrases may be a wide space.
+    private static let leastPhrases: Int = 2
+    /// In widths of a character. Recognition also divides lines at spaces that happen to line up.
+    private static let narrowestGap: Double = 1.25
+
+    private var phrases: [Phrase] = []
+    private var spans: [Span] = []
+
+    /// The columns of each band, from left to right. No phrase is in two bands.
+    static func columns(among phrases: [Phrase]) -> [[PhraseColumn]] {
+        let rows: [[Phrase]] = Phrase.rows(of: phrases).map { row in
+            row.runs { run, next in
+                let last: Phrase = run[run.count - 1]
+                // A typewriter's comma leaves most of its width blank.
+                let room: Double = narrowestGap + (last.characters.last == "," ? 1 : 0)
+                return next.box.left - last.box.right < room * next.words.characterWidth
+            }.map(Phrase.init(joining:))
+        }
+        var (bands, free, first): ([[PhraseColumn]], Int, Int) = ([], 0, 0)
+        while first + 1 < rows.count {
+            // Two rows, because columns need not share their baselines.
+            guard var band = PhraseBand().adding(rows[first] + rows[first + 1]) else {
+                first += 1
+                continue
+            }
+            let end: Int = first + 2 + band.extend(over: rows[(first + 2)...])
+            guard band.spans.count(where: { $0.count >= leastPhrases }) > 1 else {
+                first += 1
+                continue
+            }
+            _ = band.extend(over: rows[free..<first].reversed()[...])
+            bands.append(band.columns)
+            (free, first) = (end, end)
+        }
+        return bands
+    }
+
+    private var columns: [PhraseColumn] {
+        Dictionary(grouping: phrases) { phrase in spans.firstIndex { $0.right > phrase.box.left } ?? spans.count - 1 }
+            .sorted { $0.key < $1.key }.map { PhraseColumn($0.value) }
+    }
+
+    /// Adds rows for as long as they fit, and returns their number.
+    private mutating func extend(over rows: ArraySlice<[Phrase]>) -> Int {
+        for index in rows.indices {
+            if let longer = adding(rows[index]) {
+                self = longer
+            } else if rows[index].count > 1, index + 1 < rows.endIndex, adding(rows[index + 1]) != nil {
+                // An entry has overrun its column.
+                phrases += rows[index]
+            } else {
+                return index - rows.startIndex
+            }
+        }
+        return rows.count
+    }
+
+    /// Nil if that joins two established columns, or leaves only one.
+    private func adding(_ row: [Phrase]) -> PhraseBand? {
+        var spans: [Span] = spans
+        for phrase in row {
+            let reach: PageBox = phrase.box.grown(phrase.words.characterWidth, 0)
+            let first: Int = spans.partition { $0.left < reach.right && $0.right > reach.left }
+            guard spans[first...].count(where: { $0.count >= Self.leastPhrases }) <= 1 else { return nil }
+            spans[first...] = [
+                spans[first...].reduce((phrase.box.left, phrase.box.right, 1)) { (joint: Span, span: Span) in
+                    (min(joint.left, span.left), max(joint.right, span.right), max(joint.count, span.count + 1))
+                }
+            ]
+        }
+        return spans.count > 1 ? PhraseBand(phrases: phrases + row, spans: spans.sorted { $0.left < $1.left }) : nil
+    }
+}

@@ -1,0 +1,130 @@
+// What kind of text a column has. The columns of a page have one kind, and the fields of a record differ.
+
+/// Phrases below each other.
+struct PhraseColumn {
+    /// Shares of the lines, or lengths in characters.
+    private enum Rules {
+        static let most: Double = 0.8
+        /// Running text has long lines, which mostly fill the column and often begin within a sentence.
+        static let shortestProse: Double = 18
+        static let fill: Double = 0.8
+        static let filledShare: Double = 0.45
+        static let continuedShare: Double = 0.2
+        static let shortestDate: Int = 4
+        static let shortestList: Double = 11
+        /// Different fields differ by so much in some trait, or one is so much shorter.
+        static let contrast: Double = 0.7
+        static let lengthRatio: Double = 0.55
+        /// In line pitches: a line that is further from all others has an empty cell beside it.
+        static let reach: Double = 0.7
+        /// In line pitches: a wider one ends a paragraph.
+        static let paragraphGap: Double = 1.2
+    }
+
+    /// With more, it is several columns, or text with wide spaces.
+    static let phrasesPerLine: Double = 1.2
+
+    let phrases: [Phrase]
+    /// The phrases of each row, joined.
+    let lines: [Phrase]
+    /// Where most lines begin and end.
+    let left: Double
+    let right: Double
+    /// Between the baselines within a paragraph.
+    let pitch: Double
+    /// The characters of a rather long line.
+    let length: Double
+    /// The shares of its lines that have each of some traits.
+    private let traits: [Double]
+    /// The most frequent pattern, and the share of the lines that have it.
+    private let pattern: String
+    let uniformity: Double
+    let isNumeric: Bool
+    let isRunningText: Bool
+
+    init(_ phrases: [Phrase]) {
+        let lines: [Phrase] = Phrase.rows(of: phrases).map(Phrase.init(joining:))
+        let texts: [[Character]] = lines.map(\.characters)
+        (self.phrases, self.lines) = (phrases, lines)
+        (left, right) = (lines.map(\.box.left).quantile(0.2), lines.map(\.box.right).quantile(0.8))
+        pitch = lines.neighbours.map { $1.baseline - $0.baseline }.quantile(0.25)
+        length = texts.map { Double($0.count) }.quantile(0.7)
+        let numeric: Double = texts.share { $0.count(where: \.isNumber) >= $0.count(where: \.isLetter) }
+        traits = [
+            numeric, texts.share { $0.contains(where: \.isNumber) }, texts.share { $0.first?.isNumber == true },
+            texts.share { $0.contains(",") }, texts.share { $0.contains(where: \.isLowercase) },
+            lines.share(where: \.beginsInLowerCase),
+        ]
+        let usual = Dictionary(grouping: lines, by: \.pattern).map { ($1.count, $0) }.max { $0 < $1 } ?? (0, "")
+        (uniformity, pattern) = (Double(usual.0) / Double(max(lines.count, 1)), usual.1)
+        isNumeric = numeric > 0.5
+        let full: Double = left + Rules.fill * (right - left)
+        let continued: Double = texts.share { $0.first.map { $0.isLetter && !$0.isUppercase } == true }
+        isRunningText =
+            length >= Rules.shortestProse && lines.share { $0.box.right >= full } >= Rules.filledShare
+            && continued >= Rules.continuedShare
+    }
+
+    /// Whether it is more than a few notes or specks.
+    var isSubstantial: Bool { lines.count > 1 && !isDirt }
+    var isDirt: Bool { !isWide && lines.share { $0.legibleShare < 0.5 } >= 0.5 }
+    var isLoose: Bool { Double(phrases.count) > Self.phrasesPerLine * Double(lines.count) }
+    /// Whether it could be a column of the page.
+    var isWide: Bool { length >= Rules.shortestList && !isNumeric }
+
+    /// Whether most lines have several names or numbers, unlike verse.
+    var hasNames: Bool {
+        lines.share { $0.words.count { $0.hasDigit || $0.text.first?.isUppercase == true } > 1 } >= Rules.most
+    }
+
+    /// Whether most lines have a year, or a number and a word.
+    var isDated: Bool {
+        lines.share { $0.words.contains(where: \.hasDigit) && $0.characters.count >= Rules.shortestDate } >= Rules.most
+    }
+
+    /// The lines, divided at gaps of more than some pitches.
+    func blocks(gap: Double = Rules.paragraphGap) -> [[Phrase]] {
+        lines.runs { $1.baseline - $0[$0.count - 1].baseline <= gap * pitch }
+    }
+
+    func resembles(_ other: PhraseColumn) -> Bool {
+        min(length, other.length) >= Rules.lengthRatio * max(length, other.length)
+            && zip(traits, other.traits).allSatisfy { abs($0 - $1) < Rules.contrast }
+            && (pattern == other.pattern || min(uniformity, other.uniformity) < Rules.most)
+    }
+
+    /// Whether most lines of the shorter column stand on baselines of the other, and the rest beside empty cells.
+    func isLevel(with other: PhraseColumn) -> Bool {
+        guard lines.count <= other.lines.count else { return other.isLevel(with: self) }
+        let beside: [Phrase] = lines.filter { line in
+            other.lines.contains { abs($0.baseline - line.baseline) < Rules.reach * min(pitch, other.pitch) }
+        }
+        return 2 * beside.count > lines.count && beside.share { other.lines.contains(where: $0.isLevel) } >= Rules.most
+    }
+
+    /// Whether both have the same rows, except perhaps for a heading.
+    func pairsOff(with other: PhraseColumn) -> Bool {
+        abs(lines.count - other.lines.count) <= 1 && isLevel(with: other)
+    }
+
+    /// Whether a paragraph begins beside most lines of another column.
+    func beginsParagraphs(beside keys: PhraseColumn) -> Bool {
+        keys.lines.compactMap { lines.firstIndex(where: $0.isLevel) }.share { index in
+            guard index > 0 else { return true }
+            let (line, above) = (lines[index], lines[index - 1])
+            return line.baseline - above.baseline > Rules.paragraphGap * pitch
+                || above.box.right + line.words[0].box.width + line.height < right
+                || above.characters.last == "."
+                || (keys.hasNames || keys.isDated) && line.characters.first?.isUppercase == true
+        } >= Rules.most
+    }
+
+    /// Whether lists are in alphabetical or numerical order, and each continues the one before it.
+    static func areSorted(_ lists: [[Phrase]]) -> Bool {
+        let keys: [[(Int, String)]] = lists.map { list in
+            list.map { (Int($0.words[0].text.prefix(while: \.isNumber)) ?? 0, $0.words[0].text.lowercased()) }
+        }
+        return keys.flatMap(\.neighbours).share { $0 <= $1 } >= Rules.most
+            && keys.neighbours.allSatisfy { $0[$0.count * 3 / 4] < $1[$1.count / 4] }
+    }
+}

@@ -1,0 +1,273 @@
+// Keeps rows, dated entries and cards together (docs/internals/workers.md#records). Ink alone cannot tell them from the
+// columns of a page, so this works on the words of a finished reading.
+//
+// Invariants:
+// - Every word is in exactly one part.
+// - A page without records keeps its parts, and a table is kept or replaced as a whole.
+
+/// The reading order of a page after its records have been joined.
+package struct RecordLayout {
+    private enum Rules {
+        /// In widths of a character: a wider gap ends a phrase.
+        static let widestSpace: Double = 1.8
+        /// Of columns within columns.
+        static let depthLimit: Int = 4
+        /// By this share of their distance, the columns of a page may be out of step.
+        static let unevenness: Double = 0.15
+        /// Of the words of records, unless many full rows show them.
+        static let legibleShare: Double = 0.8
+        /// Records that span regions cover so much of them.
+        static let regionShare: Double = 0.7
+        /// The lines through which spaces may run by chance.
+        static let longestRiver: Int = 6
+        static let leastAmbiguousRows: Int = 4
+        /// Tables that were read cell by cell stay if they have so many of the rows.
+        static let tableShare: Double = 0.8
+    }
+
+    /// A page with more phrases keeps its order, and counts as ambiguous.
+    package static let phraseLimit: Int = 10_000
+
+    /// In reading order.
+    package private(set) var parts: [LinePart]
+    /// Whether some columns were left apart that may be the fields of rows.
+    package private(set) var isAmbiguous: Bool = false
+
+    private let lines: [LayoutLine]
+    private let findsTables: Bool
+    /// The part of each phrase, by its position.
+    private var pieces: [LinePart] = []
+    /// The positions at which a line may be cut.
+    private var lineStarts: Set<Int> = []
+    /// The positions of the phrases of each run of records, in their new order.
+    private var groups: [[Int]] = []
+
+    /// - Parameters:
+    ///   - parts: of `lines`, in the order so far.
+    ///   - findsTables: whether rows of several fields become a table, instead of lines.
+    package init(_ parts: [LinePart], of lines: [LayoutLine], isRightToLeft: Bool, findsTables: Bool) {
+        (self.parts, self.lines, self.findsTables) = (parts, lines, findsTables)
+        pieces = parts.flatMap(split)
+        guard pieces.count <= Self.phraseLimit else {
+            isAmbiguous = true
+            return
+        }
+        let phrases: [Phrase] = pieces.enumerated().map {
+            Phrase(Array(lines[$1.line].words[$1.words]), position: $0, isRightToLeft: isRightToLeft)
+        }
+        search(phrases.filter { line(at: $0.positions[0]).isLevel }, depth: 0)
+        let inverted: [Phrase] = phrases.filter { line(at: $0.positions[0]).quarterTurns == 2 }
+        for card in Cards.inverted(among: inverted) {
+            add(card.map { ([$0], LinePart.Record(block: card[0], row: 0)) })
+        }
+        if !groups.isEmpty { self.parts = ordered(phrases.map(\.box)) }
+    }
+
+    private func line(at position: Int) -> LayoutLine { lines[pieces[position].line] }
+
+    private func split(_ part: LinePart) -> [LinePart] {
+        guard lines[part.line].isLevel else { return [part] }
+        let words: [LayoutLine.Word] = lines[part.line].words
+        let unit: Double = words.characterWidth
+        return part.words.runs { -words[$1].box.intersection(words[$1 - 1].box).width <= Rules.widestSpace * unit }.map
+        {
+            LinePart(
+                line: part.line, words: $0[0]..<$0[0] + $0.count, region: part.region,
+                continuesLine: part.continuesLine || $0[0] > part.words.lowerBound)
+        }
+    }
+
+    // MARK: Finding records
+
+    private mutating func search(_ phrases: [Phrase], depth: Int) {
+        guard depth <= Rules.depthLimit else { return }
+        for columns in PhraseBand.columns(among: phrases) {
+            for rest in examine(columns) { search(rest, depth: depth + 1) }
+        }
+    }
+
+    /// Adds the records that span all columns of a band, or else returns the parts that may have their own.
+    private mutating func examine(_ columns: [PhraseColumn]) -> [[Phrase]] {
+        guard mayHaveRecords(columns) else { return columns.map(\.phrases) }
+        for groups in Self.divisions(of: columns) {
+            let division: [PhraseColumn] = groups.map {
+                $0.count == 1 ? $0[0] : PhraseColumn($0.filter { !$0.isDirt }.flatMap(\.phrases))
+            }
+            if let cards = Cards(division) {
+                add(cards)
+                return []
+            }
+            guard division.allSatisfy({ division.allSatisfy($0.resembles) }) else { continue }
+            guard !PhraseColumn.areSorted(division.map(\.lines)) || division[0].isNumeric else {
+                return cut(into: division)
+            }
+            let fields: [[PhraseColumn]] = groups.map { $0.filter(\.isSubstantial) }
+            // Most, because spaces that line up give a column of the page more fields than the others.
+            let haveSameFields: Bool = fields.contains { one in
+                fields.share { $0.elementsEqual(one) { $0.resembles($1) } } > 0.5
+            }
+            guard haveSameFields else { continue }
+            let pairOff: Bool = division.allSatisfy(division[0].pairsOff)
+            guard division.allSatisfy(\.isWide) || !pairOff && !division[0].isNumeric else { continue }
+            if pairOff, division[0].lines.count >= Rules.leastAmbiguousRows,
+                !areInTables(division.flatMap(\.phrases)),
+                division.allSatisfy({ $0.hasNames && !$0.isRunningText })
+            {
+                isAmbiguous = true
+            }
+            return fields.allSatisfy { $0.contains(where: \.isRunningText) }
+                ? cut(into: division) : division.map(\.phrases)
+        }
+        guard let records = columns.indices.lazy.compactMap({ RecordRows(columns, key: $0) }).first else {
+            return columns.map(\.phrases)
+        }
+        guard records.range == columns.indices else {
+            return [columns[..<records.range.lowerBound], columns[records.range], columns[records.range.upperBound...]]
+                .map { $0.flatMap(\.phrases) }
+        }
+        add(records)
+        return []
+    }
+
+    /// Allows lines to be cut between these columns of the page, and returns the phrases of each.
+    private mutating func cut(into columns: [PhraseColumn]) -> [[Phrase]] {
+        for line in columns.dropFirst().flatMap(\.lines) { lineStarts.insert(line.positions[0]) }
+        return columns.map(\.phrases)
+    }
+
+    /// Not if its words are too doubtful to tell, or if it is a slice of the page's columns, which may line up by chance.
+    private func mayHaveRecords(_ columns: [PhraseColumn]) -> Bool {
+        let phrases: [Phrase] = columns.filter(\.isSubstantial).flatMap(\.phrases)
+        // So do the wide spaces of a few justified lines, which have more of them within the columns.
+        let isLoose: Bool = Double(phrases.count) > PhraseColumn.phrasesPerLine * Double(columns.flatMap(\.lines).count)
+        if isLoose, columns.allSatisfy({ $0.lines.count <= Rules.longestRiver }) { return false }
+        let positions: [Int] = phrases.flatMap(\.positions)
+        let regions: [Int: [Int]] = Dictionary(grouping: positions) { pieces[$0].region }
+        let whole = regions.filter { region, own in
+            Double(own.count) >= Rules.regionShare * Double(pieces.count { $0.region == region })
+        }
+        let areFull: Bool = columns[0].lines.count > Rules.longestRiver && columns.allSatisfy(columns[0].pairsOff)
+        return !phrases.isEmpty && (areFull || Phrase(joining: phrases).legibleShare >= Rules.legibleShare)
+            && (regions.count == 1
+                || Double(whole.values.joined().count) >= Rules.regionShare * Double(positions.count))
+    }
+
+    /// The ways in which these may form the columns of a page: each alone, or in groups at equal distances.
+    private static func divisions(of columns: [PhraseColumn]) -> [[[PhraseColumn]]] {
+        let main: [Int] = columns.indices.filter { columns[$0].isSubstantial }
+        guard let first = main.first, let last = main.last, first < last else { return [] }
+        var starts: [[Int]] = [main]
+        for second in main.dropFirst() where columns[second].left > columns[first].left {
+            func step(_ x: Double) -> Double {
+                (x - columns[first].left) / (columns[second].left - columns[first].left)
+            }
+            let count = Int(min(step(columns[last].right) + 1 - Rules.unevenness, Double(main.count)))
+            let found: [Int] = (0..<max(count, 0)).compactMap { number in
+                func offset(_ index: Int) -> Double { abs(step(columns[index].left) - Double(number)) }
+                return main.filter { offset($0) < Rules.unevenness }.min { offset($0) < offset($1) }
+            }
+            if count > 1, found.count == count, !starts.contains(found) { starts.append(found.sorted()) }
+        }
+        return starts.map { starts in
+            ([0] + starts.dropFirst() + [columns.count]).neighbours.map { Array(columns[$0..<$1]) }
+        }
+    }
+
+    private static func areConsecutive(_ positions: [Int]) -> Bool { positions.neighbours.allSatisfy { $1 == $0 + 1 } }
+
+    /// Whether most rows of some phrases lie within a table already.
+    private func areInTables(_ phrases: some Sequence<Phrase>) -> Bool {
+        Phrase.rows(of: Array(phrases)).map { $0.flatMap(\.positions) }.filter { $0.count > 1 }
+            .share { row in row.allSatisfy { line(at: $0).sharesTable(with: line(at: row[0])) } } >= Rules.tableShare
+    }
+
+    // MARK: Joining them
+
+    private mutating func add(_ cards: Cards) {
+        let positions: [[Int]] = cards.blocks.map { $0.flatMap(\.positions) }
+        guard cards.areCertain || !positions.allSatisfy(Self.areConsecutive) && !areInTables(cards.blocks.joined())
+        else { return }
+        add(
+            cards.blocks.enumerated().flatMap { number, lines in
+                lines.map { ($0.positions, LinePart.Record(block: positions[number][0], row: 0)) }
+            })
+    }
+
+    private mutating func add(_ records: RecordRows) {
+        let rows: [RecordRows.Row] = records.rows
+        let positions: [Int] = rows.joined().joined().flatMap(\.positions)
+        let isInOrder: Bool = Self.areConsecutive(positions)
+        guard let block = positions.first, !areInTables(rows.joined().joined()) else { return }
+        let isTable: Bool = findsTables && records.isTable(inColumn: pieces[block].region > 0)
+        let hasParagraphs: Bool = rows.joined().contains { $0.count > 1 }
+        let filled: [Int] = rows[0].indices.filter { column in rows.contains { !$0[column].isEmpty } }
+        var joined: [(positions: [Int], record: LinePart.Record)] = []
+        for (number, row) in rows.enumerated() {
+            var continuesLine: Bool = false
+            for (column, cell) in filled.map({ row[$0] }).enumerated() where !cell.isEmpty {
+                let record = LinePart.Record(
+                    block: block, row: isTable || hasParagraphs ? number : 0, column: isTable ? column : nil)
+                continuesLine = continuesLine && row.joined().first?.isLevel(with: cell[0]) == true
+                if continuesLine { joined[joined.count - 1].positions += cell[0].positions }
+                joined += cell.dropFirst(continuesLine ? 1 : 0).map { ($0.positions, record) }
+                continuesLine = !isTable && cell.count == 1
+            }
+        }
+        let areJoined: Bool = joined.allSatisfy {
+            $0.positions.dropFirst().allSatisfy { pieces[$0].continuesLine || line(at: $0).table != nil }
+        }
+        guard isTable || !isInOrder || !areJoined, !add(joined) else { return }
+        let separated: Int = rows.count { !Self.areConsecutive($0.joined().flatMap(\.positions).sorted()) }
+        if separated >= Rules.leastAmbiguousRows, 2 * separated > rows.count { isAmbiguous = true }
+    }
+
+    /// Adds a group of new lines, unless that would take a part out of a table or a line. Returns whether it did.
+    @discardableResult
+    private mutating func add(_ joined: [(positions: [Int], record: LinePart.Record)]) -> Bool {
+        let group: [Int] = joined.flatMap(\.positions)
+        let tables: [Int] = group.compactMap { line(at: $0).table }
+        let touched: Set<Int?> = Set(tables)
+        guard pieces.count(where: { touched.contains(lines[$0.line].table) }) == tables.count else { return false }
+        let members: Set<Int> = Set(group)
+        let tearsLine: Bool = pieces.indices.dropFirst().contains { position in
+            guard pieces[position].continuesLine, !lineStarts.contains(position),
+                members.contains(position) != members.contains(position - 1)
+            else { return false }
+            let rest: LinePart = pieces[members.contains(position) ? position - 1 : position]
+            return lines[rest.line].words[rest.words].contains(where: \.isLegible)
+        }
+        guard !tearsLine else { return false }
+        for (positions, record) in joined {
+            for position in positions {
+                (pieces[position].record, pieces[position].continuesLine) = (record, position != positions[0])
+                pieces[position].region = pieces[group[0]].region
+            }
+        }
+        groups.append(group)
+        return true
+    }
+
+    /// Puts each group in the place of its first phrase, after the text above it and before the text below it.
+    private func ordered(_ boxes: [PageBox]) -> [LinePart] {
+        let others: [[Int]] = pieces.indices.filter { pieces[$0].record == nil }.runs { run, next in
+            run.last == next - 1 && (pieces[next].continuesLine || line(at: next).sharesTable(with: line(at: next - 1)))
+        }
+        // An upside-down card was read between the lines beside it.
+        func rank(_ item: [Int]) -> Int {
+            item[0] + (pieces[item[0]].record != nil && !line(at: item[0]).isLevel ? pieces.count : 0)
+        }
+        let items: [[Int]] = (groups + others).sorted { rank($0) < rank($1) }
+        let areGroups: [Bool] = items.map { pieces[$0[0]].record != nil }
+        let extents: [PageBox] = items.map { $0.reduce(boxes[$0[0]]) { $0.union(boxes[$1]) } }
+        var (parts, number, region): ([LinePart], Int, Int) = ([], 0, 0)
+        for item in extents.downward(binds: { areGroups[$0] || areGroups[$1] }).map({ items[$0] }) {
+            for position in item {
+                var part: LinePart = pieces[position]
+                if part.region != region { (number, region) = (number + 1, part.region) }
+                (part.region, part.continuesLine) = (number, part.continuesLine && position != item[0])
+                parts.append(part)
+            }
+        }
+        return parts
+    }
+}
