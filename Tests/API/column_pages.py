@@ -28,7 +28,7 @@ class ColumnPage:
 
     def put(self, x: float, y: float, text: str, size: float = SIZE, spacing: float = 0) -> None:
         """Sets a line. `spacing` widens its spaces."""
-        self.drawing.append(f"BT /C {size} Tf 80 Tz {spacing / 0.8:.2f} Tw {x:.1f} {y:.1f} Td ({text}) Tj ET")
+        self.drawing.append(f"BT /F {size} Tf 80 Tz {spacing / 0.8:.2f} Tw {x:.1f} {y:.1f} Td ({text}) Tj ET")
         self.words += text.split()
 
     def line(self, x0: float, y0: float, x1: float, y1: float) -> None:
@@ -94,8 +94,7 @@ class ColumnPage:
 
     def document(self) -> bytes:
         """The page with its text."""
-        content = pdf(" ".join(self.drawing), size=f"{self.width} {self.height}")
-        return content.replace(b"/F<<", b"/C<<").replace(b"Helvetica", b"Courier  ")
+        return pdf(" ".join(self.drawing), size=f"{self.width} {self.height}", font="Courier")
 
     def scan(self) -> bytes:
         """The page as a PNG."""

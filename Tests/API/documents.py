@@ -23,14 +23,20 @@ def tool(*arguments: str | Path, given: bytes = b"") -> bytes:
 
 
 def pdf(
-    content: str, *more: bytes, resources: str = "", catalog: str = "", page: str = "", size: str = "288 72"
+    content: str,
+    *more: bytes,
+    resources: str = "",
+    catalog: str = "",
+    page: str = "",
+    size: str = "288 72",
+    font: str = "Helvetica",
 ) -> bytes:
-    """A PDF of one page, `size` in points, with Helvetica as /F. `more` are the objects from number 5 on."""
+    """A PDF of one page, `size` in points, with `font` as /F. `more` are the objects from number 5 on."""
     objects = [
         f"<</Type/Catalog/Pages 2 0 R{catalog}>>".encode(),
         b"<</Type/Pages/Kids[3 0 R]/Count 1>>",
         f"<</Type/Page/Parent 2 0 R/MediaBox[0 0 {size}]/Contents 4 0 R{page}"
-        f"/Resources<</Font<</F<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>>>{resources}>>>>".encode(),
+        f"/Resources<</Font<</F<</Type/Font/Subtype/Type1/BaseFont/{font}>>>>{resources}>>>>".encode(),
         stream("", content.encode()),
         *more,
     ]

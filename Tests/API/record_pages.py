@@ -1,0 +1,155 @@
+"""Seeded pages of records in varied fonts, sizes and spacings, with the text that each record must keep together."""
+
+from __future__ import annotations
+
+import math
+import random
+import re
+import textwrap
+from difflib import SequenceMatcher
+
+from column_pages import SURNAMES, TRADES, VOCABULARY
+from documents import pdf, png
+
+FORENAMES = ["Alice", "Anne", "Edith", "Ellen", "George", "Henry", "James", "Margaret", "Robert", "Sarah", "Thomas"]
+PLACES = ["Ashford", "Bath", "Canterbury", "Dover", "Long Melford", "Norwich", "Reading", "York"]
+MONTHS = ["January", "March", "April", "May", "June", "August", "October"]
+#: With the width that is allowed for a character, in ems.
+FONTS = {"Helvetica": 0.53, "Times-Roman": 0.48, "Courier": 0.6}
+MARGIN = 3
+
+
+class RecordPage:
+    """A page of the family `register`, `annals`, `cards`, `inverted`, `curved` or `couples`.
+
+    Lengths are in ems, from the upper left corner of the text."""
+
+    def __init__(self, family: str, seed: int) -> None:
+        self.chance = random.Random(f"{family} {seed}")
+        self.font = self.chance.choice(list(FONTS))
+        self.size, self.leading = self.chance.uniform(9, 13), self.chance.uniform(1.2, 1.8)
+        self.width = self.height = 0.0
+        self.drawing: list[str] = []
+        self.records: list[str] = []
+        getattr(self, family)()
+
+    def measure(self, lines: list[str]) -> float:
+        """The width of a column."""
+        return FONTS[self.font] * max(map(len, lines))
+
+    def put(self, x: float, y: float, text: str, axes: str = "1 0 0 1") -> None:
+        """Sets a line."""
+        self.drawing.append(f"BT /F 1 Tf {axes} {x:.3f} {-y:.3f} Tm ({text}) Tj ET")
+        self.width, self.height = max(self.width, x + self.measure([text])), max(self.height, y)
+
+    def field(self, kind: str) -> str:
+        """A `date`, `year`, `name`, `person`, `place` or `trade`."""
+        pick = self.chance.choice
+        year, name, place = pick(range(1800, 1900)), f"{pick(FORENAMES)} {pick(SURNAMES)}", pick(PLACES)
+        date, person = f"{pick(range(1, 29))} {pick(MONTHS)} {year}", f"{name} of {place}"
+        fields = {"date": date, "year": year, "name": name, "person": person, "place": place, "trade": pick(TRADES)}
+        return str(fields[kind])
+
+    def paragraph(self, length: int, lines: float) -> list[str]:
+        """About so many lines of `length` characters."""
+        words = self.chance.choices(VOCABULARY, k=int(length * lines / 6.5))
+        return textwrap.wrap(" ".join(words).capitalize() + ".", length)
+
+    def rows(self, kinds: str) -> None:
+        """A table without rules."""
+        rows = [[self.field(kind) for kind in kinds.split()] for _ in range(self.chance.randint(6, 14))]
+        x = 0.0
+        for cells in zip(*rows, strict=True):
+            for row, cell in enumerate(cells):
+                self.put(x, row * self.leading, cell)
+            x += self.measure(list(cells)) + self.chance.uniform(2, 7)
+        self.records = [" ".join(row) for row in rows]
+
+    def register(self) -> None:
+        """Rows whose fields differ."""
+        wide = ["date person person", "person person date", "person date person", "year person person name"]
+        self.rows(self.chance.choice([*wide, "name date place", "person date", "name trade person"]))
+
+    def couples(self) -> None:
+        """Rows that cannot be told from two lists."""
+        self.rows("person person")
+
+    def annals(self) -> None:
+        """Dates beside paragraphs."""
+        kind, length = self.chance.choice(["date", "year"]), self.chance.randint(35, 70)
+        dates = [self.field(kind) for _ in range(self.chance.randint(3, 6))]
+        x, y, gap = self.measure(dates) + self.chance.uniform(1.5, 5), 0.0, self.chance.choice([0, 0.7, 2])
+        for date in dates:
+            lines = self.paragraph(length, self.chance.uniform(0.8, 4))
+            self.put(0, y, date)
+            for line in lines:
+                self.put(x, y, line)
+                y += self.leading
+            y += gap
+            self.records.append(" ".join([date, *lines]))
+
+    def card(self) -> list[str]:
+        """The lines of a new record."""
+        lines = [self.field("name").upper(), f"Born {self.field('date')} at {self.field('place')}"]
+        lines += [f"Died {self.field('date')}", f"Worked as a {self.field('trade')}", f"Grave {self.field('year')}"]
+        del lines[self.chance.randint(3, 5) :]
+        self.records.append(" ".join(lines))
+        return lines
+
+    def cards(self) -> None:
+        """A grid of cards, with frames or without, neat or not."""
+        columns, count = self.chance.choice([(2, 2), (2, 4), (2, 5), (2, 6), (3, 6)])
+        width, height = 38 * FONTS[self.font] + self.chance.uniform(2, 6), self.leading * self.chance.uniform(7, 10)
+        is_framed, disorder = self.chance.random() < 0.5, self.chance.choice([0, 0, 0.9])
+        for index in range(count):
+            x, y = index % columns * width, index // columns * height + self.chance.uniform(0, disorder)
+            for row, line in enumerate(self.card()):
+                self.put(x, y + row * self.leading, line)
+            if is_framed:
+                self.drawing.append(f"0.06 w {x - 1:.2f} {1.6 - y:.2f} {width - 1:.2f} {1 - height:.2f} re S")
+
+    def inverted(self) -> None:
+        """An upright card beside one that is upside down."""
+        for row, line in enumerate(self.card()):
+            self.put(0, row * self.leading, line)
+        x, y = 76 * FONTS[self.font] + 4, self.leading * self.chance.uniform(4, 5)
+        for row, line in enumerate(self.card()):
+            self.put(x, y - row * self.leading, line, "-1 0 0 -1")
+        self.width = x
+
+    def curved(self) -> None:
+        """Lines that bend towards a spine on the left or the right."""
+        self.font, length = "Courier", self.chance.randint(45, 60)
+        lines = self.paragraph(length, self.chance.randint(8, 14))
+        top, bottom = self.chance.uniform(0.8, 1.6), self.chance.uniform(-1.2, 1.2)
+        side, reach = self.chance.choice([-1, 1]), length * self.chance.uniform(0.35, 0.5)
+        for row, line in enumerate(lines):
+            depth = top + (bottom - top) * row / len(lines)
+            for index, letter in enumerate(line):
+                share = max(1 - (index if side < 0 else length - index) / reach, 0)
+                slope = side * 2 * depth * share / (0.6 * reach)
+                self.put(0.6 * index, row * self.leading + depth * share**2, letter, f"1 {-slope:.3f} 0 1")
+        self.records = [" ".join(lines)]
+
+    def document(self, degrees: float = 0) -> bytes:
+        """The page with its text."""
+        width, height = ((length + 2 * MARGIN) * self.size for length in (self.width, self.height))
+        cos, sin = (self.size * function(math.radians(degrees)) for function in (math.cos, math.sin))
+        origin = f"{MARGIN * self.size:.1f} {height - MARGIN * self.size:.1f}"
+        content = f"{cos:.4f} {sin:.4f} {-sin:.4f} {cos:.4f} {origin} cm " + " ".join(self.drawing)
+        return pdf(content, size=f"{width:.0f} {height:.0f}", font=self.font)
+
+    def scan(self) -> bytes:
+        """The page as a PNG, each time at another scale and angle."""
+        return png(self.document(self.chance.uniform(-0.5, 0.5)), self.chance.randint(190, 240))
+
+    def separated(self, text: str) -> list[str]:
+        """The records that a text does not have in one piece. A few letters may be misread."""
+
+        def is_whole(record: str) -> bool:
+            own, read = (re.sub(r"\W", "", one.lower()) for one in (record, text))
+            starts = {max(read.find(own[index : index + 12]) - index, 0) for index in range(0, len(own), 4)}
+            parts = (read[start : start + len(own)] for start in starts)
+            return own in read or any(SequenceMatcher(None, own, part, autojunk=False).ratio() > 0.96 for part in parts)
+
+        return [record for record in self.records if not is_whole(record)]

@@ -1,0 +1,49 @@
+"""Rows, dated entries, cards and curved lines stay together, in scans and in digital PDFs."""
+
+from __future__ import annotations
+
+import json
+import os
+
+from documents import DocumentTest
+from record_pages import RecordPage
+
+BETTER = ("--quality", "better")
+SEEDS = range(1, 7 if os.environ.get("OCR_LONG") else 2)
+
+
+class RecordTests(DocumentTest):
+    def test_records_stay_together(self) -> None:
+        families = ("register", "annals", "cards", "inverted")
+        pages = {f"{family}{seed}": RecordPage(family, seed) for family in families for seed in SEEDS}
+        for kind, content, options in ("png", RecordPage.scan, BETTER), ("pdf", RecordPage.document, ()):
+            for name, page in pages.items():
+                self.write(f"{kind}/{name}.{kind}", content(page))
+            self.assertNotIn("to review", self.ocr("run", kind, "--to", f"{kind}-text", *options).stderr)
+            for name, page in pages.items():
+                with self.subTest(name=name, kind=kind):
+                    text = (self.folder / f"{kind}-text/{name}.{kind}.txt").read_text()
+                    self.assertEqual(page.separated(text), [], text)
+
+    def test_curved_lines_are_read_in_order_and_their_boxes_follow_the_curve(self) -> None:
+        for seed in SEEDS:
+            page = RecordPage("curved", seed)
+            words = self.words_at(self.write(f"{seed}.png", page.scan()), "better")
+            self.assertEqual(page.separated(" ".join(word["text"] for word in words)), [], seed)
+            # The first line is lower at the spine than at its other end.
+            height = min(word["box"][3] - word["box"][1] for word in words)
+            ends = [index for index in range(1, len(words)) if words[index]["box"][0] < words[index - 1]["box"][0]]
+            self.assertGreater(abs(words[0]["box"][3] - words[ends[0] - 1]["box"][3]), height / 2, seed)
+
+    def test_an_ambiguous_layout_is_listed_for_review(self) -> None:
+        page = RecordPage("couples", 1)
+        document = self.write("in.pdf", page.document())
+        self.assertIn("to review: 1 page with an ambiguous layout", self.ocr("run", document).stderr)
+        self.rows(document)
+        listing = ("jobs", "--below", "60", *self.batch)
+        self.assertIn("(ambiguous layout)", self.ocr(*listing).stdout)
+        self.assertEqual(json.loads(self.ocr(*listing, "--json").stdout)["ambiguous_pages"], [1])
+        [job] = self.node.json("GET", "/api/review", params={"batch": self.batch[1], "below": 60})["jobs"]
+        self.assertEqual(job["ambiguous_pages"], [1])
+        across = self.ocr("run", document, "--psm", "6")
+        self.assertEqual((page.separated(across.stdout), "to review" in across.stderr), ([], False))
