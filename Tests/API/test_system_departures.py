@@ -148,6 +148,7 @@ class Departures(APITest):
             self.ocr("backup", f"{word}.backup")
         self.node = self.start("replacement")
         self.ocr("restore", "barrel.backup")
+        self.ocr("backup", "dinghy.backup", status=2)
         self.add("ensign", name="anchor")
         self.submit()
         self.ocr("restore", "dinghy.backup")

@@ -8,29 +8,30 @@ import Synchronization
 import SystemSupport
 import Wire
 
-/// The jobs of an existing backup that the new one has yet to match. Takes about 40 bytes for each.
+/// The jobs of an existing backup that the new one has yet to match. Takes about 70 bytes for each.
 final class ReplacedBackup: Sendable {
     /// Those of first passes, which also have the results of second passes. Nil if the file is a backup that cannot be read.
     private let sections: [BackupReader.Section]?
     /// By the name of their batch and a hash of their source and pages: the version of the file whose text the backup has.
-    private let jobs: Mutex<[String: [Int: UInt64?]]>
+    private let jobs: Mutex<[String: [Int: SavedVersion?]]>
 
     /// Reads the file, if there is one. Blocks.
     init(path: [UInt8]?) throws {
-        var jobs: [String: [Int: UInt64?]] = [:]
+        var jobs: [String: [Int: SavedVersion?]] = [:]
         if let path, BackupReader.mayBeBackup(path) {
             let reader: BackupReader? = try? BackupReader(path: path)
             sections = reader?.sections.filter { !$0.header.batch.hasImproves }
             for section in sections ?? [] {
-                let hasTexts: Bool = try BackupCodec.batch(section.header).sink == nil
                 var offset: Int = section.offset
                 while let (block, next) = try reader?.block(at: offset), case .jobs(let held) = block.kind {
                     offset = next
                     for job in held.jobs {
                         let saved = try SavedJob(job)
                         guard !saved.isWithdrawn else { continue }
+                        let isStub: Bool =
+                            (try? ResultCodec.decode(Array(job.result), withOutputs: false))?.isWhole == false
                         jobs[section.header.batch.name, default: [:]][saved.id] = .some(
-                            hasTexts && saved.hasText ? saved.version : nil)
+                            saved.hasText && !isStub ? saved.version : nil)
                     }
                 }
             }
@@ -43,12 +44,14 @@ final class ReplacedBackup: Sendable {
     /// Whether the file has a batch; nil if it cannot be read.
     var hasBatches: Bool? { sections.map { !$0.isEmpty } }
 
-    /// Notes a job of the new backup. It must have text where the old one had, unless its file has changed.
+    /// Notes a job of the new backup. It must have text where the old one had, unless its file has changed since.
     func match(_ job: Ocr_V1_CopyMessage, of batch: String) throws {
         guard hasBatches == true else { return }
         let saved = try SavedJob(job)
         jobs.withLock { jobs in
-            guard let version = jobs[batch]?[saved.id], saved.hasText || version != saved.version else { return }
+            if case let old?? = jobs[batch]?[saved.id] {
+                guard saved.version.hash == old.hash ? saved.hasText : saved.version.isLater(than: old) else { return }
+            }
             jobs[batch]?[saved.id] = nil
         }
     }
@@ -68,10 +71,22 @@ final class ReplacedBackup: Sendable {
     }
 }
 
+/// The version of a job's file. A source without a fingerprint has only one.
+private struct SavedVersion {
+    let hash: UInt64
+    let modifiedNanoseconds: Int64
+    let epoch: UInt32
+
+    /// A file may be replaced by an older one, and the epochs of two clusters are unrelated, so either may show it.
+    func isLater(than other: SavedVersion) -> Bool {
+        modifiedNanoseconds > other.modifiedNanoseconds || epoch > other.epoch
+    }
+}
+
 /// What is compared of a job. Its key would not do, because that changes when a removed batch is restored.
 private struct SavedJob {
     let id: Int
-    let version: UInt64
+    let version: SavedVersion
     let hasText: Bool
     /// A part beyond the end of its file.
     let isWithdrawn: Bool
@@ -79,7 +94,9 @@ private struct SavedJob {
     init(_ job: Ocr_V1_CopyMessage) throws {
         let record: Record = try BackupCodec.record(job.record)
         id = [record.specification.source.hashValue, record.specification.pages.hashValue].hashValue
-        version = record.specification.fingerprint?.version ?? 0
+        let file: SourceFingerprint? = record.specification.fingerprint
+        version = SavedVersion(
+            hash: file?.version ?? 0, modifiedNanoseconds: file?.modifiedNanoseconds ?? 0, epoch: record.epoch)
         (hasText, isWithdrawn) = (record.outcome == .done || !job.earlier.isEmpty, record.part.isBeyondEnd)
     }
 }
