@@ -46,7 +46,7 @@ extension Admissions {
             else { continue }
             clashes[file.source] = .newVersion
             if let origin = members.first(where: { $0.identity.id.description == job.originID && $0.status != .left }),
-                try await !isVersion(file, of: job, at: origin)
+                try await !isVersion(file, of: job, at: origin, among: members)
             {
                 clashes[file.source] = .otherFile(node: job.origin)
             }
@@ -54,21 +54,33 @@ extension Admissions {
         return clashes
     }
 
-    /// Whether a local file is shared, or has the bytes that the job's origin has now or that were recognised.
-    private func isVersion(_ file: SourceRequest, of job: Ocr_V1_JobDetail, at origin: MemberView) async throws -> Bool
-    {
+    /// Whether a local file is shared, has the bytes that the job's origin has now or that were recognised, or displaces nothing.
+    private func isVersion(
+        _ file: SourceRequest, of job: Ocr_V1_JobDetail, at origin: MemberView, among members: [MemberView]
+    ) async throws -> Bool {
+        if job.line.part.outcome == .cancelled { return true }
         if await tasks.files.run({ FolderFacts.isOnNetwork(file.source.bytes) }) { return true }
         let digest: SourceDigest? = try? await tasks.files.run {
             try SourceDigest.compute(FileSource.openFile(file.source, maximumBytes: .max).get(), of: file.source)
         }
         guard let own = digest?.bytes else { return false }
-        if origin.status.isPresent, await self.digest(of: file, at: origin) == own { return true }
-        guard job.byteCount == file.fingerprint?.byteCount else { return false }
+        let theirs: [UInt8]? = origin.status.isPresent ? await self.digest(of: file, at: origin) : nil
+        if theirs == own { return true }
         guard let done = try await questions.answered([file.key], withResult: true).first, done.hasResult else {
-            // Copies of the files of a lost machine, for which only their size is known.
-            return !origin.status.isPresent
+            return false
         }
-        return try ResultCodec.decode(Array(done.result), withOutputs: false).sourceSHA256 == own
+        let result: JobResult = try ResultCodec.decode(Array(done.result), withOutputs: false)
+        // The node that restores the job of an earlier cluster becomes its origin, even without the file.
+        let isStandIn: Bool =
+            origin.status.isPresent && theirs == nil && !members.contains { $0.identity.id == result.node }
+        return isStandIn || result.sourceSHA256 == own
+    }
+
+    /// Whether clashes must be found before the primaries see the entries: the journal of a sink gets a new version first,
+    /// and a primary of an earlier release restarts any job.
+    func comparesInAdvance(for batch: Batch) async -> Bool {
+        if batch.sink != nil { return true }
+        return await questions.otherNodes().contains { $0.member.facts.version != NodeFacts.version }
     }
 
     /// The SHA-256 of a job's file on another node; nil if that does not give it.

@@ -53,11 +53,9 @@ package struct Admissions: ClusterUser {
         let origin: NodeID = header.isFromRemoteCaller ? .remoteCaller : facts.id
         var olderNode: String??
         let outputs: Set<[UInt8]> = try await sinkOutputs(among: entries, for: batch, header)
-        // The journal of a sink gets a new version before its primary does.
+        let isComparedNow: Bool = await comparesInAdvance(for: batch) || header.dryRun
         let clashes: [SourceReference: PathClash] =
-            if let compared { compared } else if batch.sink == nil { [:] } else {
-                try await self.clashes(of: entries, in: batch.id)
-            }
+            compared == nil && isComparedNow ? try await self.clashes(of: entries, in: batch.id) : compared ?? [:]
         for entry in entries {
             let given = SourceReference(bytes: Array(entry.source))
             if outputs.contains(given.bytes) {
