@@ -36,6 +36,8 @@ package struct FolderWatchState: Hashable, Sendable {
     package var note = ""
     /// The identity of the folder that was scanned last.
     package var folder: FolderIdentity?
+    /// The folders below the root on which a scan has found something mounted.
+    package var mountPoints: Set<[UInt8]> = []
 
     package init() {}
 }
@@ -85,8 +87,6 @@ package final class FolderWatch: @unchecked Sendable {
     /// The end of the pause that follows a scan, so that slow scans do not run back to back.
     private var restsUntil: Int64 = 0
     private var unreadable = 0
-    /// The folders below the root on which a scan has found something mounted.
-    private var mountPoints: Set<String> = []
     private var deafness = ""
     private var state = FolderWatchState()
 
@@ -100,14 +100,17 @@ package final class FolderWatch: @unchecked Sendable {
 
     /// - Parameters:
     ///   - listens: whether the kernel is asked for events. If not, files are found only by scans.
+    ///   - mountPoints: those that an earlier run of the same watch has found.
     ///   - target: kept by the caller.
     /// Throws when the process has no more descriptors.
     package init(
-        root: [UInt8], intervalSeconds: UInt32, listens: Bool = true, target: any FolderWatchTarget
+        root: [UInt8], intervalSeconds: UInt32, listens: Bool = true, mountPoints: Set<[UInt8]> = [],
+        target: any FolderWatchTarget
     ) throws(SubmissionError) {
         self.root = root
         interval = Int64(intervalSeconds) * Self.second
         self.listens = listens
+        state.mountPoints = mountPoints
         self.target = target
         var ends: [CInt] = [-1, -1]
         guard pipe(&ends) == 0 else { throw SubmissionError("cannot create a pipe: \(FileSystem.reason(errno))") }
@@ -220,10 +223,10 @@ package final class FolderWatch: @unchecked Sendable {
         current = nil
         flush()
         guard isWhole else { return }
-        let mounted: Set<String> = MountLocation.points(below: root)
-        mountPoints = mounted.union(mountPoints.filter { access($0, F_OK) == 0 })
-        if let dropped = mountPoints.subtracting(mounted).min() {
-            state.error = "has lost the mount at \(dropped); mount it again, or remove that folder"
+        let mounted: Set<[UInt8]> = MountLocation.points(below: root).filter(isWatched)
+        state.mountPoints = mounted.union(state.mountPoints.filter { CPath.with($0) { access($0, F_OK) } == 0 })
+        if let dropped = state.mountPoints.subtracting(mounted).map(SourceReference.init(bytes:)).min() {
+            state.error = "has lost the mount at \(dropped.text); mount it again, or remove that folder"
         }
         state.scanCount += 1
         state.servedRescan = rescan

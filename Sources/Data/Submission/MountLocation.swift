@@ -20,8 +20,8 @@ package enum MountLocation {
         return lines().lazy.compactMap { text(ofLine: $0, device: device) }.first
     }
 
-    /// The mount points below a folder.
-    static func points(below folder: [UInt8]) -> Set<String> {
+    /// The mount points below a folder, as paths that begin with it.
+    static func points(below folder: [UInt8]) -> Set<[UInt8]> {
         guard let real = CPath.with(folder, { realpath($0, nil) }) else { return [] }
         defer { free(real) }
         let prefix: String = String(cString: real) + "/"
@@ -30,7 +30,7 @@ package enum MountLocation {
                 $0.replacing($1.0, with: $1.1)
             }
         }
-        return Set(points.filter { $0.hasPrefix(prefix) })
+        return Set(points.filter { $0.hasPrefix(prefix) }.map { folder + $0.utf8.dropFirst(prefix.utf8.count - 1) })
     }
 
     private static func lines() -> [String] {

@@ -363,7 +363,7 @@ extension AdminService {
         last.finished = true
         if drainControl.purpose.stopsCluster {
             last.holdings = try await readLedger { try await own.holdings() }.message
-            last.filesLeft = await own.watches.verifyFolders(within: Self.progressTimeout).state == .proved ? 0 : 1
+            last.filesLeft = await drainControl.verifyFolders(own).state == .proved ? 0 : 1
             last.requests = UInt64(departure.requestCount)
         }
         if departure.mode == .restart {

@@ -74,9 +74,12 @@ extension AdminService {
                 "\(lead); KEEP THE DISKS: \(verdict.reason)",
                 exitCode: isStopped ? 0 : request.dryRun && !isUnknown ? 3 : 2)
         }
+        let failedCount: Int = fleet.survey.total.failed
+        let failures: String =
+            failedCount == 0 ? "" : "; keep the sources of the jobs that have failed (\(failedCount))"
         return Self.verdict(
             "\(lead); all work is complete and every result is in a sink: safe to terminate, disks included"
-                + fleet.folderSinkException,
+                + fleet.folderSinkException + failures,
             exitCode: 0, isSafe: true)
     }
 
@@ -84,11 +87,15 @@ extension AdminService {
     private func recheck(_ claim: inout ShutdownClaim, _ fleet: FleetSurvey, after outcomes: [DrainOutcome]) async {
         // Each node counted again after closing its ledger.
         let changed: [DrainOutcome] = outcomes.filter { outcome in
-            guard outcome.last.hasHoldings, outcome.last.filesLeft == 0 else { return true }
+            guard outcome.last.hasHoldings else { return true }
             let holdings = NodeHoldings(outcome.last.holdings)
             return !(fleet.state.nodes.first { $0.id == outcome.id }?.needed(of: holdings) ?? holdings).isEmpty
         }
         if !changed.isEmpty { claim.disks = .refuted("new work reached \(Self.names(changed)) during the stop") }
+        if case let behind = outcomes.filter({ $0.last.filesLeft > 0 }), !behind.isEmpty {
+            claim.disks = .unknown(
+                "a watched folder on \(Self.names(behind)) has new files, or was not scanned by the deadline")
+        }
         // A watch may have found a file, and its result may have been delivered, since the sink was closed.
         let watched: [Batch] = fleet.batches.filter { sinks.watches(of: $0.id).contains(where: \.isRunning) }
         guard !watched.isEmpty else { return }

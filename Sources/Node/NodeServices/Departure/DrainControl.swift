@@ -46,6 +46,7 @@ package final class DrainControl: Sendable {
     private let logger: Logger
     /// Made after this value.
     private let questions = Mutex<ClusterQuestions?>(nil)
+    private let folderCheck: Mutex<Task<Finding, Never>?> = Mutex(nil)
 
     package init(
         _ departure: Departure, idle: IdleExit, loop: StepLoop, cluster: ClusterReference,
@@ -179,14 +180,23 @@ package final class DrainControl: Sendable {
             // `IdleWatch` orders this only if `IdleClaim` is proved, or for a lone node whose own work is proved.
             claim.membership = .proved("no cluster depends on this node")
             claim.originals = .proved("no work is left")
-        } else if case let folders = await own.watches.verifyFolders(within: Self.evidenceTimeout),
-            folders.state != .proved
-        {
+        } else if departure.mode == .leave, case let folders = await verifyFolders(own), folders.state != .proved {
             claim.originals = folders
         } else if claim.originals.state == .unknown, claim.records.state == .proved {
             claim.originals = await checkFiles(within: Self.evidenceTimeout).finding
         }
         return Verdict(claim)
+    }
+
+    /// Whether the watches of this node's folders have submitted every file. Scans them once, within the drain's deadline.
+    func verifyFolders(_ own: NodeAnswers) async -> Finding {
+        let timeout: Duration = max(Self.evidenceTimeout, .seconds(departure.remainingSeconds ?? 0))
+        let check: Task<Finding, Never> = folderCheck.withLock { check in
+            let started: Task<Finding, Never> = check ?? Task { await own.watches.verifyFolders(within: timeout) }
+            check = started
+            return started
+        }
+        return await check.value
     }
 
     /// The evidence that the ledger gives without any other node.

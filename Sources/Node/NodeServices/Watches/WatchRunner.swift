@@ -34,6 +34,8 @@ struct WatchMetrics: Sendable {
     var isBusy: Bool = false
     /// See `FolderWatchState.needsScan`.
     var needsScan: Bool = false
+    /// See `FolderWatchState.mountPoints`.
+    var mountPoints: Set<[UInt8]> = []
     var messages = 0
     /// What currently keeps the watch from working: an error of its folder or prefix, and one of the submission.
     /// The latter stays until a full scan has submitted everything.
@@ -116,7 +118,8 @@ final class FolderRunner: WatchRunner, FolderWatchTarget {
     ///   - recordedFolder: the folder that the catalogue has for the watch now.
     ///   - onFolder: told of the folder after each scan, from the watch's thread.
     init(
-        _ watch: Watch, submit: @escaping @Sendable ([Ocr_V1_SubmitEntry]) async -> WatchSubmission,
+        _ watch: Watch, mountPoints: Set<[UInt8]>,
+        submit: @escaping @Sendable ([Ocr_V1_SubmitEntry]) async -> WatchSubmission,
         recordedFolder: @escaping @Sendable () -> FolderIdentity?,
         onFolder: @escaping @Sendable (FolderIdentity) -> Void
     ) throws(SubmissionError) {
@@ -125,7 +128,7 @@ final class FolderRunner: WatchRunner, FolderWatchTarget {
         self.submit = submit
         (self.recordedFolder, self.onFolder) = (recordedFolder, onFolder)
         let watching = try FolderWatch(
-            root: watch.source.bytes, intervalSeconds: watch.intervalSeconds, target: self)
+            root: watch.source.bytes, intervalSeconds: watch.intervalSeconds, mountPoints: mountPoints, target: self)
         folder.withLock { $0 = watching }
         OSThread.start("watch") { [self] in withExtendedLifetime(self) { watching.run() } }
     }
@@ -178,7 +181,7 @@ final class FolderRunner: WatchRunner, FolderWatchTarget {
             state.unsettled = folderState.unsettled
             (state.isBusy, state.needsScan) = (false, folderState.needsScan)
             if !folderState.needsScan { state.submissionError = "" }
-            state.note = folderState.note
+            (state.note, state.mountPoints) = (folderState.note, folderState.mountPoints)
             state.error = folderState.error.isEmpty ? "" : "\(watch.source.text) \(folderState.error)"
             return hasScanned
         }

@@ -27,7 +27,7 @@ package final class WatchSupervisor: Sendable {
 
     private struct State {
         var running: [WatchID: Running] = [:]
-        /// The runners of this node's folders that have stopped only because the node does not serve.
+        /// The runners of this node's folders that have stopped because the node does not serve, or their options changed.
         var suspended: [WatchID: FolderRunner] = [:]
         /// The folders whose origin is away, and the watches that fall to this node and do not run yet.
         var orphans = Duties<WatchID>(.orphaned)
@@ -219,7 +219,8 @@ package final class WatchSupervisor: Sendable {
     private func makeRunner(_ watch: Watch, _ recorder: WatchRecorder) throws(SubmissionError) -> any WatchRunner {
         guard watch.source.isPath else { return try makePrefixRunner(watch, recorder) }
         return try FolderRunner(
-            watch, submit: { await recorder.submit($0) },
+            watch, mountPoints: state.withLock { $0.suspended[watch.id] }?.metrics.mountPoints ?? [],
+            submit: { await recorder.submit($0) },
             recordedFolder: { [loop] in loop.snapshot?.watches.first { $0.id == watch.id }?.folder },
             onFolder: { [loop] folder in
                 // The folder was recreated: a node that takes the watch over has to find the new one.
