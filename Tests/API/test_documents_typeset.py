@@ -54,6 +54,16 @@ class TypesetTests(DocumentTest):
                 ),
                 f"{EXACT} {EXACT}",
             ),
+            "after-5-mb": (pdf(f"%{'-' * 5_000_000}\n1 0 0 1 12 40 cm {SHOWN}"), EXACT),
+            "after-many-forms": (
+                pdf(
+                    "/I Do " * 2_001 + "1 0 0 1 12 40 cm /J Do",
+                    stream(form, b""),
+                    stream(form, SHOWN.encode()),
+                    resources="/XObject<</I 5 0 R/J 6 0 R>>",
+                ),
+                EXACT,
+            ),
             "clipped-under-an-equal-digit": (
                 pdf("q 0 0 50 72 re W n BT /F 12 Tf 99 40 Td (154) Tj ET Q BT /F 12 Tf 100 40 Td (26409) Tj ET"),
                 "26409",
@@ -92,3 +102,11 @@ class TypesetTests(DocumentTest):
         self.assertIn("kept unchecked", kept["remark"])
         self.assertIn("lists", replaced["text"])
         self.assertIn("less text", replaced["remark"])
+
+    def test_text_beyond_the_limits_is_recognised_with_a_remark(self) -> None:
+        form = "/Subtype/Form/BBox[0 0 288 72]"
+        nested = [stream(f"{form}/Resources<</XObject<</I {6 + depth} 0 R>>>>", b"/I Do") for depth in range(40)]
+        text = stream(form, b"BT /F 14 Tf 12 40 Td (The anchor) Tj ET")
+        [row] = self.rows(self.write("in.pdf", pdf("/I Do", *nested, text, resources=PICTURE)))
+        self.assertIn("anchor", row["text"])
+        self.assertIn("too complex", row["remark"])

@@ -24,10 +24,10 @@ using pdf::page_turns;
 namespace {
 
 // Bytes of drawing operators: more are not looked through. Text and scans have far fewer, plans may have more.
-constexpr size_t operator_byte_limit = 4 << 20;
-constexpr int form_limit = 2000;
-constexpr int depth_limit = 12;
-constexpr int annotation_limit = 1000;
+constexpr size_t operator_byte_limit = 16 << 20;
+constexpr int form_limit = 50000;
+constexpr int depth_limit = 32;
+constexpr int annotation_limit = 10000;
 // Units by which an image may fall short of the sheet that it covers.
 constexpr double cover_slack = 1;
 
@@ -123,8 +123,8 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
 
     // Follows a form or the appearance of an annotation.
     void enter(QPDFObjectHandle object, bool is_repeated = false) {
-        if (depth >= depth_limit || findings.form_count++ >= form_limit) {
-            findings.has_other = findings.has_graphics = true;
+        if (depth >= depth_limit || findings.operator_bytes >= operator_byte_limit || findings.form_count++ >= form_limit) {
+            findings.is_partial = findings.has_other = findings.has_graphics = true;
             return;
         }
         auto dictionary = object.getDict();
@@ -144,7 +144,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
         Follower follower(scratch, findings, own.isDictionary() ? own : resources, inner, depth + 1);
         const bool is_followed = follower.follow_all(
             [&](Pipeline &pipe) { object.pipeStreamData(&pipe, nullptr, 0, qpdf_dl_specialized, true, false); });
-        if (!is_followed) findings.has_other = findings.has_graphics = true;
+        if (!is_followed) findings.is_partial = findings.has_other = findings.has_graphics = true;
         findings.run_style.clear();
     }
 
@@ -330,6 +330,7 @@ void follow_annotations(QPDF &scratch, Findings &findings, QPDFObjectHandle page
     auto annotations = page.getKey("/Annots");
     if (!annotations.isArray()) return;
     findings.has_graphics = findings.has_graphics || annotations.getArrayNItems() > 0;
+    findings.is_partial = findings.is_partial || annotations.getArrayNItems() > annotation_limit;
     State state;
     state.is_optional = state.is_annotation = true;
     for (int index = 0; index < std::min(annotations.getArrayNItems(), annotation_limit); index++) {
@@ -512,6 +513,7 @@ bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
         look->image_count = static_cast<int>(findings.images.size());
         look->missing_count = findings.missing_count;
         look->missing_share = std::min(findings.missing_area / findings.sheet.area(), 1.0);
+        look->is_complete = !findings.is_partial;
         look->has_other = findings.has_other;
         look->has_graphics = findings.has_graphics;
         look->finest_images = bounds_of(findings, density_of(findings));

@@ -88,6 +88,8 @@ struct Findings {
     bool has_graphics = false;
     // An image that is drawn in a way of its own.
     bool is_special = false;
+    // A form or an annotation was beyond the limits.
+    bool is_partial = false;
     int form_count = 0;
     size_t operator_bytes = 0;
 };

@@ -1,5 +1,6 @@
 // One page of a job: the text that it has already, what is recognised on it, and its part of each output.
 
+import CPoppler
 import CTesseract
 import ClusterModel
 import PageLayout
@@ -91,6 +92,10 @@ extension Recogniser {
             try existing.omitCoveredWords(fromLayerOf: read.reading, ofPage: number, in: document, page, job)
         }
         read.result.rotationDegrees = (read.result.rotationDegrees + 360 - 90 * ownTurns) % 360
+        if extracts, decoder.document?.pageInfo(atPage: number).is_complete == false {
+            read.result.notes.add(
+                remark: "page \(job.number): too complex or damaged to extract all its text, so some may be misread")
+        }
         let remarks: [String] = (extracts ? existing?.remarks ?? [] : []).map { "page \(job.number): \($0)" }
         for remark in remarks + (number == 1 ? decoder.document?.unreadParts ?? [] : []) {
             read.result.notes.add(remark: remark)

@@ -143,6 +143,8 @@ typedef struct pdf_look {
     bool has_other;
     /// Whether there may be anything to see that is no text.
     bool has_graphics;
+    /// Whether all drawing operators were followed.
+    bool is_complete;
     /// Around the images of at least `dpi`.
     pdf_box finest_images;
     /// A sum of PDF_TEXT_*.
