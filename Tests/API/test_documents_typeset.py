@@ -64,6 +64,15 @@ class TypesetTests(DocumentTest):
                 ),
                 EXACT,
             ),
+            "painted-through-a-clip": (pdf(f"1 0 0 1 12 40 cm 7 Tr {SHOWN} -12 -40 288 72 re f"), EXACT),
+            "painted-through-a-mask": (
+                pdf(
+                    "1 0 0 1 12 40 cm /S gs 0 -9 200 30 re f",
+                    stream(f"{form}/Group<</S/Transparency/CS/DeviceGray>>", f"1 g {SHOWN}".encode()),
+                    resources="/ExtGState<</S<</SMask<</S/Luminosity/G 5 0 R>>>>>>",
+                ),
+                EXACT,
+            ),
             "clipped-under-an-equal-digit": (
                 pdf("q 0 0 50 72 re W n BT /F 12 Tf 99 40 Td (154) Tj ET Q BT /F 12 Tf 100 40 Td (26409) Tj ET"),
                 "26409",

@@ -248,6 +248,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
         if (style != findings.run_style) findings.runs.push_back({kind, state.font, std::isfinite(degrees) ? degrees : 0, is_mirrored});
         findings.run_style = std::move(style);
         findings.texts.push_back({text_count++, kind, findings.runs.size() - 1, state.place, state.drawing, state.mark_count + marks.size()});
+        if (state.text_mode >= 4) findings.texts.back().is_clip = state.is_special = true;
         if (kind != PDF_TEXT_HIDDEN) findings.has_other = true;
     }
 
@@ -259,6 +260,12 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
             || (!blend.isNull() && !blend.isNameAndEquals("/Normal") && !blend.isNameAndEquals("/Compatible"))) {
             state.is_special = true;
         }
+        auto group = mask.isDictionary() ? mask.getKey("/G") : mask;
+        if (!group.isStream() || !findings.drawn.insert(group.getObjGen()).second) return;
+        // As in an annotation, the text of a soft mask is seen, and its images are no scans.
+        State masking = state;
+        masking.is_optional = masking.is_annotation = true;
+        Follower(scratch, findings, resources, masking, depth).enter(group);
     }
 
     void draw(QPDFObjectHandle object) {

@@ -54,6 +54,8 @@ struct Text {
     int drawing = 0;
     // The marked contents that are open, and how many of them end with this last text of an /ActualText.
     size_t mark_count = 0, ended_count = 0;
+    // Its glyphs become the clip.
+    bool is_clip = false;
 };
 
 // The page's own contents, or a form each time that it is drawn.

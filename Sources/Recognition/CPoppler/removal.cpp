@@ -15,6 +15,8 @@ namespace {
 // The `cm` operators that move text, and that undo the move. Both are empty for text that is removed.
 struct Edit {
     std::string before, after;
+    // What was painted through the removed glyphs goes with them.
+    bool empties_clip = false;
 };
 
 // What changes in one stream, by the index of a text operator or of a `Do`.
@@ -66,6 +68,7 @@ class TextEditor : public Object::TokenFilter {
             begin(found == changes.edits.end() ? nullptr : found->second);
             // The quotation marks also begin a line, and one sets the spacing.
             if (active != nullptr && active->before.empty()) pending = name[0] == 'T' ? " " : pending.substr(0, string_start) + " () " + name;
+            if (active != nullptr && active->empties_clip) pending += " 0 0 0 0 re W n ";
             if (const auto ended = changes.ended_counts.find(text_count++); ended != changes.ended_counts.end()) end_marks(ended->second);
         } else if (omits_graphics && is_graphics(name)) {
             pending = " ";
@@ -119,7 +122,8 @@ pdf::Operators pdf::without_text(pdf_contents &contents, int index, unsigned kin
         changes.form = drawings[drawing].form;
         return changes;
     };
-    const Edit removal;
+    // Only an excerpt loses optional text. A page that is delivered must not gain a clip.
+    const Edit removal, clip_removal{"", "", (kinds & PDF_TEXT_OPTIONAL) != 0};
     std::deque<Edit> edits;
     const Text *last = nullptr;
     for (const Text &text : contents.findings.texts) {
@@ -138,7 +142,7 @@ pdf::Operators pdf::without_text(pdf_contents &contents, int index, unsigned kin
             last = &text;
         }
         Changes &own = changes_of(text.drawing);
-        own.edits.emplace(text.index, is_removed ? &removal : &edits.back());
+        own.edits.emplace(text.index, !is_removed ? &edits.back() : text.is_clip ? &clip_removal : &removal);
         if (!is_removed && text.ended_count > 0) own.ended_counts.emplace(text.index, text.ended_count);
         for (int drawing = text.drawing; is_copy(drawing); drawing = drawings[drawing].parent) {
             changes_of(drawings[drawing].parent).copies.emplace(drawings[drawing].index, QPDFObjGen(-drawing, 0));
