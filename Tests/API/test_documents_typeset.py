@@ -73,6 +73,15 @@ class TypesetTests(DocumentTest):
                 ),
                 EXACT,
             ),
+            "no-font-has-the-letters-and-two-words-are-hidden": (
+                pdf(
+                    "BT /F 12 Tf 12 40 Td <0102> Tj 60 0 Td <0201> Tj 1 g 60 0 Td <0202> Tj ET 0 g 70 35 30 18 re f",
+                    b"<</Type/Font/Subtype/Type1/BaseFont/Helvetica/FirstChar 1/LastChar 2/Widths[600 600]"
+                    b"/Encoding<</Differences[1/uni1000/uni1001]>>>>",
+                    resources="/Font<</F 5 0 R>>",
+                ),
+                "\u1000\u1001",
+            ),
             "clipped-under-an-equal-digit": (
                 pdf("q 0 0 50 72 re W n BT /F 12 Tf 99 40 Td (154) Tj ET Q BT /F 12 Tf 100 40 Td (26409) Tj ET"),
                 "26409",

@@ -23,6 +23,23 @@ bool is_credible(const std::string &key, double value) {
     return key == "/Ascent" ? value >= least_ascent && value <= greatest_ascent : key != "/Descent" || value <= greatest_descent;
 }
 
+// A simple font that is not embedded, with an "x" for each glyph that it names. Any other dictionary stays as it is.
+Object with_placeholders(Object font) {
+    Object encoding = font.getKey("/Encoding"), descriptor = font.getKey("/FontDescriptor");
+    if (!font.hasKey("/Widths") || font.hasKey("/CharProcs") || !encoding.isDictionary() || !encoding.getKey("/Differences").isArray()) return font;
+    for (const char *key : {"/FontFile", "/FontFile2", "/FontFile3"}) {
+        if (descriptor.isDictionary() && descriptor.hasKey(key)) return font;
+    }
+    std::vector<Object> differences = encoding.getKey("/Differences").getArrayAsVector();
+    for (Object &entry : differences) {
+        if (entry.isName() && entry.getName() != "/space") entry = Object::newName("/x");
+    }
+    font = font.shallowCopy();
+    font.replaceKeyAndGetNew("/Encoding", encoding.shallowCopy()).replaceKey("/Differences", Object::newArray(differences));
+    font.removeKey("/ToUnicode");
+    return font;
+}
+
 std::string reference(int number) { return std::to_string(number) + " 0 R"; }
 
 std::string_view view(const uint8_t *bytes, size_t count) { return {reinterpret_cast<const char *>(bytes), count}; }
@@ -99,6 +116,7 @@ struct pdf_writer {
         use(contents);
         replaced = pdf::without_text(contents, index, removed_text, moves);
         repairs_metrics = (removed_text & PDF_TEXT_GRAPHICS) != 0;
+        draws_placeholders = (removed_text & PDF_TEXT_NAMED_GLYPHS) != 0;
         omits_values = (removed_text & PDF_TEXT_OPTIONAL) != 0;
         if ((removed_text & PDF_TEXT_ICON) != 0) omitted = contents.findings.icons;
         for (const pdf::Image &image : contents.findings.images) {
@@ -272,7 +290,7 @@ struct pdf_writer {
     }
 
     std::string value_of(Object object) {
-        if (object.isDictionary()) return "<<" + keys_of(object, false) + " >>";
+        if (object.isDictionary()) return "<<" + keys_of(draws_placeholders ? with_placeholders(object) : object, false) + " >>";
         if (!object.isArray()) return object.unparseResolved();
         std::string text = "[";
         for (auto element : object.aitems()) text += " " + text_of(element);
@@ -323,6 +341,7 @@ struct pdf_writer {
     // The texts of form fields and comments.
     bool omits_values = false;
     bool repairs_metrics = false;
+    bool draws_placeholders = false;
 };
 
 pdf_writer *pdf_writer_create(pdf_sink sink, bool is_archival) {

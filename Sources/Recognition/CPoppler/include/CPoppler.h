@@ -107,6 +107,8 @@ enum {
     PDF_TEXT_ICON = 16,
     /// No text, but images and paths, which an excerpt for `pdf_page_words` does without.
     PDF_TEXT_GRAPHICS = 32,
+    /// The glyphs that fonts name without embedding them. An excerpt has a letter for each that any substitute can draw.
+    PDF_TEXT_NAMED_GLYPHS = 64,
 };
 
 /// Text operators in a row that have one font, angle, colour and clip, with nothing painted between them.

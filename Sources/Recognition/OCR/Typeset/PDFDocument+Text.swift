@@ -18,6 +18,7 @@ struct TextKinds: OptionSet {
     static let hidden = TextKinds(rawValue: UInt32(PDF_TEXT_HIDDEN))
     static let icon = TextKinds(rawValue: UInt32(PDF_TEXT_ICON))
     static let graphics = TextKinds(rawValue: UInt32(PDF_TEXT_GRAPHICS))
+    static let namedGlyphs: TextKinds = TextKinds(rawValue: UInt32(PDF_TEXT_NAMED_GLYPHS))
     static let painted: TextKinds = [.inFront, .behind, .optional]
 }
 

@@ -113,6 +113,15 @@ extension PDFDocument {
                 try copy.colours(region, ofPage: 1)
             }
         }
+        func hasPixel(in box: PageBox, where matches: (Int) -> Bool) -> Bool {
+            let own: PageBox = box.intersection(area)
+            guard own.area > 0 else { return false }
+            let (width, height) = (Int(region.width), Int(region.height))
+            let (left, top) = (Int(scale * own.left) - Int(region.left), Int(scale * own.top) - Int(region.top))
+            return (top..<min(top + Int(scale * own.height) + 1, height)).contains { row in
+                (left..<min(left + Int(scale * own.width) + 1, width)).contains { matches(row * width + $0) }
+            }
+        }
         let (whole, bare) = (try rendered(without: .icon), try rendered(without: [.painted, .icon]))
         let runs: Range<Int> = runs(ofPage: number).indices
         let inGrey: [TypesetWord] = pieces
@@ -121,17 +130,9 @@ extension PDFDocument {
             let others: [UInt32] = layer == nil ? bare : try rendered(without: .icon, moving: moves)
             // White text that is drawn over other text changes pixels too, but only toward the colour of the ground.
             func hasInk(_ box: PageBox, from contrast: Int) -> Bool {
-                let own: PageBox = box.intersection(area)
-                guard own.area > 0 else { return false }
-                let (width, height) = (Int(region.width), Int(region.height))
-                let (left, top) = (Int(scale * own.left) - Int(region.left), Int(scale * own.top) - Int(region.top))
-                return (top..<min(top + Int(scale * own.height) + 1, height)).contains { row in
-                    (left..<min(left + Int(scale * own.width) + 1, width)).contains { column in
-                        let index: Int = row * width + column
-                        return whole[index] != others[index]
-                            && Self.distance(whole[index], bare[index]) - Self.distance(others[index], bare[index])
-                                >= contrast
-                    }
+                hasPixel(in: box) {
+                    whole[$0] != others[$0]
+                        && Self.distance(whole[$0], bare[$0]) - Self.distance(others[$0], bare[$0]) >= contrast
                 }
             }
             for index in suspects {
@@ -144,6 +145,19 @@ extension PDFDocument {
                     guard glyph.run.flatMap({ layers[$0] }) == layer else { return glyph.isSeen }
                     return layer == nil && glyph.isSeen || hasInk(core, from: Self.leastContrast / (isFaint ? 2 : 1))
                 }
+            }
+        }
+        // The substitute for a missing font may lack a letter. A placeholder shows whether anything would hide it.
+        let undrawn: Set<Int> = suspects.filter { index in
+            neighbours[index] == nil && pieces[index].glyphs.contains { !$0.isSeen && !$0.scalar.isASCII }
+        }
+        let filled: [UInt32] = undrawn.isEmpty ? [] : try rendered(without: [.icon, .namedGlyphs])
+        for index in undrawn {
+            let glyphs: [TypesetWord.Glyph] = pieces[index].glyphs
+            pieces[index].noteInk { position, core in
+                glyphs[position].isSeen
+                    || !glyphs[position].scalar.isASCII
+                        && hasPixel(in: core) { Self.distance(filled[$0], whole[$0]) >= Self.leastContrast }
             }
         }
         // A glyph that is drawn twice changes no pixel either time, and poppler may report only the copy that is covered.
