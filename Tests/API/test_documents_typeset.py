@@ -128,3 +128,8 @@ class TypesetTests(DocumentTest):
         [row] = self.rows(self.write("in.pdf", pdf("/I Do", *nested, text, resources=PICTURE)))
         self.assertIn("anchor", row["text"])
         self.assertIn("too complex", row["remark"])
+
+    def test_a_lost_layer_has_a_remark_on_any_page(self) -> None:
+        for name, visible in {"alone": "", "beside": f"{SHOWN} 1 0 0 1 0 -30 cm", "on-its-words": SHOWN}.items():
+            self.write(f"in/{name}.pdf", pdf(f"1 0 0 1 12 50 cm {visible} 3 Tr {SHOWN}"))
+        self.assertEqual(["less text" in (row.get("remark") or "") for row in self.rows("in")], [True, True, False])

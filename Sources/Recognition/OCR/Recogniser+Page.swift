@@ -77,7 +77,8 @@ extension Recogniser {
             read = try recognise(&page, job, existing: existing, keepsPicture: keepsPicture, used: used)
         }
         if job.profile.existingText == .replace, let document = decoder.document,
-            let (remark, keepsLayer) = objection(toReplacingLayerOf: number, in: document, by: read.result, job)
+            let (remark, keepsLayer) = objection(
+                toReplacingLayerOf: number, in: document, by: read.result, beside: existing?.words ?? [], job)
         {
             if keepsLayer {
                 var keeping: PageJob = given

@@ -201,33 +201,44 @@ extension Recogniser {
             return
         }
         // A layer over visible text would give each word twice.
-        let seen: [PageBox] = text.words.filter { $0.trust == .sound || $0.trust == .flawed }.map(\.pageBox)
-        layer.removeAll { word in seen.contains { $0.intersection(word.pageBox).area > word.pageBox.area / 2 } }
+        layer = Self.words(layer, beside: text.words.filter { $0.trust == .sound || $0.trust == .flawed })
         for index in layer.indices { layer[index].trust = .kept }
         text.words = text.words.filter { $0.trust != .hidden } + layer
         // Whether the layer accounts for the scan shows when its words are laid on it.
         if !layer.isEmpty { text.needsRecognition = text.words.contains { $0.trust == .refuted } }
     }
 
-    /// Compares the reading of a scan with the OCR layer that it is to replace.
+    /// The words of a layer that lie on no visible word.
+    private static func words(_ layer: [TypesetWord], beside visible: [TypesetWord]) -> [TypesetWord] {
+        let boxes: [PageBox] = visible.map(\.pageBox)
+        return layer.filter { word in !boxes.contains { $0.intersection(word.pageBox).area > word.pageBox.area / 2 } }
+    }
+
+    /// Compares the reading of a page with the OCR layer that it is to replace.
     ///
+    /// - Parameter words: the painted text of the page, which makes up for no other word of the layer.
     /// - Returns: nil where nothing suggests that the layer is better.
-    func objection(toReplacingLayerOf number: Int, in document: PDFDocument, by result: PageResult, _ job: PageJob)
-        -> (remark: String, keepsLayer: Bool)?
-    {
+    func objection(
+        toReplacingLayerOf number: Int, in document: PDFDocument, by result: PageResult, beside words: [TypesetWord],
+        _ job: PageJob
+    ) -> (remark: String, keepsLayer: Bool)? {
         let pageInfo: pdf_look = document.pageInfo(atPage: number)
-        guard pageInfo.image_share >= 0.5, !result.isBlank, TextKinds(rawValue: pageInfo.text_kinds).contains(.hidden),
+        guard TextKinds(rawValue: pageInfo.text_kinds).contains(.hidden),
             let rendering = try? document.rendering(ofPage: number, pageInfo, limits: job.limits),
             let layer = try? document.pieces(.hidden, ofPage: number, rendering, limits: job.limits)
         else { return nil }
         let language: String = sampleLanguage(job, for: layer)
         var sorter = GlyphSorter(languages: LanguageSpecification.names(in: language) ?? [])
         // A layer with a wrong character map looks foreign too, but its scan is read well.
-        if result.reviewConfidence ?? 0 < Self.layerConfidence, sorter.areForeign(layer) {
+        if !result.isBlank, result.reviewConfidence ?? 0 < Self.layerConfidence, sorter.areForeign(layer) {
             return ("its OCR layer was kept unchecked, because \(language) does not read its script", true)
         }
-        let count: Int = layer.lazy.flatMap(\.glyphs).count(where: \.scalar.isAlphanumeric)
-        guard Double(result.text.unicodeScalars.count(where: \.isAlphanumeric)) < Self.layerShare * Double(count) else {
+        func letterCount(_ words: [TypesetWord]) -> Int {
+            words.lazy.flatMap(\.glyphs).count(where: \.scalar.isAlphanumeric)
+        }
+        let seen: [TypesetWord] = words.filter { $0.trust == .sound || $0.trust == .flawed }
+        let readCount: Int = max(result.text.unicodeScalars.count(where: \.isAlphanumeric) - letterCount(seen), 0)
+        guard Double(readCount) < Self.layerShare * Double(letterCount(Self.words(layer, beside: seen))) else {
             return nil
         }
         return ("less text was recognised than its OCR layer has; --existing-text keep keeps the layer", false)
