@@ -133,3 +133,9 @@ class TypesetTests(DocumentTest):
         for name, visible in {"alone": "", "beside": f"{SHOWN} 1 0 0 1 0 -30 cm", "on-its-words": SHOWN}.items():
             self.write(f"in/{name}.pdf", pdf(f"1 0 0 1 12 50 cm {visible} 3 Tr {SHOWN}"))
         self.assertEqual(["less text" in (row.get("remark") or "") for row in self.rows("in")], [True, True, False])
+
+    def test_a_short_word_without_characters_is_not_certain(self) -> None:
+        font = b"<</Type/Font/Subtype/Type1/BaseFont/Helvetica/ToUnicode 6 0 R>>"
+        characters = stream("", b"1 beginbfrange <41> <42> <E000> endbfrange")
+        content = pdf("BT /F 12 Tf 12 40 Td (AB) Tj ET", font, characters, resources="/Font<</F 5 0 R>>")
+        self.assertEqual(self.rows(self.write("in.pdf", content))[0]["confidence"], 50)

@@ -254,6 +254,10 @@ struct FontCheck {
             judged[index].trust = isFlawed || word.trust == .suspect ? .flawed : .sound
             if word.glyphs.count > 1 { uncheckedCount += 1 }
         }
+        // Two glyphs are too few to refute their font, and only one may be a bullet.
+        for (index, word) in judged.enumerated() where word.trust == .sound && word.glyphs.count > 1 {
+            if word.scalars.allSatisfy({ sorter.facts($0).kind == .meaningless }) { judged[index].trust = .flawed }
+        }
         return (judged, uncheckedCount)
     }
 }

@@ -26,7 +26,7 @@ struct TypesetWord {
     enum Trust {
         /// Nothing speaks against the character map of its font.
         case sound
-        /// It has flaws, but recognition has no model for its script.
+        /// It has flaws, but recognition has no model for its script, or too little to go by.
         case flawed
         /// Its font has a wrong glyph there, or could not be read. It counts unless recognition is confident of another.
         case suspect
