@@ -206,6 +206,11 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         #expect(overlaid([word("text", 0, .suspect)], on: [("read", 0, confidence)]) == [kept])
     }
 
+    @Test func `the box of a missing glyph is not read as letters`() {
+        #expect(overlaid([word("。」", 0, .suspect)], on: [("oo", 0, 90)]) == ["。」"])
+        #expect(overlaid([word("kk", 0, .suspect)], on: [("II", 0, 90)]) == ["II"])
+    }
+
     @Test func `a reading stays only where the page has a mark that no typeset word explains`() {
         let read = [("e", 0.0), ("item", 100), ("logo", 300)].map {
             PositionedWord(text: $0, box: box($1, $0), confidence: 90)

@@ -186,13 +186,21 @@ struct WordOverlay {
             for index in matches where words[index].trust == .suspect || words[index].trust == .refuted {
                 if words[index].placed.text == read.text {
                     (words[index].trust, words[index].placed.confidence) = (.sound, 100)
-                } else if read.box.height <= Rules.leading * words[index].box.height {
+                } else if read.box.height <= Rules.leading * words[index].box.height,
+                    !Self.isRowOfBoxes(read, for: words[index])
+                {
                     // A larger reading is that of other ink, on which the word lies.
                     leads[index, default: 0] += (read.confidence - Rules.confident) * Float(read.text.count)
                 }
             }
         }
         for (index, lead) in leads where lead >= 0 && words[index].trust == .suspect { words[index].trust = .refuted }
+    }
+
+    /// The boxes that a font draws for punctuation that it lacks are read as one letter again and again.
+    private static func isRowOfBoxes(_ read: PositionedWord, for word: Word) -> Bool {
+        word.placed.text.allSatisfy(\.isPunctuation) && read.text.count > 1 && read.text.allSatisfy(\.isLetter)
+            && Set(letters(read.text)).count == 1
     }
 
     private static func letters(_ text: String) -> [Unicode.Scalar] {
