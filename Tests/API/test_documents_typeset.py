@@ -64,7 +64,10 @@ class TypesetTests(DocumentTest):
                 ),
                 EXACT,
             ),
-            "painted-through-a-clip": (pdf(f"1 0 0 1 12 40 cm 7 Tr {SHOWN} -12 -40 288 72 re f"), EXACT),
+            "painted-through-a-clip": (
+                pdf(f"BT /F 12 Tf 12 10 Td (Other words) Tj ET 1 0 0 1 12 40 cm 7 Tr {SHOWN} -12 -40 288 72 re f"),
+                f"{EXACT} Other words",
+            ),
             "painted-through-a-mask": (
                 pdf(
                     "1 0 0 1 12 40 cm /S gs 0 -9 200 30 re f",
