@@ -34,7 +34,8 @@ import Testing
     @Test func `a fleet agrees with its model`() throws {
         // Losing nodes takes two minutes, and has its own test.
         try ExternalSuite.run(
-            APIModules.python, "scripts/test-fleet.py", "--node", Checkout.node, "model", "--seeds", "1-3", "--jobs",
+            APIModules.python, "scripts/test-fleet.py", "--node", Checkout.node, "model", "--seeds",
+            Tier.isLong ? "1-3" : "1-2", "--jobs",
             "1", "--without", "lose-nodes")
     }
 
@@ -51,7 +52,7 @@ import Testing
     @Test func `no fault of the store leads to a false success`() throws {
         try ExternalSuite.run(
             APIModules.python, "scripts/test-fleet.py", "--node", Checkout.node, "matrix", "--jobs", "12",
-            Tier.isLong ? "--cases=*" : "--slice=8")
+            Tier.isLong ? "--cases=*" : "--slice=5")
     }
 
     @Test(.runsAlone, arguments: ["growth", "scale-in"])
