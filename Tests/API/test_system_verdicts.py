@@ -12,7 +12,18 @@ from pathlib import Path
 from typing import ClassVar
 from unittest import mock
 
-from api_nodes import BINARY, ENVIRONMENT, LIMIT_SECONDS, APITest, Node, WebServer, command, scratch, start_server, until
+from api_nodes import (
+    BINARY,
+    ENVIRONMENT,
+    LIMIT_SECONDS,
+    APITest,
+    Node,
+    WebServer,
+    command,
+    scratch,
+    start_server,
+    until,
+)
 from documents import WORDS, DocumentTest, archive, image, scanned, tool, typeset, words_in, words_of
 
 
