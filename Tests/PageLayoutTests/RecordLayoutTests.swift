@@ -95,8 +95,16 @@ private struct TypedPage {
     }
 
     @Test(arguments: seeds)
-    func `prose is not joined to line numbers or to other prose`(seed: UInt64) {
-        for left in [(1...9).map(String.init), (1...9).map { Self.prose[$0 % 3] }] {
+    func `short names are ambiguous, unless they are sorted by surname`(seed: UInt64) {
+        let names = (Self.grooms + Self.brides).map { $0.split(separator: " ").prefix(2) }
+        let pages = [names, names.sorted { $0[1] < $1[1] }].map { $0.map { $0.joined(separator: " ") } }
+            .map { TypedPage(zip($0, $0[6...]).map { "\($0)|\($1)" }, seed: seed) }
+        #expect(pages.map(\.layout.isAmbiguous) == [true, false] && pages[1].isUnchanged)
+    }
+
+    @Test(arguments: seeds)
+    func `prose is not joined to line numbers, names or other prose`(seed: UInt64) {
+        for left in [Self.grooms, (1...9).map(String.init), (1...9).map { Self.prose[$0 % 3] }] {
             let page = TypedPage(left.enumerated().map { "\($1)|\(Self.prose[$0 % 3])" }, seed: seed)
             #expect(page.isUnchanged && !page.layout.isAmbiguous)
         }

@@ -119,11 +119,17 @@ struct PhraseColumn {
         } >= Rules.most
     }
 
-    /// Whether lists are in alphabetical or numerical order, and each continues the one before it.
+    /// Whether lists are sorted by their first or last words, and each continues the one before it.
     static func areSorted(_ lists: [[Phrase]]) -> Bool {
-        let keys: [[(Int, String)]] = lists.map { list in
-            list.map { (Int($0.words[0].text.prefix(while: \.isNumber)) ?? 0, $0.words[0].text.lowercased()) }
-        }
+        let byFirst: [[String]] = lists.map { $0.map { $0.words[0].text } }
+        let byLast: [[String]] = lists.map { $0.map { $0.words[$0.words.count - 1].text } }
+        // Last words that repeat, or are numbers, are places or years rather than surnames.
+        let areSurnames: Bool = byLast.allSatisfy { 2 * Set($0.filter { $0.first?.isLetter == true }).count > $0.count }
+        return areSorted(words: byFirst) || areSurnames && areSorted(words: byLast)
+    }
+
+    private static func areSorted(words: [[String]]) -> Bool {
+        let keys: [[(Int, String)]] = words.map { $0.map { (Int($0.prefix(while: \.isNumber)) ?? 0, $0.lowercased()) } }
         return keys.flatMap(\.neighbours).share { $0 <= $1 } >= Rules.most
             && keys.neighbours.allSatisfy { $0[$0.count * 3 / 4] < $1[$1.count / 4] }
     }

@@ -30,7 +30,7 @@ package struct RecordLayout {
 
     /// In reading order.
     package private(set) var parts: [LinePart]
-    /// Whether some columns were left apart that may be the fields of rows.
+    /// Whether some columns may be either separate lists or the fields of rows.
     package private(set) var isAmbiguous: Bool = false
 
     private let lines: [LayoutLine]
@@ -108,13 +108,13 @@ package struct RecordLayout {
             }
             guard haveSameFields else { continue }
             let pairOff: Bool = division.allSatisfy(division[0].pairsOff)
-            guard division.allSatisfy(\.isWide) || !pairOff && !division[0].isNumeric else { continue }
             if pairOff, division[0].lines.count >= Rules.leastAmbiguousRows,
                 !areInTables(division.flatMap(\.phrases)),
-                division.allSatisfy({ $0.hasNames && !$0.isRunningText })
+                division.allSatisfy({ $0.hasNames && !$0.isRunningText && !$0.isNumeric })
             {
                 isAmbiguous = true
             }
+            guard division.allSatisfy(\.isWide) || !pairOff && !division[0].isNumeric else { continue }
             return fields.allSatisfy { $0.contains(where: \.isRunningText) }
                 ? cut(into: division) : division.map(\.phrases)
         }
@@ -216,6 +216,10 @@ package struct RecordLayout {
         let areJoined: Bool = joined.allSatisfy {
             $0.positions.dropFirst().allSatisfy { pieces[$0].continuesLine || line(at: $0).table != nil }
         }
+        let mergesCells: Bool = joined.contains { cell in
+            Set(cell.positions.filter { line(at: $0).table != nil }.map { pieces[$0].line }).count > 1
+        }
+        if isTable, mergesCells { return }
         guard isTable || !isInOrder || !areJoined, !add(joined) else { return }
         let separated: Int = rows.count { !Self.areConsecutive($0.joined().flatMap(\.positions).sorted()) }
         if separated >= Rules.leastAmbiguousRows, 2 * separated > rows.count { isAmbiguous = true }

@@ -47,7 +47,7 @@ struct RecordRows {
 
     private static func isField(_ column: PhraseColumn, of key: PhraseColumn) -> Bool {
         if column.pairsOff(with: key), key.length >= Rules.keyLengths.lowerBound,
-            !column.isRunningText || key.uniformity >= Rules.uniformShare && (key.hasNames || column.hasNames)
+            !column.isRunningText || key.uniformity >= Rules.uniformShare && column.hasNames
         {
             return true
         }
