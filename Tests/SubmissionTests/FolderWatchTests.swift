@@ -140,6 +140,27 @@ private final class Collector: FolderWatchTarget, Sendable {
         #expect(watch.times(scratch.full("other.png")) == 1)
     }
 
+    @Test func `an earlier version that is put back is handed over again`() throws {
+        try scratch.file("a.png", Self.image)
+        let watch = try Collector(scratch.path)
+        try watch.wait("the first scan") { $0.now.scanCount == 1 }
+        rename("a.png", ".kept")
+        try scratch.file("a.png", Self.image + [0])
+        try watch.wait("the replacement") { $0.times(scratch.full("a.png")) == 2 }
+        rename(".kept", "a.png")
+        try watch.wait("the original") { $0.times(scratch.full("a.png")) == 3 }
+        try watch.end()
+    }
+
+    @Test func `what is skipped is counted, and a link to a folder is named`() throws {
+        for name in ["a.txt", "z.txt", "Thumbs.db"] { try scratch.file(name, Array("no image".utf8)) }
+        #expect(CPath.with(scratch.full("link")) { symlink(".", $0) } == 0)
+        let watch = try Collector(scratch.path)
+        try watch.wait("the first scan") { $0.now.scanCount == 1 }
+        #expect(watch.now.note.hasPrefix("3 skipped") && watch.now.note.contains("/link: a symbolic link"))
+        try watch.end()
+    }
+
     @Test func `temporary names are not taken, what they are renamed to is`() throws {
         let watch = try Collector(scratch.path)
         try watch.wait("the first look") { $0.now.scanCount == 1 }

@@ -32,7 +32,7 @@ package struct FolderWatchState: Hashable, Sendable {
     package var needsScan: Bool = false
     /// What keeps it from working; empty when nothing does.
     package var error = ""
-    /// What makes it slower than it could be.
+    /// What it skips, and what makes it slower than it could be.
     package var note = ""
     /// The identity of the folder that was scanned last.
     package var folder: FolderIdentity?
@@ -76,9 +76,10 @@ package final class FolderWatch: @unchecked Sendable {
     private let owner: Mutex<Void> = Mutex(())
 
     private var events: FolderEvents?
-    private var remembered: Set<Int> = []
-    /// The keys in `remembered` that the current scan has found again; nil between scans.
-    private var current: Set<Int>?
+    /// By the hash of a path, that of the version which was handed over last. An earlier version may come back.
+    private var remembered: [Int: Int] = [:]
+    /// The entries of `remembered` that the current scan has found again; nil between scans.
+    private var current: [Int: Int]?
     private var unsettled: [[UInt8]: Unsettled] = [:]
     private var ready: [WatchedFile] = []
     /// When the next full scan is due, in nanoseconds of the monotonic clock.
@@ -87,6 +88,8 @@ package final class FolderWatch: @unchecked Sendable {
     /// The end of the pause that follows a scan, so that slow scans do not run back to back.
     private var restsUntil: Int64 = 0
     private var unreadable = 0
+    /// The entries that are no scans, and one of them with the reason.
+    private var skipped: (count: Int, example: String) = (0, "")
     private var deafness = ""
     private var state = FolderWatchState()
 
@@ -153,7 +156,7 @@ package final class FolderWatch: @unchecked Sendable {
             return DirectoryWalk.walk(root, entering: isWatched) { found in
                 switch found {
                 case .file(let path, let fingerprint):
-                    Self.isTemporary(path, below: root) || remembered.contains(Self.key(path, fingerprint))
+                    Self.isTemporary(path, below: root) || remembered[path.hashValue] == fingerprint.hashValue
                         || FolderFacts.writer(of: path) == .node
                 case .skipped: true
                 case .unreadable(let path, let reason, let persists):
@@ -208,7 +211,7 @@ package final class FolderWatch: @unchecked Sendable {
         state.folder = folder
         state.error = ""
         state.needsScan = false
-        unreadable = 0
+        (unreadable, skipped) = (0, (0, ""))
         if listens, events == nil {
             do throws(SubmissionError) {
                 events = try FolderEvents()
@@ -217,7 +220,7 @@ package final class FolderWatch: @unchecked Sendable {
                 deafness = error.message
             }
         }
-        current = []
+        current = [:]
         let isWhole = walk(root)
         if let seen = current, isWhole { remembered = seen }
         current = nil
@@ -263,8 +266,13 @@ package final class FolderWatch: @unchecked Sendable {
     private func note(_ found: FoundSource, isClosed: Bool) {
         switch found {
         case .file(let path, let fingerprint): consider(path, fingerprint, isClosed: isClosed)
-        // What is no image is passed over without a word: others may keep such files there.
-        case .skipped: break
+        case .skipped(let path, let reason):
+            guard reason != SkipReason.sideFile, !Self.isTemporary(path, below: root) else { return }
+            skipped.count += 1
+            // A link to a folder matters more than a text file.
+            if skipped.count == 1 || reason != SkipReason.noImage {
+                skipped.example = "\(SourceReference(bytes: path).text): \(reason)"
+            }
         case .unreadable(let path, let reason, let persists):
             guard persists, mayBeScan(path, unreadableBecause: reason) else { return }
             unreadable += 1
@@ -290,12 +298,12 @@ package final class FolderWatch: @unchecked Sendable {
 
     private func consider(_ path: [UInt8], _ fingerprint: SourceFingerprint, isClosed: Bool) {
         guard !Self.isTemporary(path, below: root) else { return }
-        let key = Self.key(path, fingerprint)
-        if remembered.contains(key) {
-            current?.insert(key)
+        if remembered[path.hashValue] == fingerprint.hashValue {
+            current?[path.hashValue] = fingerprint.hashValue
             unsettled[path] = nil
             return
         }
+        remembered[path.hashValue] = nil
         let writer = FolderFacts.writer(of: path)
         if writer == .node {
             unsettled[path] = nil
@@ -385,25 +393,20 @@ package final class FolderWatch: @unchecked Sendable {
                 continue
             }
             for file in files where remembered.count < Limits.watchRememberedCount {
-                let key = Self.key(file.path, file.fingerprint)
-                remembered.insert(key)
-                current?.insert(key)
+                remembered[file.path.hashValue] = file.fingerprint.hashValue
+                current?[file.path.hashValue] = file.fingerprint.hashValue
             }
         }
-    }
-
-    private static func key(_ path: [UInt8], _ fingerprint: SourceFingerprint) -> Int {
-        var hasher = Hasher()
-        hasher.combine(path)
-        hasher.combine(fingerprint)
-        return hasher.finalize()
     }
 
     private func tell() {
         // Files that were found and not handed over are in no count.
         guard !isStopped else { return }
         state.unsettled = unsettled.count
-        state.note = deafness.isEmpty ? "" : "polling only, every \(interval / Self.second) s: \(deafness)"
+        state.note = [
+            deafness.isEmpty ? nil : "polling only, every \(interval / Self.second) s: \(deafness)",
+            skipped.count == 0 ? nil : "\(skipped.count) skipped, such as \(skipped.example)",
+        ].compactMap(\.self).joined(separator: "; ")
         target?.note(state)
     }
 }
