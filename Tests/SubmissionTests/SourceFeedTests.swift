@@ -134,6 +134,15 @@ import Testing
             ])
     }
 
+    @Test(arguments: [
+        "source,box\na,\"\nb,\"\n", "box,source\r\n\",a\r\n\",b\r\n", "source;box;year\na;\";1\nb;\";2\n",
+    ])
+    func `ditto marks hide no row of a manifest`(text: String) throws {
+        try scratch.file("list.csv", Array(text.utf8))
+        let (_, skipped) = try read([], manifest: scratch.full("list.csv"))
+        #expect(skipped.contains { $0.1.contains("ditto marks") }, "\(skipped)")
+    }
+
     @Test(arguments: ["NaN", "\"#N/A\"", "true", "[1]", "1.5"])
     func `an invalid priority in JSON Lines is a note, and the file is submitted`(priority: String) throws {
         try scratch.file("a.png")

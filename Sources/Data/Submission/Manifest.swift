@@ -108,6 +108,14 @@ package struct Manifest {
         _ = try reader.finish(body: take)
     }
 
+    /// Whether a quoted field is really the rows between two cells that each consist of a quotation mark.
+    private static func isBetweenDittoMarks(_ field: [UInt8], separator: UInt8) -> Bool {
+        func isLineEnd(_ byte: UInt8?) -> Bool { byte == 0x0A || byte == 0x0D }
+        guard field.first == separator || isLineEnd(field.first) else { return false }
+        return field.last == separator
+            ? field.contains(where: isLineEnd) : field.first == separator && isLineEnd(field.last)
+    }
+
     /// Nil for a row of which a spreadsheet has saved nothing but separators.
     private static func entry(_ row: CSVReader.Row, _ dialect: TableDialect, line: Int) -> ManifestEntry? {
         switch row {
@@ -121,6 +129,10 @@ package struct Manifest {
             func text(_ column: ListColumn) -> String? {
                 let bytes = ListedName.trimmed(value(column))
                 return bytes.isEmpty ? nil : LegacyText.text(bytes)
+            }
+            if fields.contains(where: { isBetweenDittoMarks($0, separator: dialect.separator) }) {
+                return .broken(
+                    line: line, reason: "a lone quotation mark joins this row with later ones; remove such ditto marks")
             }
             let source = value(.source)
             if ListedName.trimmed(source).isEmpty {
