@@ -80,6 +80,9 @@ package struct WatchStopCommand: AsyncParsableCommand {
             if let batch { request.batch = batch }
             let wanted = request
             let stopped = try await client.withNode { try await $0.stopWatches(wanted).watches }
+            for watch in stopped where !watch.reason.isEmpty {
+                Output.message("warning: watch \(watch.id.prefix(8)): \(watch.reason); submit its source once more")
+            }
             if json {
                 Output.resultLine(JSONValue.object([("stopped", .array(stopped.map { .text($0.id) }))]).line)
             } else {

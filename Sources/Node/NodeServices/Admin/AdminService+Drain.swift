@@ -150,7 +150,7 @@ extension AdminService {
     private func refusal(of request: Ocr_V1_DrainRequest) async throws -> OperationError? {
         guard !request.restart, !request.force else { return nil }
         let watches: [Watch] = own.watches.ownFolders
-        try await questions.rescan(watches, within: Self.fileCheckTimeout)
+        _ = try await questions.rescan(watches, within: Self.fileCheckTimeout)
         let caughtUp: [String] = own.watches.progress.filter(\.isCaughtUp).map(\.id)
         if let folder = watches.first(where: { !caughtUp.contains($0.id.description) })?.source {
             return OperationError.refused(

@@ -39,7 +39,7 @@ extension AdminService {
         let end = ContinuousClock.now + deadline(of: request)
         let watches: [Watch] = (loop.snapshot?.watches ?? []).filter(\.isRunning)
         let isScanned: Bool =
-            request.restart ? false : try await questions.rescan(watches, within: deadline(of: request))
+            request.restart ? false : try await questions.rescan(watches, within: deadline(of: request)).isEmpty
         var fleet: FleetSurvey = try await surveyFleet(asIdleCheck: false)
         while fleet.state.isFinishing, !request.dryRun, !request.restart, ContinuousClock.now < end {
             try await Task.sleep(for: Self.flushPause)

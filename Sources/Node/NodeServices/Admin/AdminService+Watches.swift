@@ -109,11 +109,15 @@ extension AdminService {
             let known = loop.snapshot?.watches.map(\.id) ?? []
             selection = .ids(try request.ids.map { try Self.find($0, among: known) })
         }
-        try await interrupt(selection)
+        let warnings: [String: String] = try await interrupt(selection)
         guard case .watches(let stopped) = try await changes.reply({ .stopWatches($0, selection) }) else {
             throw OperationError("the node did not confirm the watch", code: "internal")
         }
-        return try await questions.details(of: stopped.map(\.id))
+        var response: Ocr_V1_WatchesResponse = try await questions.details(of: stopped.map(\.id))
+        for (index, watch) in response.watches.enumerated() {
+            response.watches[index].reason = warnings[watch.id] ?? ""
+        }
+        return response
     }
 
     /// How long `watch stop` lets a watch that is working submit the files that it has found, and how often it checks.
@@ -125,7 +129,9 @@ extension AdminService {
     private static let lastScanTimeout: Duration = .seconds(1_800)
 
     /// Records as interrupted those of some running watches that have not caught up. Their nodes may be unable to.
-    private func interrupt(_ selection: WatchSelection) async throws {
+    ///
+    /// - Returns: by the ID of a watch, why it may have missed files.
+    private func interrupt(_ selection: WatchSelection) async throws -> [String: String] {
         let all: [Watch] = loop.snapshot?.watches ?? []
         let selected: [WatchRecords] = all.filter { watch in
             switch selection {
@@ -133,7 +139,10 @@ extension AdminService {
             case .batch(let batch): watch.isRunning && watch.batch == batch
             }
         }.map { WatchRecords($0, among: all) }
-        try await questions.rescan(selected.map(\.watch), within: Self.lastScanTimeout)
+        var warnings: [String: String] = [:]
+        for id in try await questions.rescan(selected.map(\.watch), within: Self.lastScanTimeout) {
+            warnings[id] = "its node made no last scan"
+        }
         let end: ContinuousClock.Instant = .now + Self.stopTimeout
         var open: [(records: WatchRecords, current: SubmissionRecord)] = []
         while !selected.isEmpty {
@@ -148,7 +157,9 @@ extension AdminService {
             var record: SubmissionRecord = records.nextRun(after: current, owner: facts.id, boot: facts.boot)
             (record.state, record.count) = (.interrupted, current.count)
             try await changes.announce(record, in: records.watch.batch)
+            warnings[records.watch.id.description] = "it had not caught up, so its batch is incomplete"
         }
+        return warnings
     }
 
     private static func find(_ text: String, among known: [WatchID]) throws -> WatchID {

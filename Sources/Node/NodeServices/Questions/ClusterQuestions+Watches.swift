@@ -26,11 +26,10 @@ extension ClusterQuestions {
     /// Has watches scan their sources again, because their last scans say nothing about later files. Returns when these
     /// scans have ended, or after `timeout`. Until then no survey calls the watches caught up.
     ///
-    /// - Returns: false if one runs on a node of an earlier release, which does not scan on request.
-    @discardableResult
-    func rescan(_ watches: [Watch], within timeout: Duration) async throws -> Bool {
+    /// - Returns: those that no node has reported, or whose node is of an earlier release and does not scan on request.
+    func rescan(_ watches: [Watch], within timeout: Duration) async throws -> Set<String> {
         let ids: Set<String> = Set(watches.filter(\.isRunning).map(\.id.description))
-        guard !ids.isEmpty else { return true }
+        guard !ids.isEmpty else { return [] }
         let end: ContinuousClock.Instant = .now + timeout
         let reports: [NodeID: Ocr_V1_ReportResponse] = try await survey().nodes
         own.watches.rescan(Array(ids))
@@ -45,7 +44,7 @@ extension ClusterQuestions {
         } while try await survey().nodes.values.lazy.flatMap(\.watches).contains(where: {
             ids.contains($0.id) && $0.rescanning && $0.looks > 0
         }) && .now < end
-        return reports.values.flatMap(\.watches).allSatisfy { $0.hasRescanning || !ids.contains($0.id) }
+        return ids.subtracting(reports.values.flatMap(\.watches).filter(\.hasRescanning).map(\.id))
     }
 
     /// Watches as they are now, with what the nodes say that run them.
