@@ -48,6 +48,12 @@ struct SinkFolder: SinkStorage {
         }
     }
 
+    func hasEntries() async throws(SinkError) -> Bool {
+        try await queue.run { [path] () throws(SinkError) in
+            access(path + "/", F_OK) == 0 ? try !Self.entries(of: path).isEmpty : false
+        }
+    }
+
     func objects(_ body: ([SinkObject]) async throws -> Void) async throws {
         let path = path
         let objects: [SinkObject] = try await queue.run { () throws(SinkError) in

@@ -51,6 +51,14 @@ struct SinkPrefix: SinkStorage {
         return names
     }
 
+    func hasEntries() async throws(SinkError) -> Bool {
+        do throws(StoreError) {
+            return try await !s3.page(objectLocation(""), startAfter: objectLocation("").key, limit: 1).objects.isEmpty
+        } catch {
+            throw SinkError(error.text)
+        }
+    }
+
     func objects(_ body: ([SinkObject]) async throws -> Void) async throws {
         let base = objectLocation("")
         var token: String?

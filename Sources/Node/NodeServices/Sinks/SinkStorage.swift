@@ -17,6 +17,8 @@ package protocol SinkStorage: Sendable {
     func child(_ name: String) throws(SinkError) -> any SinkStorage
     /// The names of the children that have results, in byte order; at most `limit`.
     func children(limit: Int) async throws(SinkError) -> [String]
+    /// Whether anything is here or below.
+    func hasEntries() async throws(SinkError) -> Bool
     /// Gives the names and sizes of the files here, some at a time.
     func objects(_ body: ([SinkObject]) async throws -> Void) async throws
     /// The bytes of a small file. Nil only if the store says that there is none; one larger than `limit` is an error.
