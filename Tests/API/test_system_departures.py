@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import json
+import shutil
 import subprocess
 from pathlib import Path
 
 from api_nodes import BINARY, ENVIRONMENT, LIMIT_SECONDS, APITest, Node, command, scratch, until
-from documents import image, words_in
+from documents import image, pdf, words_in
 
 
 class Departures(APITest):
@@ -130,6 +131,21 @@ class Departures(APITest):
         (self.folder / "older").write_bytes((self.folder / "older").read_bytes()[:-1])
         self.assertIn("cannot be read", self.ocr("backup", "older", status=2))
 
+    def test_a_backup_keeps_a_text_that_was_corrected_later(self) -> None:
+        self.submit()
+        self.ocr("backup", "older")
+        self.ocr("relabel", "--batch", "b", "--match", "*", "--language", "deu", "--redo")
+        self.ocr("wait")
+        self.ocr("backup", "newer")
+        self.node = self.start("replacement")
+        self.ocr("restore", "older")
+        self.ocr("backup", "newer", status=2)
+
+    def test_scans_in_the_output_folder_of_a_new_sink_are_not_skipped(self) -> None:
+        (self.inbox / "pdf").mkdir()
+        (self.inbox / "pdf/scan.pdf").write_bytes(pdf(""))
+        self.ocr("submit", self.inbox, "--batch", "in", "--sink", self.folder, "--outputs", "pdf-layer", status=3)
+
     def test_a_restored_batch_is_incomplete_until_its_watch_runs(self) -> None:
         self.watch()
         self.inbox.rename(self.folder / "away")
@@ -150,6 +166,7 @@ class Departures(APITest):
         self.ocr("restore", "barrel.backup")
         self.ocr("backup", "dinghy.backup", status=2)
         self.add("ensign", name="anchor")
+        shutil.copystat(self.folder / "dinghy", self.folder / "ensign")
         self.submit()
         self.ocr("restore", "dinghy.backup")
         self.assertEqual(self.words(), ["ensign"])

@@ -39,6 +39,12 @@ package enum FolderFacts {
         return Int64(status.st_ctim.tv_sec) &* 1_000_000_000 &+ Int64(status.st_ctim.tv_nsec)
     }
 
+    /// Whether this machine has the very version of a job's file. Blocks.
+    package static func hasFile(of job: JobSpecification) -> Bool {
+        job.source.isPath && job.fingerprint != nil
+            && FileFacts.examine(at: job.source.bytes, followLinks: true)?.fingerprint == job.fingerprint
+    }
+
     /// Whether a path is on a network file system. Blocks.
     package static func isOnNetwork(_ path: [UInt8]) -> Bool {
         let descriptor: CInt = ProtectedFiles.open(path, flags: O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)

@@ -129,7 +129,7 @@ private struct BackupRun: Sendable {
             guard row.hasRecord else { throw Self.olderNode }
             rows += 1
             let job: Ocr_V1_CopyMessage = BackupCodec.job(of: row)
-            try replaced.match(job, of: listed.name)
+            try await replaced.match(job, of: listed.name, queue: queue)
             let full = try blocks.add(job)
             guard !full.isEmpty else { continue }
             try await write(full)

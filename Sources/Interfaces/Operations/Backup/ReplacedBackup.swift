@@ -4,11 +4,12 @@
 import ClusterModel
 import FoundationEssentials
 import Results
+import enum Submission.FolderFacts
 import Synchronization
 import SystemSupport
 import Wire
 
-/// The jobs of an existing backup that the new one has yet to match. Takes about 70 bytes for each.
+/// The jobs of an existing backup that the new one has yet to match. Takes about 80 bytes for each.
 final class ReplacedBackup: Sendable {
     /// Those of first passes, which also have the results of second passes. Nil if the file is a backup that cannot be read.
     private let sections: [BackupReader.Section]?
@@ -44,16 +45,21 @@ final class ReplacedBackup: Sendable {
     /// Whether the file has a batch; nil if it cannot be read.
     var hasBatches: Bool? { sections.map { !$0.isEmpty } }
 
-    /// Notes a job of the new backup. It must have text where the old one had, unless its file has changed since.
-    func match(_ job: Ocr_V1_CopyMessage, of batch: String) throws {
+    /// Notes a job of the new backup. It must have the text of the old one or a later text, unless its file has changed since.
+    func match(_ job: Ocr_V1_CopyMessage, of batch: String, queue: BlockingQueue) async throws {
         guard hasBatches == true else { return }
         let saved = try SavedJob(job)
-        jobs.withLock { jobs in
-            if case let old?? = jobs[batch]?[saved.id] {
-                guard saved.version.hash == old.hash ? saved.hasText : saved.version.isLater(than: old) else { return }
+        if case let old?? = jobs.withLock({ $0[batch]?[saved.id] }) {
+            if saved.version.hash == old.hash {
+                guard saved.hasText, saved.version.result == old.result || saved.version.epoch >= old.epoch else {
+                    return
+                }
+            } else if !saved.version.isLater(than: old) {
+                // An older file may have been put back, which only the file can show.
+                guard await queue.run({ FolderFacts.hasFile(of: saved.specification) }) else { return }
             }
-            jobs[batch]?[saved.id] = nil
         }
+        jobs.withLock { $0[batch]?[saved.id] = nil }
     }
 
     /// The batches with jobs that the new backup lacks, unless they were removed on request, or left out of it while the
@@ -76,16 +82,19 @@ private struct SavedVersion {
     let hash: UInt64
     let modifiedNanoseconds: Int64
     let epoch: UInt32
+    /// A hash of the result.
+    let result: Int
 
-    /// A file may be replaced by an older one, and the epochs of two clusters are unrelated, so either may show it.
+    /// The epochs of two clusters are unrelated, so they only break a tie.
     func isLater(than other: SavedVersion) -> Bool {
-        modifiedNanoseconds > other.modifiedNanoseconds || epoch > other.epoch
+        (modifiedNanoseconds, epoch) > (other.modifiedNanoseconds, other.epoch)
     }
 }
 
 /// What is compared of a job. Its key would not do, because that changes when a removed batch is restored.
 private struct SavedJob {
     let id: Int
+    let specification: JobSpecification
     let version: SavedVersion
     let hasText: Bool
     /// A part beyond the end of its file.
@@ -96,7 +105,9 @@ private struct SavedJob {
         id = [record.specification.source.hashValue, record.specification.pages.hashValue].hashValue
         let file: SourceFingerprint? = record.specification.fingerprint
         version = SavedVersion(
-            hash: file?.version ?? 0, modifiedNanoseconds: file?.modifiedNanoseconds ?? 0, epoch: record.epoch)
+            hash: file?.version ?? 0, modifiedNanoseconds: file?.modifiedNanoseconds ?? 0, epoch: record.epoch,
+            result: record.resultDigest.hashValue)
+        specification = record.specification
         (hasText, isWithdrawn) = (record.outcome == .done || !job.earlier.isEmpty, record.part.isBeyondEnd)
     }
 }

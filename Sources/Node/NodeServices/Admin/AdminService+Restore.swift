@@ -15,6 +15,7 @@ import NodeSupport
 import Reports
 import Results
 import SystemSupport
+import enum Submission.FolderFacts
 import Wire
 
 extension AdminService {
@@ -138,7 +139,12 @@ extension AdminService {
     private func admit(
         _ jobs: [Ocr_V1_CopyMessage], to batch: Batch, sink: SinkContents?, wasRunning: Bool
     ) async throws -> Int {
-        let origin: NodeID = facts.id
+        let others: Set<NodeID?> = Set(await questions.otherNodes().map(\.member.identity.id))
+        // A member keeps its file, or this node's file of the same path would pass for a new version.
+        let origin: @Sendable (JobSpecification) -> NodeID? = { [ownID = facts.id] job in
+            others.contains(job.origin) && job.source.isPath && !FolderFacts.hasFile(of: job)
+                ? job.origin : JobSpecification.origin(job.origin, movedTo: ownID)
+        }
         let (entries, unread, requeued, superseded) = try await sinks.indexes.queue.run {
             var (entries, unread, requeued): ([Submission], [JobSpecification], Int) = ([], [], 0)
             var superseded: Set<SourceReference> = []
@@ -177,12 +183,14 @@ extension AdminService {
         return requeued
     }
 
-    /// A record as one of this cluster, whose source is read through the node that restores it.
-    private static func moved(_ copy: RecordCopy, to batch: BatchID, origin: NodeID) -> RecordCopy {
+    /// A record as one of this cluster.
+    private static func moved(_ copy: RecordCopy, to batch: BatchID, origin: (JobSpecification) -> NodeID?)
+        -> RecordCopy
+    {
         let old: Record = copy.record
         var specification: JobSpecification = old.specification
         specification.batch = batch
-        specification.origin = JobSpecification.origin(specification.origin, movedTo: origin)
+        specification.origin = origin(specification)
         let record = Record(
             key: JobKeys.key(batch: batch, source: specification.source, pages: specification.pages),
             specification: specification, epoch: old.epoch, outcome: old.outcome, attempts: old.attempts,

@@ -59,7 +59,10 @@ extension Admissions {
         _ file: SourceRequest, of job: Ocr_V1_JobDetail, at origin: MemberView, among members: [MemberView]
     ) async throws -> Bool {
         if job.line.part.outcome == .cancelled { return true }
-        if await tasks.files.run({ FolderFacts.isOnNetwork(file.source.bytes) }) { return true }
+        // A member that is down cannot say whether it shares the file.
+        if !origin.status.isPresent, await tasks.files.run({ FolderFacts.isOnNetwork(file.source.bytes) }) {
+            return true
+        }
         let digest: SourceDigest? = try? await tasks.files.run {
             try SourceDigest.compute(FileSource.openFile(file.source, maximumBytes: .max).get(), of: file.source)
         }
@@ -72,7 +75,7 @@ extension Admissions {
         let result: JobResult = try ResultCodec.decode(Array(done.result), withOutputs: false)
         // The node that restores the job of an earlier cluster becomes its origin, even without the file.
         let isStandIn: Bool =
-            origin.status.isPresent && theirs == nil && !members.contains { $0.identity.id == result.node }
+            theirs == [] && !members.contains { $0.identity.id == result.node }
         return isStandIn || result.sourceSHA256 == own
     }
 
@@ -83,14 +86,19 @@ extension Admissions {
         return await questions.otherNodes().contains { $0.member.facts.version != NodeFacts.version }
     }
 
-    /// The SHA-256 of a job's file on another node; nil if that does not give it.
+    /// The SHA-256 of a job's file on another node. Empty if that says the file is missing, nil if it does not say.
     private func digest(of file: SourceRequest, at origin: MemberView) async -> [UInt8]? {
         guard let clients = questions.cluster.value?.clients else { return nil }
         let digest = Mutex<[UInt8]?>(nil)
-        try? await RemoteNode(member: origin, clients: clients).follow(
-            PeerMethod.ReadSource.self, SourceCodec.encode(file)
-        ) { chunk in
-            digest.withLock { $0 = Array(chunk.header.sha256) }
+        do {
+            try await RemoteNode(member: origin, clients: clients).follow(
+                PeerMethod.ReadSource.self, SourceCodec.encode(file)
+            ) { chunk in
+                digest.withLock { $0 = Array(chunk.header.sha256) }
+            }
+        } catch {
+            // A folder without any of its files counts as unreachable.
+            return [.sourceMissing, .sourceUnreachable].contains((error as? OperationError)?.failure?.code) ? [] : nil
         }
         return digest.withLock { $0 }
     }
