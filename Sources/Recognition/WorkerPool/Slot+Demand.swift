@@ -1,4 +1,4 @@
-// What a slot puts off in a pool that starts on demand: its first worker, and the optional codecs
+// What a slot puts off until a job needs it: the optional codecs and, in a pool that starts on demand, its first worker
 // (docs/internals/workers.md#lifecycle).
 
 import CWorkerSandbox
@@ -40,7 +40,7 @@ extension OpenedSource {
         guard answer == nil else { return false }
         return withUnsafeTemporaryAllocation(byteCount: ImageFormat.sniffByteCount, alignment: 1) { head in
             let count: Int = pread(descriptor, head.baseAddress, head.count, 0)
-            guard count >= 0 else { return true }
+            guard count >= 0 else { return errno != EISDIR && errno != ESPIPE }
             switch ImageFormat.sniff(UnsafeRawBufferPointer(rebasing: head[..<count])) {
             case .jpegXL, .heic, .avif, .djvu, .zip, .tar, .gzip: return true
             case .png, .jpeg, .tiff, .gif, .bmp, .pnm, .webp, .jpeg2000, .pdf, nil: return false

@@ -9,7 +9,7 @@ extension Slot {
         var child: WorkerChild?
         var failedStarts = 0
         var history = StartHistory()
-        var hasOptionalCodecs: Bool = !configuration.startsOnDemand
+        var hasOptionalCodecs: Bool = false
         // Kept while a worker is replaced for its sake, so that it is not fetched again.
         var opened: (job: Assignment, source: OpenedSource)?
         if let startGate { awaitDemand(startGate) }

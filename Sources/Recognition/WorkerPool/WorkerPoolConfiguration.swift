@@ -28,8 +28,7 @@ package struct WorkerPoolConfiguration: Sendable {
     /// Finds the optional models, which may be installed while the pool runs; nil while there are none.
     package var bestTessdata: @Sendable () -> String? = { nil }
     package var lineModel: @Sendable () -> LineModelLocation? = { nil }
-    /// For a pool that may live for only one small job: a slot starts its first worker when it gets a job, and loads the
-    /// optional codecs when a file needs them. Together they cost several times as much as a line of text.
+    /// For a pool that may live for only one small job: a slot starts its first worker when it gets a job.
     package var startsOnDemand: Bool = false
     /// Added to the node's own, 0...19.
     package var niceness = 10
