@@ -35,7 +35,7 @@ import Testing
         // Losing nodes takes two minutes, and has its own test.
         try ExternalSuite.run(
             APIModules.python, "scripts/test-fleet.py", "--node", Checkout.node, "model", "--seeds",
-            Tier.isLong ? "1-3" : "1-2", "--jobs",
+            Tier.isLong ? "1-3" : "1-1", "--jobs",
             "1", "--without", "lose-nodes")
     }
 

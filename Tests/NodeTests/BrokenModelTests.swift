@@ -6,7 +6,8 @@ import Testing
 
 @Suite(.waits)
 struct BrokenModelTests {
-    @Test func `a truncated model is named, and its jobs run once it is replaced`() async throws {
+    @Test(.systemTier)
+    func `a truncated model is named, and its jobs run once it is replaced`() async throws {
         let locations: [String] = [
             ProcessInfo.processInfo.environment["TESSDATA_PREFIX"] ?? "", "/usr/share/tesseract-ocr/5/tessdata",
         ]

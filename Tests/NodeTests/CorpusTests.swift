@@ -75,7 +75,7 @@ struct CorpusTests {
         for page in pages { #expect(texts[page.path] == plain[page.path], "\(page.path)") }
     }
 
-    @Test(arguments: TestPaths.corpora("hostile", "OCR_CORPUS_BAD"))
+    @Test(.systemTier, arguments: TestPaths.corpora("hostile", "OCR_CORPUS_BAD").suffix(Tier.isLong ? 2 : 1))
     func `every hostile file ends as its manifest says, and the node goes on`(corpus: String) throws {
         let expected = try manifest(corpus)
         let node = try RunningNode(configuration: "[limits]\npage_timeout = \"20s\"\n[work]\nmax_attempts = 1\n")

@@ -127,7 +127,8 @@ struct OperatorTests {
         deinit { close(descriptor) }
     }
 
-    @Test func `a web server that says nothing stops nobody, and its jobs can be cancelled`() throws {
+    @Test(.systemTier)
+    func `a web server that says nothing stops nobody, and its jobs can be cancelled`() throws {
         let server = try SilentServer()
         let node = try RunningNode()
         let urls = (0..<30).map { "http://127.0.0.1:\(server.port)/\($0).png" }

@@ -118,7 +118,8 @@ import Testing
         #expect(!FileManager.default.fileExists(atPath: directory + "/node-data"), "nothing is kept")
     }
 
-    @Test func `both sets of models are compared where both are there`() throws {
+    @Test(.systemTier)
+    func `both sets of models are compared where both are there`() throws {
         defer { try? FileManager.default.removeItem(atPath: directory) }
         // The better models need not be installed here: the ordinary ones in another directory are as good a second set.
         let best = directory + "/tessdata_best"

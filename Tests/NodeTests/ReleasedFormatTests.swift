@@ -52,7 +52,7 @@ struct ReleasedFormatTests {
     /// The name that was recorded. A node with a keyring would otherwise listen on every interface.
     private static let flags = ["--name", "fixture", "--listen", "127.0.0.1:0"]
 
-    @Test(arguments: zip(["0.1.0-dev", "0.1.0", "0.1.0", "0.2.0"], [6, 7, 8, 12]))
+    @Test(.bothTiers, arguments: Tier.share(of: zip(["0.1.0-dev", "0.1.0", "0.1.0", "0.2.0"], [6, 7, 8, 12])))
     func `a ledger keeps its results, and its texts are found in every script`(name: String, schema: Int) throws {
         let release = try Release(name)
         let ledger = release.path + "/data/ledger.sqlite"

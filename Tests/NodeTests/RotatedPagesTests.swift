@@ -48,7 +48,8 @@ struct RotatedPagesTests {
         #expect(node.rows("level").first?["reused"] is NSNull)
     }
 
-    @Test func `what cannot be found out is refused before anything is taken`() throws {
+    @Test(.systemTier)
+    func `what cannot be found out is refused before anything is taken`() throws {
         let models = NSTemporaryDirectory() + "models-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
         try FileManager.default.createDirectory(atPath: models, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: models) }

@@ -122,7 +122,8 @@ struct VerifyTests {
         #expect(changed.output.contains("the file has changed"))
     }
 
-    @Test func `a sample ends with the command that asked for it`() throws {
+    @Test(.systemTier)
+    func `a sample ends with the command that asked for it`() throws {
         let node = try RunningNode(workers: 1, configuration: "[work]\nreuse = \"off\"\n")
         #expect(node.command("submit", Self.samples, "--batch", "s", "--language", "eng").exitCode == 0)
         #expect(node.command("wait", "--batch", "s", "--timeout", "300s").exitCode == 0)

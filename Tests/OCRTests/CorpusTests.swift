@@ -47,7 +47,7 @@ struct CorpusTests {
 
     @Test(
         "gives the text of a plain loop over the C API, byte for byte, in any order, no worse than the manifest says",
-        arguments: Tier.isLong ? Samples.corpora : [Samples.corpus])
+        .systemTier, arguments: Tier.isLong ? Samples.corpora : [Samples.corpus])
     func texts(corpus: URL) throws {
         let tessdata = try #require(Samples.tessdata)
         let pages = try Self.pages(of: corpus)
@@ -83,7 +83,7 @@ struct CorpusTests {
 
 @Suite("Hostile files", .serialized, .computes)
 struct HostileFileTests {
-    /// NodeTests runs the real files in every `make test`.
+    /// NodeTests runs the real files in the system tier.
     @Test("each end as they should", arguments: Tier.isLong ? Samples.hostileCorpora : [Samples.hostile])
     func all(directory: URL) throws {
         let pooled = try PooledRecogniser()

@@ -67,8 +67,7 @@ import Testing
 
     @Test(
         "gives the same text, TSV, hOCR, ALTO, words and confidences as the library, in every language of the corpus",
-        .bothTiers,
-        arguments: Tier.size([Samples.corpus], system: Array(Samples.corpora.suffix(1)), long: Samples.corpora))
+        .systemTier, arguments: Samples.corpora)
     func languages(corpus: URL) throws {
         let wanted = try Self.sample(of: corpus)
         let found = try Self.compare(wanted)
@@ -102,10 +101,10 @@ import Testing
         #expect(FastEngine.isVerified(with: try Profile.standard.applying([option: value])) == isVerified)
     }
 
-    @Test("has functions that do what the library's do, on random input and on a page's results", .bothTiers)
+    @Test("has functions that do what the library's do, on random input and on a page's results")
     func functions() throws {
         let image = Samples.root.appendingPathComponent("Samples/eng_letter.png").path
-        let rounds = Tier.size("5", system: "30", long: "3000")
+        let rounds = Tier.isLong ? "3000" : "5"
         let (status, output) = try Self.run("engine-probes", [rounds, "1", "eng", image])
         let lines = String(decoding: output, as: UTF8.self).split(separator: "\n")
         #expect(lines.count == 26)

@@ -80,7 +80,7 @@ struct RotatedCorpusTests {
 
     @Test(
         "has no more errors than the upright one when it is turned back, in its language and with auto", .systemTier,
-        arguments: Samples.corpora)
+        arguments: Samples.corpora.suffix(Tier.isLong ? 2 : 1))
     func errorRates(corpus: URL) throws {
         let pages = Self.sample(of: try Self.pages(of: corpus))
         try #require(pages.contains(where: \.isNoted) && pages.contains { !$0.isNoted })

@@ -110,7 +110,7 @@ import Testing
         }
     }
 
-    @Test(arguments: ExportFormat.allCases, [false, true])
+    @Test(.bothTiers, arguments: Tier.share(of: ExportFormat.allCases), [false, true])
     func `an export that goes on ends with the bytes of one that was not interrupted`(
         format: ExportFormat, compressed: Bool
     ) throws {

@@ -47,7 +47,7 @@ import Testing
         _ = try scratch.output("for _ in $(seq 180); do cat many >> x.jsonl; done; cat book >> x.jsonl")
     }
 
-    @Test(.enabled(if: isInstalled, "duckdb and pyarrow are not installed"))
+    @Test(.systemTier, .enabled(if: isInstalled, "duckdb and pyarrow are not installed"))
     func `the documented commands make Parquet whose rows are the lines`() throws {
         let scratch = try Scratch()
         try writeLines(scratch)
