@@ -179,6 +179,16 @@ private final class ScriptedQueue: EventQueue {
     }
 
     /// One scan: what is given out, all of it safe.
+    @Test func `a block is submitted again if one of its objects had another version in between`() {
+        var blocks = KnownBlocks()
+        let all = entries(5_000)
+        _ = scan(&blocks, all)
+        blocks.begin(restarted: [all[7].source.hashValue])
+        let again = scan(&blocks, all)
+        #expect(again.contains(all[7]) && again.count <= KnownBlocks.entryLimit)
+        #expect(scan(&blocks, all).isEmpty)
+    }
+
     private func scan(_ blocks: inout KnownBlocks, _ entries: [KnownBlocks.Entry]) -> [KnownBlocks.Entry] {
         blocks.begin()
         var given: [KnownBlocks.Entry] = []

@@ -3,7 +3,6 @@
 // The listing is cut into blocks after keys that are chosen by their hash, not their position, so a new key changes
 // only the block that it falls into. The digest of each safely submitted block is remembered. A scan of millions of
 // known keys therefore submits nothing, and one new key is submitted with a few hundred known ones.
-// which none is new submits nothing, and one at a prefix with a new key some hundred that are known and one that is new.
 
 import ClusterModel
 
@@ -19,12 +18,21 @@ struct KnownBlocks: Sendable {
     /// No block has more.
     static let entryLimit = 2_048
 
+    /// With this many restarted jobs, all blocks are forgotten.
+    static let restartedLimit: Int = 100_000
+
     private var known: Set<Int> = []
     private var seen: Set<Int> = []
     private var block: [Entry] = []
+    private var restarted: Set<Int> = []
 
     /// Begins a full scan of the listing.
-    mutating func begin() {
+    ///
+    /// - Parameter restarted: the hashes of sources that were submitted in another version. Their blocks look unchanged if
+    ///   the earlier version has come back.
+    mutating func begin(restarted: Set<Int> = []) {
+        self.restarted.formUnion(restarted)
+        if self.restarted.count >= Self.restartedLimit { (known, self.restarted) = ([], []) }
         seen = []
         block = []
     }
@@ -45,7 +53,9 @@ struct KnownBlocks: Sendable {
         let ended = block
         block = []
         let digest = Self.digest(ended)
-        guard known.contains(digest) else { return ended }
+        guard known.contains(digest), !ended.contains(where: { restarted.contains($0.source.hashValue) }) else {
+            return ended
+        }
         seen.insert(digest)
         return nil
     }
@@ -56,6 +66,7 @@ struct KnownBlocks: Sendable {
     /// Ends the scan, and forgets the blocks that are no longer in the listing.
     mutating func finish() {
         known = seen
+        restarted = []
         seen = []
     }
 

@@ -73,6 +73,8 @@ final class PrefixRunner: WatchRunner {
         var isScanBusy: Bool = false
         /// Chunks that could not be submitted. A full scan during which this stays the same has submitted them all.
         var failureCount: Int = 0
+        /// The hashes of the sources whose jobs may have restarted since the last full scan began.
+        var restarted: Set<Int> = []
         /// The pause before the next scan.
         var pause: Task<Void, any Error>?
 
@@ -196,7 +198,7 @@ final class PrefixRunner: WatchRunner {
         var scan = ScanResult()
         var token: String?
         let (failureCount, rescan): (Int, Int) = state.withLock { ($0.failureCount, $0.metrics.requestedRescan) }
-        blocks.begin()
+        blocks.begin(restarted: state.withLock { exchange(&$0.restarted, with: []) })
         repeat {
             let page = try await lister.page(token: token, startAfter: nil)
             if let next = page.continuationToken, next == token {
@@ -278,7 +280,12 @@ final class PrefixRunner: WatchRunner {
             return message
         }
         let outcome = await submit(messages)
-        state.withLock { $0.add(outcome) }
+        state.withLock { state in
+            state.add(outcome)
+            if outcome.changed > 0 || !outcome.isSafe, state.restarted.count < KnownBlocks.restartedLimit {
+                state.restarted.formUnion(entries.map(\.source.hashValue))
+            }
+        }
         return outcome
     }
 
