@@ -135,12 +135,13 @@ import Testing
     }
 
     @Test(arguments: [
-        "source,box\na,\"\nb,\"\n", "box,source\r\n\",a\r\n\",b\r\n", "source;box;year\na;\";1\nb;\";2\n",
+        "source,box\na,\"\nb,\"\n", "source\tnote\na.png\t\"Harbour\nb.png\t5x7\"\n", "box,source\r\n\",a\r\n\",b\r\n",
+        "source;box;year\na;\";1\nb;\";2\n",
     ])
     func `ditto marks hide no row of a manifest`(text: String) throws {
         try scratch.file("list.csv", Array(text.utf8))
         let (_, skipped) = try read([], manifest: scratch.full("list.csv"))
-        #expect(skipped.contains { $0.1.contains("ditto marks") }, "\(skipped)")
+        #expect(skipped.contains { $0.1.contains("ditto mark") }, "\(skipped)")
     }
 
     @Test(arguments: ["NaN", "\"#N/A\"", "true", "[1]", "1.5"])

@@ -108,12 +108,22 @@ package struct Manifest {
         _ = try reader.finish(body: take)
     }
 
-    /// Whether a quoted field is really the rows between two cells that each consist of a quotation mark.
-    private static func isBetweenDittoMarks(_ field: [UInt8], separator: UInt8) -> Bool {
-        func isLineEnd(_ byte: UInt8?) -> Bool { byte == 0x0A || byte == 0x0D }
-        guard field.first == separator || isLineEnd(field.first) else { return false }
-        return field.last == separator
-            ? field.contains(where: isLineEnd) : field.first == separator && isLineEnd(field.last)
+    /// Whether a quoted field is really the rows between two stray quotation marks: one of its lines names a source in the
+    /// source column, or it begins and ends where a cell would end and begin.
+    private static func joinsRows(_ field: [UInt8], column: Int, _ dialect: TableDialect) -> Bool {
+        let lineEnds: [UInt8] = [0x0A, 0x0D]
+        guard field.contains(dialect.separator), field.contains(where: lineEnds.contains),
+            let source = dialect.columns[.source], source != column
+        else { return false }
+        let ends: [UInt8] = field.prefix(1) + Array(field.suffix(1))
+        if ends.contains(dialect.separator), ends.allSatisfy((lineEnds + [dialect.separator]).contains) { return true }
+        let rows: [UInt8] = Array(repeating: dialect.separator, count: column) + field
+        return rows.split(whereSeparator: lineEnds.contains).contains { row in
+            let cells = row.split(separator: dialect.separator, omittingEmptySubsequences: false)
+            guard cells.count > max(source, 1) else { return false }
+            let name: [UInt8] = ListedName.trimmed(Array(cells[source]))
+            return ImageFormat.hasExtension(name) || ListedName.url(name) != nil
+        }
     }
 
     /// Nil for a row of which a spreadsheet has saved nothing but separators.
@@ -130,9 +140,9 @@ package struct Manifest {
                 let bytes = ListedName.trimmed(value(column))
                 return bytes.isEmpty ? nil : LegacyText.text(bytes)
             }
-            if fields.contains(where: { isBetweenDittoMarks($0, separator: dialect.separator) }) {
+            if fields.indices.contains(where: { joinsRows(fields[$0], column: $0, dialect) }) {
                 return .broken(
-                    line: line, reason: "a lone quotation mark joins this row with later ones; remove such ditto marks")
+                    line: line, reason: "a stray quotation mark, such as a ditto mark, joins this row with later ones")
             }
             let source = value(.source)
             if ListedName.trimmed(source).isEmpty {
