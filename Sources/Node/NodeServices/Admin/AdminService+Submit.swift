@@ -178,7 +178,6 @@ extension AdminService {
         let draft = BatchDraft(
             name: name, profile: profile, language: language, createdSeconds: Int64(Date().timeIntervalSince1970),
             sink: try sinks.sink(header, existing))
-        if existing == nil { try await sinks.refuseScansInOutputFolder(of: draft, header) }
         if header.dryRun {
             if let complaint = BatchName.complaint(about: name) {
                 throw OperationError.refused("batch-name", complaint)

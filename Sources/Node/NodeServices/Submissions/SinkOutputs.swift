@@ -105,7 +105,7 @@ package struct SinkOutputs: Sendable {
     }
 
     /// A path without symbolic links; the path itself if this machine does not have it.
-    fileprivate static func resolved(_ path: [UInt8]) -> [UInt8] {
+    private static func resolved(_ path: [UInt8]) -> [UInt8] {
         guard !path.contains(0), let real = CPath.with(path, { realpath($0, nil) }) else { return path }
         defer { free(real) }
         return Array(UnsafeRawBufferPointer(start: real, count: strlen(real)))
@@ -142,18 +142,10 @@ package struct SinkOutputs: Sendable {
 }
 
 extension BatchSinks {
-    /// Refuses a new batch whose output folder has files of the user that may be among its inputs. They would be skipped.
-    func refuseScansInOutputFolder(of draft: BatchDraft, _ header: Ocr_V1_SubmitHeader) async throws {
-        guard let sink = draft.sink, draft.profile.outputs.contains(.pdfLayer),
-            BatchName.complaint(about: draft.name) == nil
+    /// Refuses a new batch whose output folder has files of the user. Every submission would skip them.
+    func refuseScansInOutputFolder(of draft: BatchDraft) async throws {
+        guard let sink = draft.sink, draft.profile.outputs.contains(.pdfLayer)
         else { return }
-        let mayBeNamed: Bool = await BlockingQueue("sink-outputs").run {
-            let folder: [UInt8] = SinkOutputs.resolved(Array("\(sink)/\(draft.name)/pdf".utf8))
-            let named: [[UInt8]] = (header.recipe.sources + header.sources).map { SinkOutputs.resolved(Array($0)) }
-            return header.recipe.hasManifest || header.recipe.readsInput || named.isEmpty
-                || named.contains { $0.starts(with: folder) || folder.starts(with: $0) }
-        }
-        guard mayBeNamed else { return }
         try await using(sink) { root in
             let storage: any SinkStorage = try root.child(draft.name)
             guard try await storage.child("pdf").hasEntries(), try await storage.intactLabel() == nil,
