@@ -141,6 +141,18 @@ class Departures(APITest):
         self.ocr("restore", "older")
         self.ocr("backup", "newer", status=2)
 
+    def test_a_backup_keeps_the_text_of_an_older_file_that_was_put_back(self) -> None:
+        self.add("barrel", name="anchor")
+        self.submit()
+        self.ocr("backup", "mistaken")
+        (self.folder / "anchor").rename(self.inbox / "anchor.png")
+        self.submit()
+        shutil.copy(self.folder / "mistaken", self.folder / "corrected")
+        self.ocr("backup", "corrected")
+        self.node = self.start("replacement")
+        self.ocr("restore", "mistaken")
+        self.ocr("backup", "corrected", status=2)
+
     def test_scans_in_the_output_folder_of_a_new_sink_are_not_skipped(self) -> None:
         (self.inbox / "pdf").mkdir()
         (self.inbox / "pdf/scan.pdf").write_bytes(pdf(""))
@@ -168,5 +180,5 @@ class Departures(APITest):
         self.add("ensign", name="anchor")
         shutil.copystat(self.folder / "dinghy", self.folder / "ensign")
         self.submit()
-        self.ocr("restore", "dinghy.backup")
+        self.assertIn("another version of 1 ", self.ocr("restore", "dinghy.backup", status=2))
         self.assertEqual(self.words(), ["ensign"])

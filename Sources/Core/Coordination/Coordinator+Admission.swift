@@ -294,13 +294,12 @@ extension Coordinator {
         }
     }
 
-    /// Whether this cluster was given another version of a file than a backup has, and the backup's is not known to be later.
-    /// The epochs of two clusters cannot tell, and an object's time has only seconds.
+    /// Whether this cluster has seen a later version of a file than a backup has. The epochs of two clusters cannot tell.
     private static func hasLaterFile(_ own: Record, than restored: Submission) -> Bool {
         guard own.runner != nil || own.outcome == .pending, let now = own.specification.fingerprint,
             let then = restored.specification.fingerprint
         else { return false }
-        return now.isOther(than: then) && now.modifiedNanoseconds >= then.modifiedNanoseconds
+        return now.isOther(than: then) && now.modifiedNanoseconds > then.modifiedNanoseconds
     }
 
     /// The signature that a known job has after a submission: a new one replaces it, and none leaves it.

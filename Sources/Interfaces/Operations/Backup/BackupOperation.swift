@@ -31,15 +31,19 @@ extension OperationContext {
             let chosen = try BatchSelection.ordered(
                 known.batches, named: request.batches, in: "the cluster"
             ) { ($0.counts.name, $0.hasImproves ? $0.improves : nil) }
+            let status: Ocr_V1_StatusResponse = try await admin.status(.init())
             let queue = BlockingQueue("backup")
-            let replaced = try await queue.run { try ReplacedBackup(path: request.acceptsPartial ? nil : request.path) }
+            let replaced = try await queue.run {
+                try ReplacedBackup(
+                    path: request.acceptsPartial ? nil : request.path, members: Set(status.nodes.map(\.id)))
+            }
             let writer = try await queue.run { try BackupWriter(path: request.path) }
             let run = BackupRun(
                 request: request, admin: admin, writer: writer, replaced: replaced, queue: queue, report: report)
             defer { report(.phaseEnded) }
             do {
                 // A node that has just started, or is cut off, may not know every batch. Named ones need no such proof.
-                let completeness: Ocr_V1_CompletenessStatus = try await admin.status(.init()).work.completeness
+                let completeness: Ocr_V1_CompletenessStatus = status.work.completeness
                 var claim = BackupClaim(
                     completeness: request.batches.isEmpty ? completeness.value : .complete, batchCount: chosen.count,
                     replacesBatches: replaced.hasBatches, lostBatches: [])

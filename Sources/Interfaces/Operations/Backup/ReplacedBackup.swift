@@ -3,22 +3,25 @@
 
 import ClusterModel
 import FoundationEssentials
+import NodeServices
 import Results
 import enum Submission.FolderFacts
 import Synchronization
 import SystemSupport
 import Wire
 
-/// The jobs of an existing backup that the new one has yet to match. Takes about 80 bytes for each.
+/// The jobs of an existing backup that the new one has yet to match. Takes about 100 bytes for each.
 final class ReplacedBackup: Sendable {
     /// Those of first passes, which also have the results of second passes. Nil if the file is a backup that cannot be read.
     private let sections: [BackupReader.Section]?
-    /// By the name of their batch and a hash of their source and pages: the version of the file whose text the backup has.
-    private let jobs: Mutex<[String: [Int: SavedVersion?]]>
+    /// By the name of their batch and a hash of their source and pages: the text that the backup has.
+    private let jobs: Mutex<[String: [Int: SavedText?]]>
 
     /// Reads the file, if there is one. Blocks.
-    init(path: [UInt8]?) throws {
-        var jobs: [String: [Int: SavedVersion?]] = [:]
+    ///
+    /// - Parameter members: the IDs of the cluster's nodes.
+    init(path: [UInt8]?, members: Set<String>) throws {
+        var jobs: [String: [Int: SavedText?]] = [:]
         if let path, BackupReader.mayBeBackup(path) {
             let reader: BackupReader? = try? BackupReader(path: path)
             sections = reader?.sections.filter { !$0.header.batch.hasImproves }
@@ -29,10 +32,12 @@ final class ReplacedBackup: Sendable {
                     for job in held.jobs {
                         let saved = try SavedJob(job)
                         guard !saved.isWithdrawn else { continue }
-                        let isStub: Bool =
-                            (try? ResultCodec.decode(Array(job.result), withOutputs: false))?.isWhole == false
+                        let result: JobResult? = try? ResultCodec.decode(Array(job.result), withOutputs: false)
+                        let text = SavedText(
+                            version: saved.version, result: saved.result,
+                            isOwn: result.map { members.contains($0.node.description) } ?? false)
                         jobs[section.header.batch.name, default: [:]][saved.id] = .some(
-                            saved.hasText && !isStub ? saved.version : nil)
+                            saved.hasText && result?.isWhole != false ? text : nil)
                     }
                 }
             }
@@ -50,12 +55,12 @@ final class ReplacedBackup: Sendable {
         guard hasBatches == true else { return }
         let saved = try SavedJob(job)
         if case let old?? = jobs.withLock({ $0[batch]?[saved.id] }) {
-            if saved.version.hash == old.hash {
-                guard saved.hasText, saved.version.result == old.result || saved.version.epoch >= old.epoch else {
+            if saved.version.hash == old.version.hash {
+                guard saved.hasText, saved.result == old.result || saved.version.epoch >= old.version.epoch else {
                     return
                 }
-            } else if !saved.version.isLater(than: old) {
-                // An older file may have been put back, which only the file can show.
+            } else if !saved.version.follows(old.version), !(old.isOwn && saved.version.epoch > old.version.epoch) {
+                // Only the file itself can show which version is current.
                 guard await queue.run({ FolderFacts.hasFile(of: saved.specification) }) else { return }
             }
         }
@@ -77,25 +82,21 @@ final class ReplacedBackup: Sendable {
     }
 }
 
-/// The version of a job's file. A source without a fingerprint has only one.
-private struct SavedVersion {
-    let hash: UInt64
-    let modifiedNanoseconds: Int64
-    let epoch: UInt32
+/// A text that a backup has.
+private struct SavedText {
+    let version: FileVersion
     /// A hash of the result.
     let result: Int
-
-    /// The epochs of two clusters are unrelated, so they only break a tie.
-    func isLater(than other: SavedVersion) -> Bool {
-        (modifiedNanoseconds, epoch) > (other.modifiedNanoseconds, other.epoch)
-    }
+    /// Whether a member of this cluster recognised it, so that its epoch can be compared with the cluster's.
+    let isOwn: Bool
 }
 
 /// What is compared of a job. Its key would not do, because that changes when a removed batch is restored.
 private struct SavedJob {
     let id: Int
     let specification: JobSpecification
-    let version: SavedVersion
+    let version: FileVersion
+    let result: Int
     let hasText: Bool
     /// A part beyond the end of its file.
     let isWithdrawn: Bool
@@ -103,10 +104,8 @@ private struct SavedJob {
     init(_ job: Ocr_V1_CopyMessage) throws {
         let record: Record = try BackupCodec.record(job.record)
         id = [record.specification.source.hashValue, record.specification.pages.hashValue].hashValue
-        let file: SourceFingerprint? = record.specification.fingerprint
-        version = SavedVersion(
-            hash: file?.version ?? 0, modifiedNanoseconds: file?.modifiedNanoseconds ?? 0, epoch: record.epoch,
-            result: record.resultDigest.hashValue)
+        version = FileVersion(record.specification.fingerprint, epoch: record.epoch)
+        result = record.resultDigest.hashValue
         specification = record.specification
         (hasText, isWithdrawn) = (record.outcome == .done || !job.earlier.isEmpty, record.part.isBeyondEnd)
     }

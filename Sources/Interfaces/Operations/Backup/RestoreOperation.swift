@@ -95,9 +95,9 @@ private struct RestoreRun: Sendable {
     func restore(_ section: BackupReader.Section) async throws -> BackupSummary {
         // gRPC reports an error of the sending side as a lost connection.
         let readFailure = Mutex<(any Error)?>(nil)
-        let (label, requeued): (String, Int)
+        let (label, problems): (String, [String])
         do {
-            (label, requeued) = try await admin.submit { writer in
+            (label, problems) = try await admin.submit { writer in
                 try await send(section, to: writer) { error in readFailure.withLock { $0 = error } }
             } onResponse: { response in
                 try await follow(response.messages, total: section.counts.total)
@@ -106,9 +106,7 @@ private struct RestoreRun: Sendable {
             throw readFailure.withLock { $0 } ?? error
         }
         var summary = BackupSummary(section.header, section.counts)
-        if requeued > 0 {
-            summary.problems.append("\(requeued) results are missing from its sink; their jobs will run again")
-        }
+        summary.problems += problems
         summary.problems += try await startWatches(section.header.watches, in: label)
         return summary
     }
@@ -132,15 +130,19 @@ private struct RestoreRun: Sendable {
         }
     }
 
-    /// Returns how commands name the batch, and how many of its results were not found in its sink.
+    /// Returns how commands name the batch, and what was not restored.
     private func follow(
         _ answers: RPCAsyncSequence<Ocr_V1_SubmitProgress, any Error>, total: UInt64
-    ) async throws -> (label: String, requeued: Int) {
+    ) async throws -> (label: String, problems: [String]) {
         var (count, requeued, label): (UInt64, Int, String?) = (0, 0, nil)
+        var conflicts: (count: Int, example: Data?) = (0, nil)
         do {
             for try await progress in answers {
                 count += progress.knownCount
                 requeued += Int(clamping: progress.changedCount)
+                conflicts = (
+                    conflicts.count + progress.rejected.count, conflicts.example ?? progress.rejected.first?.source
+                )
                 if progress.recordsSubmissions { label = progress.batch }
                 report(.exporting(rows: count, total: total))
             }
@@ -148,7 +150,14 @@ private struct RestoreRun: Sendable {
             throw OperationError("the node runs a version that does not support backups", hint: "restart it")
         }
         guard let label else { throw OperationError("the node did not confirm it", kind: .incomplete) }
-        return (label, requeued)
+        var problems: [String] = []
+        if requeued > 0 { problems.append("\(requeued) results are missing from its sink; their jobs will run again") }
+        if let example = conflicts.example.map({ SourceReference(bytes: Array($0)).text }) {
+            problems.append(
+                "the cluster keeps another version of \(conflicts.count) of its files, such as \(example), "
+                    + "which may be the earlier one; submit the sources again")
+        }
+        return (label, problems)
     }
 
     /// Starts the watches that the batch does not have yet. Returns why some could not be started.

@@ -9,6 +9,7 @@ import FoundationEssentials
 import ImageSources
 import Ledger
 import Membership
+import NodeCluster
 import NodeCore
 import NodeEngine
 import NodeSupport
@@ -19,8 +20,8 @@ import enum Submission.FolderFacts
 import Wire
 
 extension AdminService {
-    /// Restores a batch, block by block. Each answer counts its jobs as known, and as changed those that must run again; the
-    /// last has `recordsSubmissions`.
+    /// Restores a batch, block by block. Each answer counts its jobs as known, and as changed those that must run again. It
+    /// rejects the files whose versions conflict. The last has `recordsSubmissions`.
     ///
     /// - Parameter next: the blocks after `header`.
     func restore(
@@ -30,6 +31,7 @@ extension AdminService {
         try await requireOneVersion()
         let saved: Batch = try Self.validated { () throws(PacketError) in try BackupCodec.batch(header) }
         let sink: SinkContents? = try await sinkContents(of: saved)
+        let mayHaveJobs: Bool = try await own.batches(named: nil).contains { $0.id.name == saved.id.name }
         let batch: Batch = try await openRestored(saved, sink: sink)
         let id: UInt64 = Ocr_V1_SubmitRecipe.id(header.backupID)
         var record = changes.nextRun(
@@ -46,7 +48,9 @@ extension AdminService {
             try await recordWatches(of: header, in: batch.id)
             var block: Ocr_V1_BackupBlock? = try await next()
             while case .jobs(let jobs) = block?.kind {
-                let requeued = try await admit(jobs.jobs, to: batch, sink: sink, wasRunning: header.wasRunning)
+                var wanted: [Ocr_V1_CopyMessage] = jobs.jobs
+                if mayHaveJobs { (wanted, progress.rejected) = try await withoutConflicts(jobs.jobs, in: batch.id) }
+                let requeued = try await admit(wanted, to: batch, sink: sink, wasRunning: header.wasRunning)
                 record.count += UInt64(jobs.jobs.count)
                 (progress.knownCount, progress.changedCount) = (UInt64(jobs.jobs.count), UInt64(requeued))
                 try await answer(progress)
@@ -64,6 +68,7 @@ extension AdminService {
         record.state = header.problem.isEmpty ? .finished : .interrupted
         try await admissions.announce(record, in: batch.id)
         (progress.knownCount, progress.changedCount, progress.recordsSubmissions) = (0, 0, true)
+        progress.rejected = []
         try await answer(progress)
     }
 
@@ -135,11 +140,38 @@ extension AdminService {
         return batch
     }
 
+    /// Leaves out the jobs of files that the cluster has in another version, unless it is certain which is the later one.
+    private func withoutConflicts(_ jobs: [Ocr_V1_CopyMessage], in batch: BatchID) async throws
+        -> (wanted: [Ocr_V1_CopyMessage], conflicts: [Ocr_V1_SubmitRejection])
+    {
+        let records: [Record] = try jobs.map { job in
+            try Self.validated { () throws(PacketError) in try BackupCodec.record(job.record) }
+        }
+        let files: [JobKey] = records.map { JobKeys.key(batch: batch, source: $0.specification.source, pages: .all) }
+        let (found, missing) = try await questions.details(of: Array(Set(files)))
+        guard !files.contains(where: { found[$0] == nil && missing.contains(facts.layout.shard(of: $0)) }) else {
+            throw OperationError("some shards have not answered", hint: "see `node status`", kind: .incomplete)
+        }
+        var (wanted, conflicts): ([Ocr_V1_CopyMessage], [Ocr_V1_SubmitRejection]) = ([], [])
+        for (job, (record, file)) in zip(jobs, zip(records, files)) {
+            let saved = FileVersion(record.specification.fingerprint, epoch: record.epoch)
+            let held: FileVersion = found[file].map { FileVersion($0.fingerprint, epoch: $0.line.epoch) } ?? saved
+            let isPart: Bool = record.specification.pages != .all
+            if !saved.conflicts(with: held) || isPart && saved.epoch < held.epoch {
+                wanted.append(job)
+            } else if !isPart {
+                conflicts.append(Ocr_V1_SubmitRejection(record.specification.source, "the cluster has another version"))
+            }
+        }
+        return (wanted, conflicts)
+    }
+
     /// Returns when all jobs of a block are committed, with the number of those whose results the sink has lost.
     private func admit(
         _ jobs: [Ocr_V1_CopyMessage], to batch: Batch, sink: SinkContents?, wasRunning: Bool
     ) async throws -> Int {
-        let others: Set<NodeID?> = Set(await questions.otherNodes().map(\.member.identity.id))
+        let members: [MemberView] = await cluster.value?.loop.inspect { core, _ in core.members } ?? []
+        let others: Set<NodeID?> = Set(members.filter { $0.status != .left }.map(\.identity.id))
         // A member keeps its file, or this node's file of the same path would pass for a new version.
         let origin: @Sendable (JobSpecification) -> NodeID? = { [ownID = facts.id] job in
             others.contains(job.origin) && job.source.isPath && !FolderFacts.hasFile(of: job)
