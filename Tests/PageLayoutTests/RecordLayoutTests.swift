@@ -6,6 +6,7 @@ import Testing
 /// A page from typed rows with "|" between the cells, read column by column. The seed varies its sizes and spacing.
 private struct TypedPage {
     var lines: [LayoutLine] = []
+    private var rowNumbers: [Int] = []
     private let isRightToLeft: Bool
 
     init(_ rows: [String], seed: UInt64) {
@@ -27,9 +28,17 @@ private struct TypedPage {
                     words.append(LayoutLine.Word(box: box, text: String(word)))
                 }
                 lines.append(LayoutLine(words: words))
+                rowNumbers.append(row)
             }
             left += unit * (Double(texts.map(\.count).max() ?? 0) + gap)
         }
+    }
+
+    /// The page as read row by row, with each cell as a line.
+    func across(table: Int? = nil) -> TypedPage {
+        var page = self
+        page.lines = zip(rowNumbers, lines).sorted { $0.0 < $1.0 }.map { LayoutLine(words: $1.words, table: table) }
+        return page
     }
 
     var layout: RecordLayout {
@@ -108,6 +117,129 @@ private struct TypedPage {
             let page = TypedPage(left.enumerated().map { "\($1)|\(Self.prose[$0 % 3])" }, seed: seed)
             #expect(page.isUnchanged && !page.layout.isAmbiguous)
         }
+    }
+
+    static let addresses = [
+        "Seller|Buyer", "Reed Ltd|Northern Warehouse Services", "4 Mill Row|Unit 7, Kingsway Estate",
+        "York YO1|Newcastle upon Tyne NE11",
+    ]
+
+    @Test(arguments: [
+        addresses, ["Oslo|Pear", "Bern|Apple", "Rome|Plum", "Paris|Fig"],
+        ["200 g flour|Heat the oven.", "2 eggs|Beat the butter.", "3 apples|Bake for an hour."],
+        ["Reed and Sons|Number:|20417", "4 Mill Row|Date:|3/4/2020", "York YO1|Customer:|5521"],
+    ])
+    func `common baselines alone join nothing, and need a review`(rows: [String]) {
+        let page = TypedPage(rows.map { $0.replacing("|", with: "    |") }, seed: 1)
+        #expect(page.words.starts(with: words(rows.map { String($0.prefix { $0 != "|" }) })))
+        #expect(page.layout.isAmbiguous && page.across().layout.isAmbiguous)
+    }
+
+    @Test(arguments: [
+        [
+            "Reed and Sons|Tel. 496000|Barclays Bank", "14 Harbour Road|Fax 496001|IBAN GB29",
+            "York|Mob. 900123|BIC BARCGB22",
+        ],
+        ["Tom Reed 1801|pear", "Sam Fox 1790|plum", "Eve Ash 1822|fig", "Ida Lee 1804|lime", "|date", "|apple"],
+    ])
+    func `numbers in a letterhead or in a shorter list need a review`(rows: [String]) {
+        #expect(TypedPage(rows, seed: 1).across().layout.isAmbiguous)
+    }
+
+    @Test func `names are joined to trades, but need a review`() {
+        let rows = zip(Self.grooms, ["smith", "baker", "miller", "carter"]).map { "\($0)|\($1)" }
+        let page = TypedPage(rows, seed: 1)
+        #expect(page.words == words(rows) && page.layout.isAmbiguous)
+    }
+
+    @Test func `the values of a table do not join the addresses above it`() {
+        let items = (1...4).map { "Nails|Box of steel nails|\($0).50" }
+        let text = TypedPage(Self.addresses + ["", ""] + items, seed: 1).words.joined(separator: " ")
+        #expect(text.hasPrefix("Seller Reed Ltd") && text.hasSuffix(words(items).joined(separator: " ")))
+    }
+
+    @Test func `headings with common words do not make cards of a row`() {
+        let rows = ["Starting|Total|Program|Total", "Segment|Score|Element|Score", "FRA 6|48.35|GER 7|27.36"]
+        #expect(TypedPage(rows, seed: 1).across().words == words(rows))
+    }
+
+    @Test func `small lines beside large ones are not joined to each other`() {
+        var page = TypedPage((1...8).map { "\($0) May 1801|\(Self.grooms[$0 % 6])" }, seed: 1)
+        let large = page.lines.removeLast().words
+        page.lines += [0.35, 0].map { rise in
+            LayoutLine(
+                words: large.map { word in
+                    var box = word.box
+                    box.bottom -= rise * word.box.height
+                    box.top = box.bottom - 0.3 * word.box.height
+                    return LayoutLine.Word(box: box, text: word.text)
+                })
+        }
+        let (parts, small) = (page.layout.parts, page.lines.indices.suffix(2))
+        #expect(!zip(parts, parts.dropFirst()).contains { small.contains($0.line) && $1.continuesLine })
+    }
+
+    @Test(arguments: seeds, [2, 3, 4])
+    func `a date may stand beside the middle or the last line of its entry`(seed: UInt64, place: Int) {
+        let entries = Self.grooms.map {
+            ["\($0), son of the", "", "late miller of Stoke and", ""]
+                + (place == 3 ? ["of the widow who is now", ""] : []) + ["his second wife, Anne", ""]
+        }
+        let dates = (1...6).map { "\($0) May 1801" }
+        let rows = zip(entries, dates).flatMap { entry, date in
+            entry.enumerated().map { "\($0 == place ? date : "")|\($1)" }
+        }
+        let page = TypedPage(rows, seed: seed)
+        #expect(page.words == words(zip(dates, entries).flatMap { [$0] + $1 }) && !page.layout.isAmbiguous)
+    }
+
+    @Test(arguments: [false, true])
+    func `two registers that were read as one table need a review`(areSorted: Bool) {
+        let names = areSorted ? (Self.grooms + Self.brides).sorted() : Self.grooms + Self.brides
+        let rows = zip(names, names[6...]).map { "\($0)|3 May 1801|\($1)|4 May 1802" }
+        #expect(TypedPage(rows, seed: 1).across(table: 1).layout.isAmbiguous)
+    }
+
+    @Test func `a date may be centred beside two cells of two lines`() {
+        let entries = (0..<6).map {
+            [
+                "\($0 + 1) May 1801", String(Self.grooms[$0].dropLast(8)), "Farmer of Stoke",
+                String(Self.brides[$0].dropLast(8)), "Spinster of Little Bath",
+            ]
+        }
+        let rows = entries.flatMap { ["|\($0[1])|\($0[3])", $0[0], "|\($0[2])|\($0[4])", ""] }
+        #expect(TypedPage(rows, seed: 1).words == words(entries.flatMap(\.self)))
+    }
+
+    @Test func `row numbers on baselines of their own stay with their rows`() {
+        let rows = (0..<6).flatMap { ["|\(Self.grooms[$0])|\($0 + 1) May 1801", "1\($0)"] }
+        #expect(TypedPage(rows, seed: 1).across().words == words(rows))
+    }
+
+    @Test func `cells that are only a space apart are not merged`() {
+        var page = TypedPage((1...8).map { "\($0) May 1801|\(Self.grooms[$0 % 6])|2\($0) 3\($0)" }, seed: 1).across()
+        page.lines =
+            page.lines[..<12]
+            + page.lines[12...].flatMap { line in
+                (line.words.count == 2 ? line.words.map { [$0] } : [line.words]).map { LayoutLine(words: $0, table: 1) }
+            }
+        #expect(page.isUnchanged)
+    }
+
+    @Test func `a table with few full rows needs a review`() {
+        let rows = ["Nails|1.50", "Cash bill", "Member", "Wire|2.50", "Cashier", "Thanks", "Total|4.00"]
+        let pages = [rows, rows.filter { $0.contains("|") }].map { TypedPage($0, seed: 1).across(table: 1) }
+        var misread = pages[1]
+        misread.lines[0].words[0].confidence = 30
+        #expect((pages + [misread]).map(\.layout.isAmbiguous) == [true, false, true])
+    }
+
+    @Test func `a dewarped reading may lose neither a digit nor a table`() {
+        func reading(_ year: String, table: Int?) -> [LayoutLine] {
+            TypedPage(Self.grooms.map { "\($0)|\(year)" }, seed: 1).across(table: table).lines
+        }
+        let others = [reading("1802", table: 1), reading("180", table: 1), reading("1801", table: nil)]
+        #expect(others.map { $0.loseNothing(of: reading("1801", table: 1)) } == [true, false, false])
     }
 
     @Test(arguments: Tier.seeds(40, system: 80, long: 5_000))

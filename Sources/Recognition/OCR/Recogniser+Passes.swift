@@ -73,8 +73,6 @@ extension Recogniser {
         static let columnMargin: Double = 0.9
         /// So may one with straight lines, whose order is more reliable.
         static let dewarpedMargin: Double = 0.98
-        /// But it must have no fewer characters in words of this confidence.
-        static let confidentWord: Double = 60
         /// Page segmentation modes in which tables are sought, and those in which missed lines are.
         static let tableModes: Set<Int> = [1, 3, 4, 6]
         static let pageModes: Set<Int> = [1, 3, 4, 6, 11, 12]
@@ -243,14 +241,7 @@ extension Recogniser {
         // Not `isBeaten`: curved cells share no baseline, so only the straight ones would count as separated.
         guard reading.page.score >= Rules.dewarpedMargin * max(best.reading.page.score, 0) else { return }
         // Straightening can shift the columns of a table against each other, and turn stacked letters into a rule.
-        let (before, after): ([PositionedLine], [PositionedLine]) = (try best.reading.lines(), try reading.lines())
-        func confidentCount(_ lines: [PositionedLine]) -> Int {
-            lines.flatMap(\.words).filter { Double($0.confidence) >= Rules.confidentWord }.reduce(0) {
-                $0 + $1.text.count
-            }
-        }
-        guard confidentCount(after) >= confidentCount(before),
-            after.contains(where: { $0.table != nil }) || before.allSatisfy({ $0.table == nil })
+        guard try reading.lines().layout(in: survey).loseNothing(of: best.reading.lines().layout(in: best.survey))
         else { return }
         (best.reading, best.pass, best.survey) = (reading, pass, survey)
     }

@@ -43,9 +43,13 @@ struct Cards {
             let isGrid: Bool =
                 all.joined().count == cards.joined().count
                 && beside.allSatisfy { abs($0[0].baseline - $1[0].baseline) < 2 * columns[0].pitch }
+            // The headings of a table share words too, but unlike labels they do not begin the same lines.
+            let mayBeTable: Bool =
+                columns.contains(where: \.isLoose)
+                && beside.flatMap(zip).share { $0.words[0].text == $1.words[0].text } < 0.5
             let areCards: Bool =
                 needsWording
-                ? Self.shareWording(beside) && (below.isEmpty ? areVaried : Self.shareWording(below))
+                ? Self.shareWording(beside) && (below.isEmpty ? areVaried && !mayBeTable : Self.shareWording(below))
                 : isGrid && areVaried && below.count >= columns.count
                     && !columns.contains(where: \.isLoose)
             guard areCards else { continue }
@@ -92,6 +96,6 @@ struct Cards {
     private static func terms(of line: Phrase) -> Set<String> {
         Set(
             line.words.map { $0.hasDigit ? "0" : $0.text.lowercased() }
-                + (line.words.contains(where: \.hasDigit) ? [line.pattern] : []))
+                + (line.hasDigit ? [line.pattern] : []))
     }
 }

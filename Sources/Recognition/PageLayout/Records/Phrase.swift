@@ -31,6 +31,7 @@ struct Phrase {
 
     /// Without the spaces.
     var characters: [Character] { words.flatMap(\.text) }
+    var hasDigit: Bool { words.contains(where: \.hasDigit) }
     var beginsInLowerCase: Bool { words[0].text.first?.isLowercase == true }
     /// Of its words, those that were read with some confidence.
     var legibleShare: Double { words.share(where: \.isLegible) }
@@ -47,11 +48,24 @@ struct Phrase {
         abs(baseline - other.baseline) <= Self.baselineTolerance * max(height, other.height)
     }
 
+    /// Whether it follows another at about the same height.
+    func continuesLine(after other: Phrase) -> Bool {
+        isLevel(with: other)
+            || box.left > other.box.right && box.intersection(other.box).height > max(box.height, other.box.height) / 2
+    }
+
+    private func isUnder(_ other: Phrase) -> Bool {
+        baseline - other.baseline > Self.rowTolerance * min(height, other.height)
+            && box.intersection(other.box).width > max(height, other.height)
+    }
+
     /// From top to bottom, and each from left to right.
     static func rows(of phrases: [Phrase]) -> [[Phrase]] {
         let tolerance: Double = rowTolerance * phrases.map(\.height).quantile(0.5)
         return phrases.sorted { $0.baseline < $1.baseline }
-            .runs { row, next in next.baseline - row[row.count / 2].baseline <= tolerance }
+            .runs { row, next in
+                next.baseline - row[row.count / 2].baseline <= tolerance && !row.contains(where: next.isUnder)
+            }
             .map { $0.sorted { $0.box.left < $1.box.left } }
     }
 }

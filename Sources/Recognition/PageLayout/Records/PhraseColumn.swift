@@ -10,6 +10,9 @@ struct PhraseColumn {
         static let fill: Double = 0.8
         static let filledShare: Double = 0.45
         static let continuedShare: Double = 0.2
+        /// Of the lines of a field, those with one pattern.
+        static let uniformShare: Double = 0.6
+        static let narrowestGutter: Double = 4
         static let shortestDate: Int = 4
         static let shortestList: Double = 11
         /// Different fields differ by so much in some trait, or one is so much shorter.
@@ -79,7 +82,25 @@ struct PhraseColumn {
 
     /// Whether most lines have a year, or a number and a word.
     var isDated: Bool {
-        lines.share { $0.words.contains(where: \.hasDigit) && $0.characters.count >= Rules.shortestDate } >= Rules.most
+        lines.share { $0.hasDigit && $0.characters.count >= Rules.shortestDate } >= Rules.most
+    }
+
+    var isUniform: Bool { uniformity >= Rules.uniformShare }
+    var hasLabels: Bool { lines.share { $0.characters.last == ":" } > 0.5 }
+
+    /// Whether it has numbers, dates or bullets, which mean nothing without a text beside them. "2 eggs" does.
+    var hasValues: Bool {
+        isUniform && (isNumeric || isDated && pattern != "9a" && !isRunningText)
+            || lines.share { !$0.characters.contains(where: \.isLetter) } >= 0.5
+    }
+
+    /// How much suggests that a line begins an entry: space or a full stop before it, no comma, and a capital.
+    func signsOfBeginning(at index: Int) -> Int {
+        let (line, above): (Phrase, Phrase?) = (lines[index], lines[..<index].last)
+        return [
+            line.baseline - (above ?? line).baseline > Rules.paragraphGap * pitch, above?.characters.last == ".",
+            above?.characters.last != ",", !line.beginsInLowerCase,
+        ].count { $0 }
     }
 
     /// The lines, divided at gaps of more than some pitches.
@@ -105,6 +126,17 @@ struct PhraseColumn {
     /// Whether both have the same rows, except perhaps for a heading.
     func pairsOff(with other: PhraseColumn) -> Bool {
         abs(lines.count - other.lines.count) <= 1 && isLevel(with: other)
+    }
+
+    /// Whether more than a wide space lies between it and a column on its right.
+    func isFar(from other: PhraseColumn) -> Bool {
+        other.left - right >= Rules.narrowestGutter * lines.flatMap(\.words).characterWidth
+    }
+
+    /// Whether both begin and end at about the same heights.
+    func runsBeside(_ other: PhraseColumn) -> Bool {
+        let (own, others): (PageBox, PageBox) = (Phrase(joining: lines).box, Phrase(joining: other.lines).box)
+        return own.intersection(others).height > own.union(others).height / 2
     }
 
     /// Whether a paragraph begins beside most lines of another column.

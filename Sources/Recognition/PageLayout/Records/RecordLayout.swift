@@ -56,6 +56,7 @@ package struct RecordLayout {
             Phrase(Array(lines[$1.line].words[$1.words]), position: $0, isRightToLeft: isRightToLeft)
         }
         search(phrases.filter { line(at: $0.positions[0]).isLevel }, depth: 0)
+        if lines.haveMarginalTable { isAmbiguous = true }
         let inverted: [Phrase] = phrases.filter { line(at: $0.positions[0]).quarterTurns == 2 }
         for card in Cards.inverted(among: inverted) {
             add(card.map { ([$0], LinePart.Record(block: card[0], row: 0)) })
@@ -93,15 +94,21 @@ package struct RecordLayout {
             let division: [PhraseColumn] = groups.map {
                 $0.count == 1 ? $0[0] : PhraseColumn($0.filter { !$0.isDirt }.flatMap(\.phrases))
             }
-            if let cards = Cards(division) {
+            if let cards = Cards(division), !Self.haveKeys(columns) {
                 add(cards)
                 return []
             }
             guard division.allSatisfy({ division.allSatisfy($0.resembles) }) else { continue }
+            let fields: [[PhraseColumn]] = groups.map { $0.filter(\.isSubstantial) }
+            let areRegisters: Bool = fields.allSatisfy { own in
+                own.contains(where: \.hasValues) && own.contains { !$0.hasValues && !$0.isRunningText }
+                    && own.map(\.hasValues) == fields[0].map(\.hasValues) && own[0].lines.count >= RecordRows.leastKeys
+            }
             guard !PhraseColumn.areSorted(division.map(\.lines)) || division[0].isNumeric else {
+                if areRegisters, areDisorderedByTables(division) { isAmbiguous = true }
                 return cut(into: division)
             }
-            let fields: [[PhraseColumn]] = groups.map { $0.filter(\.isSubstantial) }
+            if areRegisters, division.allSatisfy(division[0].isLevel) { isAmbiguous = true }
             // Most, because spaces that line up give a column of the page more fields than the others.
             let haveSameFields: Bool = fields.contains { one in
                 fields.share { $0.elementsEqual(one) { $0.resembles($1) } } > 0.5
@@ -114,19 +121,74 @@ package struct RecordLayout {
             {
                 isAmbiguous = true
             }
+            if fields.allSatisfy({ $0.count == 1 }), isDoubtful(unrelated: division) { isAmbiguous = true }
             guard division.allSatisfy(\.isWide) || !pairOff && !division[0].isNumeric else { continue }
             return fields.allSatisfy { $0.contains(where: \.isRunningText) }
                 ? cut(into: division) : division.map(\.phrases)
         }
         guard let records = columns.indices.lazy.compactMap({ RecordRows(columns, key: $0) }).first else {
+            if isDoubtful(unrelated: columns.filter(\.isSubstantial)) { isAmbiguous = true }
             return columns.map(\.phrases)
         }
         guard records.range == columns.indices else {
+            for edge in [records.range.lowerBound, records.range.upperBound] where (1..<columns.count).contains(edge) {
+                let pair: [PhraseColumn] = [columns[edge - 1], columns[edge]]
+                let outer: PhraseColumn = pair[records.range.contains(edge) ? 0 : 1]
+                guard outer.hasValues, records.fields.contains(where: { $0.lines.count == outer.lines.count }) else {
+                    continue
+                }
+                // It has a value for each row, so joining the other columns alone would detach those.
+                if areReadAcross(pair), areReadAcross(records.fields) { return [] }
+                if isDoubtful(unrelated: pair) { isAmbiguous = true }
+            }
             return [columns[..<records.range.lowerBound], columns[records.range], columns[records.range.upperBound...]]
                 .map { $0.flatMap(\.phrases) }
         }
+        if case let sections = records.sections, sections.count > 1 { return sections }
+        let evidence: RecordRows.Evidence = records.evidence
+        if evidence != .strong, isDoubtful(records) { isAmbiguous = true }
+        guard evidence != .absent else { return areReadAcross(columns) ? [] : columns.map(\.phrases) }
         add(records)
         return []
+    }
+
+    /// Whether columns that form no records need a review: dates are read apart from a text, or two texts across.
+    private func isDoubtful(unrelated columns: [PhraseColumn]) -> Bool {
+        columns.neighbours.contains { one, other in
+            guard min(one.lines.count, other.lines.count) >= RecordRows.leastKeys, one.runsBeside(other) else {
+                return false
+            }
+            return areReadAcross([one, other])
+                ? columns.allSatisfy { ($0.isWide || $0.hasNames) && !$0.hasValues } && one.isFar(from: other)
+                : [one, other].count { $0.hasValues && $0.isDated } == 1
+        }
+    }
+
+    /// Whether records without strong evidence need a review. Not if several unlike fields were read as rows anyway.
+    private func isDoubtful(_ records: RecordRows) -> Bool {
+        let fields: [PhraseColumn] = records.fields
+        guard records.rows.count(where: { $0.count { !$0.isEmpty } > 1 }) >= RecordRows.leastKeys else { return false }
+        guard areReadAcross(fields), records.entries == nil, !records.mayBeBlocks else { return true }
+        return fields.count == 2
+            ? fields[0].isFar(from: fields[1])
+            : fields.allSatisfy(fields[0].resembles) || fields.allSatisfy(\.isWide)
+                || fields.contains(where: \.hasLabels)
+    }
+
+    /// Whether the columns are not read one after the other, and a table that was read cell by cell keeps it so.
+    private func areDisorderedByTables(_ columns: [PhraseColumn]) -> Bool {
+        let positions: [[Int]] = columns.map { $0.phrases.flatMap(\.positions) }
+        return positions.joined().contains { line(at: $0).table != nil }
+            && positions.neighbours.contains { ($0.max() ?? 0) > ($1.min() ?? 0) }
+    }
+
+    /// Whether the order so far passes between the columns in most rows.
+    private func areReadAcross(_ columns: [PhraseColumn]) -> Bool {
+        let order: [(Int, Int)] = columns.enumerated().flatMap { number, column in
+            column.lines.map { ($0.positions[0], number) }
+        }.sorted { $0 < $1 }
+        let rowCount: Int = columns.map(\.lines.count).sorted().dropLast().last ?? 0
+        return 2 * order.neighbours.count { $1.1 < $0.1 } >= rowCount
     }
 
     /// Allows lines to be cut between these columns of the page, and returns the phrases of each.
@@ -150,6 +212,12 @@ package struct RecordLayout {
         return !phrases.isEmpty && (areFull || Phrase(joining: phrases).legibleShare >= Rules.legibleShare)
             && (regions.count == 1
                 || Double(whole.values.joined().count) >= Rules.regionShare * Double(positions.count))
+    }
+
+    /// Whether one column of values has a line for each entry of all the others, which are then no cards.
+    private static func haveKeys(_ columns: [PhraseColumn]) -> Bool {
+        let texts: [PhraseColumn] = columns.filter { $0.isSubstantial && !$0.hasValues }
+        return !texts.isEmpty && columns.contains { key in texts.allSatisfy { Entries(of: $0, keyedBy: key) != nil } }
     }
 
     /// The ways in which these may form the columns of a page: each alone, or in groups at equal distances.
@@ -203,14 +271,14 @@ package struct RecordLayout {
         let filled: [Int] = rows[0].indices.filter { column in rows.contains { !$0[column].isEmpty } }
         var joined: [(positions: [Int], record: LinePart.Record)] = []
         for (number, row) in rows.enumerated() {
-            var continuesLine: Bool = false
+            var open: Phrase?
             for (column, cell) in filled.map({ row[$0] }).enumerated() where !cell.isEmpty {
                 let record = LinePart.Record(
                     block: block, row: isTable || hasParagraphs ? number : 0, column: isTable ? column : nil)
-                continuesLine = continuesLine && row.joined().first?.isLevel(with: cell[0]) == true
+                let continuesLine: Bool = open.map(cell[0].continuesLine) ?? false
                 if continuesLine { joined[joined.count - 1].positions += cell[0].positions }
                 joined += cell.dropFirst(continuesLine ? 1 : 0).map { ($0.positions, record) }
-                continuesLine = !isTable && cell.count == 1
+                open = !isTable && cell.count == 1 ? cell[0] : nil
             }
         }
         let areJoined: Bool = joined.allSatisfy {

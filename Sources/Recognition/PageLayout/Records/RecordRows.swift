@@ -7,14 +7,25 @@ struct RecordRows {
     /// The lines of each column.
     typealias Row = [[Phrase]]
 
+    /// What shows that the columns belong together. Common baselines do not: any two blocks of one page may have them.
+    enum Evidence {
+        case absent
+        /// Enough to join them, if a person checks it.
+        case weak
+        case strong
+    }
+
+    /// Two are enough if they are dates beside paragraphs.
+    static let leastKeys: Int = 3
+
     private enum Rules {
-        /// Two are enough if they are dates beside paragraphs.
-        static let leastKeys: Int = 3
         /// In characters. Shorter keys may be line numbers, and longer ones a column of the page.
         static let keyLengths: ClosedRange<Double> = 4...24
+        static let longestAddress: Int = 5
         static let keyLineLimit: Int = 2
         static let keyedShare: Double = 0.6
-        static let uniformShare: Double = 0.6
+        /// In the usual distances between rows: a wider gap may end the records.
+        static let sectionGap: Double = 1.8
     }
 
     /// Among the columns that were given.
@@ -36,18 +47,18 @@ struct RecordRows {
         while isDirt(all[range.upperBound - 1]) { range.removeLast() }
         let hasPartner: Bool = range.contains { other in
             other != index && all[other].isSubstantial
-                && (min(key.lines.count, all[other].lines.count) >= Rules.leastKeys
+                && (min(key.lines.count, all[other].lines.count) >= Self.leastKeys
                     || key.isDated && all[other].isRunningText)
         }
         guard hasPartner,
-            all[range].contains(where: { $0.isSubstantial && ($0.uniformity >= Rules.uniformShare || !$0.isWide) })
+            all[range].contains(where: { $0.isSubstantial && ($0.isUniform || !$0.isWide) })
         else { return nil }
         (self.range, columns, self.key) = (range, Array(all[range]), index - range.lowerBound)
     }
 
     private static func isField(_ column: PhraseColumn, of key: PhraseColumn) -> Bool {
         if column.pairsOff(with: key), key.length >= Rules.keyLengths.lowerBound,
-            !column.isRunningText || key.uniformity >= Rules.uniformShare && column.hasNames
+            !column.isRunningText || key.isUniform && column.hasNames
         {
             return true
         }
@@ -55,7 +66,7 @@ struct RecordRows {
         // A few notes in the margin are level with some of the many lines of several columns.
         let (few, many) = key.lines.count < column.lines.count ? (key, column) : (column, key)
         if many.isLoose, many.isWide, 2 * few.lines.count < many.lines.count, !few.isDated { return false }
-        return paragraphs(of: column, keyedBy: key) != nil
+        return paragraphs(of: column, keyedBy: key) != nil || Entries(of: column, keyedBy: key) != nil
             || column.isLevel(with: key) && (!column.isRunningText || column.beginsParagraphs(beside: key))
     }
 
@@ -66,18 +77,85 @@ struct RecordRows {
             key.lines.filter { $0.box.bottom > block[0].box.top && $0.box.top < block[block.count - 1].box.bottom }
         }
         guard key.lines.count < column.lines.count, keys.joined().count >= key.lines.count - 1,
-            keys.count(where: { !$0.isEmpty }) >= Rules.leastKeys,
+            keys.count(where: { !$0.isEmpty }) >= Self.leastKeys,
             keys.share(where: { !$0.isEmpty }) >= Rules.keyedShare,
             keys.allSatisfy({ $0.count <= Rules.keyLineLimit && Set($0.map(\.pattern)).count == $0.count })
         else { return nil }
         return zip(blocks, keys).map { block, keys in min(block[0].box.top, keys.first?.box.top ?? .infinity) }
     }
 
+    /// The columns, without notes and specks.
+    var fields: [PhraseColumn] { columns.filter(\.isSubstantial) }
+
+    /// Those of the column with the most lines.
+    var entries: Entries? {
+        let fullest: Int = fields.map(\.lines.count).max() ?? 0
+        guard let values = fields.first(where: \.hasValues) else { return nil }
+        return fields.lazy.filter { $0.lines.count == fullest && !$0.hasValues }
+            .compactMap { Entries(of: $0, keyedBy: values) }.first
+    }
+
+    /// Whether the columns look like lists that end at different heights, or like the short blocks of a letterhead.
+    var mayBeBlocks: Bool {
+        let fields: [PhraseColumn] = fields
+        guard let longest = fields.max(by: { $0.lines.count < $1.lines.count }) else { return false }
+        if longest.lines.count <= Rules.longestAddress {
+            return fields.count(where: \.isWide) > 1
+                && fields.contains {
+                    $0.isWide && !$0.isUniform && !$0.isRunningText && $0.lines.contains(where: \.hasDigit)
+                }
+        }
+        let shorter: Int = fields.count { field in
+            field.lines.count < longest.lines.count - 1
+                && zip(field.lines, longest.lines).allSatisfy { $0.isLevel(with: $1) }
+        }
+        return shorter == fields.count - 1
+    }
+
+    var evidence: Evidence {
+        let (fields, key): ([PhraseColumn], PhraseColumn) = (fields, columns[key])
+        // A label begins a record, so a text before it is another block.
+        if let labels = fields.dropLast().firstIndex(where: \.hasLabels) {
+            return fields[..<labels].allSatisfy(\.hasValues) ? .strong : .absent
+        }
+        if let entries { return entries.areCertain ? .strong : .weak }
+        let longest: Int = fields.map(\.lines.count).max() ?? 0
+        if fields.contains(where: { $0.hasValues && ($0.lines.count >= Self.leastKeys || $0.uniformity == 1) }) {
+            return mayBeBlocks ? .weak : .strong
+        }
+        if fields.contains(where: { !$0.isLoose && Self.hasEntries($0, beside: key) }) { return .strong }
+        let full: [PhraseColumn] = fields.filter { $0.isUniform && $0.lines.count >= longest - 1 }
+        guard full.count > 1, !full.allSatisfy(full[0].resembles) else { return .absent }
+        if full.count > 2 { return full.contains(where: \.hasNames) ? .strong : .weak }
+        return longest > Self.leastKeys && full.contains(where: \.hasNames) ? .weak : .absent
+    }
+
+    /// Whether the keys leave room for the further lines of several entries.
+    private static func hasEntries(_ column: PhraseColumn, beside key: PhraseColumn) -> Bool {
+        let starts: [Int] = key.lines.compactMap { column.lines.firstIndex(where: $0.isLevel) }
+        return paragraphs(of: column, keyedBy: key) != nil
+            || starts.neighbours.count { $1 > $0 + 1 } >= leastKeys - 1 && column.isLevel(with: key)
+    }
+
+    /// The phrases, divided where space sets off a block that has none of the values, such as addresses above a table.
+    var sections: [[Phrase]] {
+        let rows: [[Phrase]] = Phrase.rows(of: columns.flatMap(\.phrases))
+        let gap: Double = Rules.sectionGap * rows.neighbours.map { $1[0].baseline - $0[0].baseline }.quantile(0.5)
+        let values: Set<Int> = Set(fields.filter(\.hasValues).flatMap(\.lines).flatMap(\.positions))
+        let isWhole: Bool = values.isEmpty && evidence != .absent
+        func standsAlone(_ block: [[Phrase]]) -> Bool {
+            !isWhole && block.count { $0.count > 1 } >= Self.leastKeys
+                && values.isDisjoint(with: block.joined().flatMap(\.positions))
+        }
+        return rows.runs { $1[0].baseline - $0[$0.count - 1][0].baseline <= gap }
+            .runs { !standsAlone($0[0]) && !standsAlone($1) }.map { Array($0.joined().joined()) }
+    }
+
     /// Whether the records have several short fields, rather than a label and a text. Of only two, the second must be a
     /// number or a date, and that proves nothing beside the next column of a page.
     func isTable(inColumn: Bool) -> Bool {
         let fields: [PhraseColumn] = columns.filter {
-            $0.lines.count > Rules.leastKeys && !$0.isDirt && !$0.isRunningText
+            $0.lines.count > Self.leastKeys && !$0.isDirt && !$0.isRunningText
         }
         return fields.count > 2 || fields.count == 2 && !inColumn && (fields[1].isNumeric || fields[1].isDated)
     }
@@ -85,12 +163,16 @@ struct RecordRows {
     /// From top to bottom, without the headings and notes above and below them.
     var rows: [Row] {
         let fullest: PhraseColumn = columns.max { $0.lines.count < $1.lines.count } ?? columns[key]
-        let paragraphs: [Double]? = Self.paragraphs(of: fullest, keyedBy: columns[key])
+        let entries: Entries? = entries
+        let hasEntries: Bool = entries?.areCertain == true
+        let paragraphs: [Double]? = Self.paragraphs(of: fullest, keyedBy: columns[key]) ?? entries?.tops
         let tops: [Double] = paragraphs ?? columns[key].lines.map { $0.baseline - $0.height / 2 }
         let rows: [Row] = ([-.infinity] + tops.sorted() + [.infinity]).neighbours.flatMap { top, bottom -> [Row] in
             let cells: Row = columns.map { $0.lines.filter { (top..<bottom).contains($0.baseline) } }
             let tall: [Int] = cells.indices.filter { $0 != key && cells[$0].count > 1 }
-            if paragraphs != nil && tall.count == 1 || tall.allSatisfy({ wraps(cells[$0], in: columns[$0]) }) {
+            if hasEntries || paragraphs != nil && tall.count == 1
+                || tall.allSatisfy({ wraps(cells[$0], in: columns[$0]) })
+            {
                 return [cells]
             }
             return Phrase.rows(of: Array(cells.joined())).map { row in

@@ -1,0 +1,63 @@
+// Entries whose key, such as a date, stands beside their middle or their last line.
+
+struct Entries {
+    private enum Rules {
+        /// In line pitches, between a key and the middle of its entry.
+        static let offset: Double = 0.3
+        /// The lines of headings above the entries, and of notes below them.
+        static let strayLimit: Int = 2
+        /// So many more signs of a beginning, per entry, decide between two divisions.
+        static let lead: Double = 0.5
+    }
+
+    /// The height at which each begins.
+    let tops: [Double]
+    /// False if the entries may as well begin at their keys.
+    let areCertain: Bool
+
+    /// Nil where the entries begin at their keys, or where the keys do not account for the lines of `column`.
+    init?(of column: PhraseColumn, keyedBy key: PhraseColumn) {
+        let (lines, keys): ([Phrase], [Phrase]) = (column.lines, key.lines)
+        guard key.hasValues, keys.count >= RecordRows.leastKeys, keys.count <= lines.count else { return nil }
+        let level: [Int] = keys.compactMap { lines.firstIndex(where: $0.isLevel) }
+        guard level.count == keys.count else {
+            guard let starts = Self.centred(column, on: keys, strayLimit: Rules.strayLimit) else { return nil }
+            (tops, areCertain) = (starts.map { lines[$0].baseline - column.pitch / 2 }, true)
+            return
+        }
+        func lead(_ starts: [Int]) -> Double {
+            let leads: [Int] = zip(starts, level).filter { $0 != $1 }.map {
+                column.signsOfBeginning(at: $0) - column.signsOfBeginning(at: $1)
+            }
+            return Double(leads.reduce(0, +)) / Double(max(leads.count, 1))
+        }
+        let ending: [Int] = [0] + level.dropLast().map { min($0 + 1, lines.count - 1) }
+        let endsAtKey: Bool = level.last == lines.count - 1
+        let divisions: [[Int]?] = [
+            endsAtKey || lead(ending) >= Rules.lead ? ending : nil, Self.centred(column, on: keys, strayLimit: 0),
+        ]
+        guard let starts = divisions.compactMap(\.self).max(by: { lead($0) < lead($1) }) else { return nil }
+        let first: Int = keys.firstIndex(where: \.hasDigit) ?? 0
+        areCertain = lead(starts) >= Rules.lead
+        guard areCertain || lead(starts) >= 0 && starts[first] < level[first] && 3 * keys.count <= 2 * lines.count
+        else { return nil }
+        tops = starts.map { lines[$0].baseline - column.pitch / 2 }
+    }
+
+    /// The first line of each entry, if each has its key beside its middle.
+    private static func centred(_ column: PhraseColumn, on keys: [Phrase], strayLimit: Int) -> [Int]? {
+        let heights: [Double] = column.lines.map(\.baseline)
+        return (0...strayLimit).lazy.compactMap { (first: Int) -> [Int]? in
+            var (starts, next): ([Int], Int) = ([], first)
+            for key in keys {
+                func offset(_ last: Int) -> Double { abs((heights[next] + heights[last]) / 2 - key.baseline) }
+                guard let last = heights.indices.dropFirst(next).min(by: { offset($0) < offset($1) }),
+                    offset(last) <= Rules.offset * column.pitch
+                else { return nil }
+                starts.append(next)
+                next = last + 1
+            }
+            return heights.count - next <= strayLimit ? starts : nil
+        }.first
+    }
+}
