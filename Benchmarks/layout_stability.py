@@ -2,6 +2,7 @@
 """Reads scans at `--quality better`, also slightly scaled and rotated, and lists those whose structure changes.
 
 A page changes if a copy loses a quarter of the table rows of another, or moves a tenth of the words. Needs Pillow.
+Each such page is shown with the number of its copies that are listed for review.
 """
 
 from __future__ import annotations
@@ -32,17 +33,18 @@ def order_share(one: str, other: str) -> float:
     return SequenceMatcher(None, first, second, autojunk=False).ratio()
 
 
-def read_copies(node: Node, scan: Path, language: str, output: Path) -> list[str]:
-    """The text of each of `CHANGES`."""
+def read_copies(node: Node, scan: Path, language: str, output: Path) -> tuple[list[str], int]:
+    """The text of each of `CHANGES`, and how many of them are listed for review."""
     page = Image.open(scan).convert("L")
     with Scratch() as folder:
         for index, (scale, degrees) in enumerate(CHANGES):
             copy = page.resize([round(side * scale) for side in page.size])
             copy = copy.rotate(degrees, Image.BILINEAR, fillcolor=page.getpixel((0, 0)))
             copy.save(folder / f"{index}.jpg", quality=92)
-        node.command("run", str(folder), "--to", str(output), "--overwrite", "--quality", "better", "-l", language,
-                     limit_seconds=LIMIT_SECONDS)
-    return [(output / f"{index}.jpg.txt").read_text() for index in range(len(CHANGES))]
+        report = node.command("run", str(folder), "--to", str(output), "--overwrite", "--quality", "better",
+                              "-l", language, limit_seconds=LIMIT_SECONDS).errors
+    listed = set(re.findall(r"(\d)\.jpg page 1\b", report))
+    return [(output / f"{index}.jpg.txt").read_text() for index in range(len(CHANGES))], len(listed)
 
 
 def main() -> int:
@@ -52,16 +54,19 @@ def main() -> int:
     with Node(Settings.from_environment(), 1, tessdata) as node:
         for folder in folders:
             name, images = load_images(Settings.from_environment(folder), installed_languages(tessdata), "stability")
-            changed = 0
+            changed = stable_listed = 0
             for image in images:
                 output = results_folder() / "stability" / name / image.path.name
-                texts = read_copies(node, image.path, image.language, output)
+                texts, listed = read_copies(node, image.path, image.language, output)
                 rows = [sum("\t" in line for line in text.splitlines()) for text in texts]
                 order = min(order_share(texts[0], text) for text in texts[1:])
                 if min(rows) < LEAST_ROW_SHARE * max(rows) or order < LEAST_ORDER_SHARE:
-                    print(f"  {image.path.name}: table rows {rows}, {order:.0%} of the words in order", flush=True)
+                    print(f"  {image.path.name}: table rows {rows}, {order:.0%} of the words in order, {listed} listed",
+                          flush=True)
                     changed += 1
-            print(f"{name}: {changed} of {len(images)} pages change", flush=True)
+                else:
+                    stable_listed += listed > 0
+            print(f"{name}: {changed} of {len(images)} pages change, and {stable_listed} others are listed", flush=True)
             changed_total += changed
     return 1 if changed_total else 0
 

@@ -106,6 +106,18 @@ import Testing
         #expect(PageRegions(page.ink) == nil)
     }
 
+    @Test func `the order is unstable only where columns are barely wide enough to be found`() {
+        let verdicts = stride(from: 400.0, to: 100, by: -10).compactMap { width -> Bool? in
+            var page = DrawnPage(seed: 1)
+            page.columns([width, width], gutter: 50, isRuled: false, kind: .prose, lineCount: 10)
+            let lines = page.rowsAcross.layout
+            return PageRegions(page.ink).map {
+                page.ink.hasUnstableOrder($0.order(lines, isRightToLeft: false), of: lines, isRightToLeft: false)
+            }
+        }
+        #expect(verdicts.first == false && verdicts.last == true)
+    }
+
     @Test func `the lines of a table stay together`() throws {
         var page = DrawnPage(seed: 3)
         page.columns([600, 600], gutter: 50, isRuled: false, kind: .prose, lineCount: 20)

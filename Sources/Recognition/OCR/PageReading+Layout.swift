@@ -15,10 +15,14 @@ extension PageReading {
     {
         let read: [PositionedLine] = try lines()
         let (lines, isRightToLeft) = (read.layout(in: survey), read.areRightToLeft)
-        let records = RecordLayout(
-            survey?.regions?.order(lines, isRightToLeft: isRightToLeft) ?? LinePart.whole(lines), of: lines,
-            isRightToLeft: isRightToLeft, findsTables: survey != nil)
-        hasAmbiguousLayout = records.isAmbiguous
+        let ordered: [LinePart] = survey?.regions?.order(lines, isRightToLeft: isRightToLeft) ?? LinePart.whole(lines)
+        let records = RecordLayout(ordered, of: lines, isRightToLeft: isRightToLeft, findsTables: survey != nil)
+        // Records have their order from their words, whatever the regions.
+        let followsRegions: Bool = 2 * records.parts.count { $0.record == nil } > records.parts.count
+        hasAmbiguousLayout =
+            records.isAmbiguous
+            || followsRegions
+                && survey?.dividedInk?.hasUnstableOrder(ordered, of: lines, isRightToLeft: isRightToLeft) == true
         guard records.parts != LinePart.whole(lines) else { return }
         func fromOne(_ index: Int?) -> Int32 { index.map { Int32($0 + 1) } ?? 0 }
         let parts: [ocr_line_part] = records.parts.map {

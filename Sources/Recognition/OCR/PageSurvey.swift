@@ -11,6 +11,8 @@ final class PageSurvey {
     let handle: OpaquePointer
     /// Nil for a page that is not set in columns, or where they are not sought.
     private(set) var regions: PageRegions?
+    /// In which `regions` were found.
+    private(set) var dividedInk: PageInk?
     /// Whether the page lies sideways and shows columns once it is rotated.
     var hasColumnsWhenRotated: Bool = false
     /// For each column of pixels, if this is the survey of a dewarped copy.
@@ -45,7 +47,7 @@ final class PageSurvey {
                     count: $0.count))
         }
         guard isSet else { throw Self.noMemory }
-        regions = found
+        (regions, dividedInk) = (found, ink)
     }
 
     deinit { ocr_survey_free(handle) }
