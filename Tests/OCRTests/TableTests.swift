@@ -1,3 +1,4 @@
+import CTesseract
 import ClusterModel
 import Foundation
 import TestHarness
@@ -87,6 +88,28 @@ struct TableTests {
     func striped() throws {
         let text = try read("striped").pages[0].text
         #expect(!text.contains("\t") && text.contains("reservoir above the mill"), "\(text)")
+    }
+
+    @Test("have leaders of dots, but not of a full stop and a quotation mark", arguments: [0, 15])
+    func leaders(rise: Int) throws {
+        let (width, height) = (900, 200)
+        var pixels = Data(repeating: 255, count: width * height)
+        func fill(_ x: Int, _ bottom: Int, _ across: Int, _ up: Int) {
+            for y in bottom - up..<bottom { pixels.resetBytes(in: y * width + x..<y * width + x + across) }
+        }
+        for y in [60, 100, 140] {
+            for x in (0..<12).flatMap({ [50 + 16 * $0, 300 + 16 * $0] }) where x < 400 {
+                fill(x, y, 4, 20)
+                fill(x, y, 12, 4)
+            }
+            for (x, lift) in [(243, 0), (265, rise), (287, rise)] { fill(x, y - lift, 5, 5) }
+        }
+        let image = try #require(ocr_image_grey(Int32(width), Int32(height), 300))
+        var rowByteCount = 0
+        pixels.copyBytes(to: ocr_image_grey_rows(image, &rowByteCount), count: pixels.count)
+        ocr_image_grey_filled(image)
+        let survey = try PageSurvey(DecodedPage(image: image, orientation: .upright), seeksColumns: false)
+        #expect(survey.proposesTables == (rise == 0))
     }
 
     @Test("are not found in two columns of prose")

@@ -18,7 +18,7 @@ constexpr double phrase_spaces = 1.7, least_phrase_gap = 1.0, widest_phrase_gap 
 constexpr double mark_reach = 0.6;
 // Three dots close together are an ellipsis.
 constexpr size_t least_leader_count = 3;
-constexpr double least_leader_length = 1.6;
+constexpr double least_leader_length = 1.6, leader_tolerance = 0.35;
 constexpr size_t least_cross_letters = 5;
 
 bool by_left(const Area &a, const Area &b) { return a.left < b.left; }
@@ -94,6 +94,14 @@ bool is_dot_pair(const Piece &a, const Piece &b, double size) {
     return b.left - a.right > 0.15 * size && std::fabs(a.top - b.top) + std::fabs(a.bottom - b.bottom) < 0.15 * size + 1 && a.height() < 1.5 * a.width() + 1;
 }
 
+// Of the marks from `first` to before `end`, those at their usual height. A full stop and a quotation mark are no leader.
+size_t level_count(const std::vector<Piece> &pieces, size_t first, size_t end, double size) {
+    std::vector<double> heights;
+    for (size_t index = first; index < end; index++) heights.push_back(pieces[index].middle().y);
+    const double usual = quantile(heights, 0.5);
+    return static_cast<size_t>(std::count_if(heights.begin(), heights.end(), [&](double y) { return std::fabs(y - usual) < leader_tolerance * size; }));
+}
+
 // Moves leaders and specks from `pieces`, which are sorted, to the row's fillers. Gives the right ends of the leaders.
 std::vector<double> take_fillers(std::vector<Piece> &pieces, double size, Row &row) {
     std::vector<Piece> kept;
@@ -111,8 +119,8 @@ std::vector<double> take_fillers(std::vector<Piece> &pieces, double size, Row &r
         size_t end = next;
         while (end > index && pieces[end - 1].middle().x > letters_begin) end--;
         const double length = end > index ? pieces[end - 1].right - pieces[index].left : 0;
-        const bool is_leader = (end - index >= least_leader_count && length >= least_leader_length * size)
-            || (end - index >= least_leader_count && std::min(letters_begin - pieces[end - 1].right, pieces[index].left - letters_end) > size);
+        const bool is_leader = level_count(pieces, index, end, size) >= least_leader_count
+            && (length >= least_leader_length * size || std::min(letters_begin - pieces[end - 1].right, pieces[index].left - letters_end) > size);
         // Where an entry nearly fills its column, two or three dots are left of a leader.
         const bool is_stub = end - index >= 2 && letters_begin - pieces[end - 1].right > mark_reach * size && is_dot_pair(pieces[end - 2], pieces[end - 1], size);
         if (is_leader) leader_ends.push_back(pieces[end - 1].right);
