@@ -206,6 +206,24 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         #expect(overlaid([word("text", 0, .suspect)], on: [("read", 0, confidence)]) == [kept])
     }
 
+    @Test(arguments: [(0, ["INTE"]), (4, ["INTE"]), (40, [])] as [(Int, [String])])
+    func `a reading is dropped if unread letters continue it, but not for a rule`(unread: Int, kept: [String]) {
+        let read = PositionedWord(text: "INTE", box: box(100, "INTE"), confidence: 96)
+        let lines = WordFragments.resolved(in: [PositionedLine(words: [read], box: read.box)]) { area in
+            (Int(area.left)..<Int(area.right)).map { x in
+                (0..<40).map { (100 - unread..<180).contains(x) && x % 20 > 3 && $0 < 15 ? 0 : 255 }
+            }
+        }
+        #expect(AddedWords.plausible(among: lines.map(\.words)).joined().map(\.text) == kept)
+    }
+
+    @Test(arguments: [(116, ["Council"]), (130, ["Counci", "il"])] as [(Double, [String])])
+    func `readings that share a letter are one word`(x: Double, expected: [String]) {
+        let words = [("Counci", 0), ("il", x)].map { PositionedWord(text: $0, box: box($1, $0)) }
+        let lines = [PositionedLine(words: words, box: box(0, "Counci il"))]
+        #expect(WordFragments.resolved(in: lines) { _ in [] }.flatMap(\.words).map(\.text) == expected)
+    }
+
     @Test func `the box of a missing glyph is not read as letters`() {
         #expect(overlaid([word("。」", 0, .suspect)], on: [("oo", 0, 90)]) == ["。」"])
         #expect(overlaid([word("kk", 0, .suspect)], on: [("II", 0, 90)]) == ["II"])

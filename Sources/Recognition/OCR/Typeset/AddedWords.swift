@@ -72,7 +72,7 @@ enum AddedWords {
                 guard let first = likely.firstIndex(of: true), let last = likely.lastIndex(of: true) else { return [] }
                 return (first...last).filter {
                     likely[$0] || isProse || isWord(phrase[$0]) || phrase[$0].confidence >= Rules.likely
-                }.map { phrase[$0] }
+                }.map { phrase[$0] }.filter { isAllText || isProse || !$0.isFragment }
             }
         }
     }

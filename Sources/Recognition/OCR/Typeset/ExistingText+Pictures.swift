@@ -102,13 +102,27 @@ extension ExistingText {
         try reading.replace(lines, of: page, job, judgesInk: false, isLayerOnly: true)
     }
 
+    /// Column by column.
+    private static func greys(in area: PageBox, of part: borrowing DecodedPage) -> [[UInt8]] {
+        let box: PageBox = area.intersection(
+            PageBox(left: 0, top: 0, right: Double(part.width), bottom: Double(part.height)))
+        guard box.area > 0 else { return [] }
+        var rowByteCount: Int = 0
+        let rows: UnsafeMutablePointer<UInt8> = ocr_image_grey_rows(part.image, &rowByteCount)
+        // Leptonica stores the first of four pixels in the highest byte of a machine word.
+        return (Int(box.left)..<Int(box.right)).map { x in
+            (Int(box.top)..<Int(box.bottom)).map { rows[$0 * rowByteCount + (x ^ 3)] }
+        }
+    }
+
     private static func read(_ part: borrowing DecodedPage, to toPage: PageMap, with engine: Engine, _ job: PageJob)
         throws(Failure) -> [PositionedLine]
     {
-        try engine.read(
+        let lines: [PositionedLine] = try engine.read(
             part.shared(), of: part, number: job.number, profile: job.profile,
             remaining: ProcessorClock.now.duration(to: job.deadline), pass: ocr_look()
-        ).lines().map { line in
+        ).lines()
+        return WordFragments.resolved(in: lines) { greys(in: $0, of: part) }.map { line in
             var words: [PositionedWord] = line.words
             for index in words.indices { words[index].box = words[index].box.mapped(toPage) }
             return PositionedLine(words: words, box: line.box.mapped(toPage), quarterTurns: line.quarterTurns)

@@ -14,6 +14,8 @@ struct PositionedWord {
     var spaces: Int = 1
     var isRightToLeft: Bool = false
     var isTypeset: Bool = false
+    /// Whether it is a reading that unread letters continue.
+    var isFragment: Bool = false
 }
 
 /// A line of text on a page: its words, box, rotation and baseline.
