@@ -1,5 +1,6 @@
 // The decisions about a PDF's own text, without a PDF or an engine. Tests/API/test_documents_composed.py has whole pages.
 
+import CTesseract
 import ClusterModel
 import PageLayout
 import TestHarness
@@ -222,6 +223,23 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         let words = [("Counci", 0), ("il", x)].map { PositionedWord(text: $0, box: box($1, $0)) }
         let lines = [PositionedLine(words: words, box: box(0, "Counci il"))]
         #expect(WordFragments.resolved(in: lines) { _ in [] }.flatMap(\.words).map(\.text) == expected)
+    }
+
+    @Test func `a text layer has a space that pdftotext sees between overlapping words`() throws {
+        let page = try DecodedPage(image: try #require(ocr_image_grey(200, 100, 300)), orientation: .upright)
+        let job = PageJob(
+            number: 1, language: "eng", directory: "", profile: Profile(outputs: [.pdf]), limits: RecognitionLimits(),
+            deadline: ProcessorClock.now)
+        let reading = PageReading()
+        var request = ocr_request(page, number: 1, profile: job.profile)
+        ocr_engine_analyse(nil, page.image, &request, &reading.page)
+        let words = [("made", 0), ("of", 70)].map { PositionedWord(text: $0, box: box($1, $0)) }
+        let line = PositionedLine(words: words, box: box(0, "madeof"), beginsBlock: true)
+        try reading.replace([line], of: page, job, judgesInk: false, isLayerOnly: true)
+        let layer = String(cString: try #require(reading.page.layer))
+        let space = try #require(layer.firstMatch(of: /(\S+) Tz<0020>/))
+        // In percent of half the font's size, of which pdftotext -raw needs 0.15.
+        #expect(try #require(Double(space.1)) > 30)
     }
 
     @Test func `the box of a missing glyph is not read as letters`() {

@@ -107,8 +107,8 @@ void write(Line &line, const ocr::Frame &frame, std::string &operators) {
     for (size_t index = 0; index < line.runs.size(); index++) {
         const Run &run = line.runs[index];
         const bool is_last = index + 1 == line.runs.size();
-        // Extractors join words whose boxes touch.
-        const double room = is_last ? run.end : line.runs[index + 1].begin - size / 8;
+        // Extractors join words that are closer than about a sixth of their size.
+        const double room = is_last ? run.end : line.runs[index + 1].begin - size / 5;
         const double end = std::max(std::min(run.end, room), run.begin + 1);
         show(codes(run.text), run.begin, end);
         if (!is_last) show("0020", end, line.runs[index + 1].begin);
