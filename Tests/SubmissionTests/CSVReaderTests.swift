@@ -34,7 +34,7 @@ import Testing
         #expect(try texts("a,b\r\n\"x,\"\"y\"\"\r\nz\",\r\n") == [["a", "b"], ["x,\"y\"\r\nz", ""]])
         #expect(try texts("a\n\n\nb") == [["a"], ["b"]])
         #expect(try texts("\"\"\n,\n") == [[""], ["", ""]])
-        #expect(try texts("a\rb\n") == [["a\rb"]])
+        #expect(try texts("a\rb\n") == [["a"], ["b"]])
     }
 
     @Test func `a broken row does not take the next with it`() throws {

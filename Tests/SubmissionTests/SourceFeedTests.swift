@@ -144,6 +144,25 @@ import Testing
         #expect(skipped.contains { $0.1.contains("ditto mark") }, "\(skipped)")
     }
 
+    @Test func `no slip of one character or one line hides a row of a manifest`() throws {
+        for name in ["a.png", "b.png", "c.png"] { try scratch.file(name, [0]) }
+        for text in ["source,note\na.png,x\nb.png,5x7\"\nc.png,z\n", "note;source\nx;a.png\n5x7\";b.png\nz;c.png\n"] {
+            let (bytes, lines) = (Array(text.utf8), text.split(separator: "\n"))
+            var variants = lines.indices.map { Array((lines[$0...] + lines[..<$0]).joined(separator: "\n").utf8) }
+            for index in bytes.indices {
+                let slips: [[UInt8]] = [[], [0x0D], [0x22, bytes[index]]]
+                variants += slips.map { Array(bytes[..<index]) + $0 + Array(bytes[(index + 1)...]) }
+            }
+            for variant in variants {
+                try scratch.file("list.csv", variant)
+                guard let (entries, skipped) = try? read([], manifest: scratch.full("list.csv")) else { continue }
+                #expect(
+                    entries.count == 3 || skipped.contains { $0.0.text != "note" },
+                    "\(String(decoding: variant, as: UTF8.self).debugDescription)")
+            }
+        }
+    }
+
     @Test(arguments: ["NaN", "\"#N/A\"", "true", "[1]", "1.5"])
     func `an invalid priority in JSON Lines is a note, and the file is submitted`(priority: String) throws {
         try scratch.file("a.png")

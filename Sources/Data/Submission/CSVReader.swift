@@ -1,5 +1,4 @@
-// RFC 4180, read in pieces: quoted fields with separators, quotes and line ends in them; CRLF or LF, or CR alone where that is
-// said.
+// RFC 4180, read in pieces: quoted fields with separators, quotes and line ends in them; CRLF, LF or CR, also mixed.
 //
 // States: fieldStart → plain | quoted | fieldStart (empty field); quoted → quoteInQuoted; quoteInQuoted → quoted (a
 // doubled quote) | fieldStart (the field ended) | broken; plain → fieldStart | broken; broken → fieldStart at the next
@@ -26,15 +25,12 @@ package struct CSVReader {
     private var line = 1
     private var rowLine = 1
     private var isRowEmpty = true
-    /// A carriage return that may be the first half of a line end.
-    private var hasPendingReturn = false
+    private var followsReturn: Bool = false
 
     private let separator: UInt8
-    private let endsRowsWithReturn: Bool
 
-    package init(separator: UInt8 = UInt8(ascii: ","), endsRowsWithReturn: Bool = false) {
+    package init(separator: UInt8 = UInt8(ascii: ",")) {
         self.separator = separator
-        self.endsRowsWithReturn = endsRowsWithReturn
     }
 
     /// Takes the next bytes; calls `body` with each row that ended and the line it began on. Empty lines are no rows.
@@ -44,7 +40,7 @@ package struct CSVReader {
     {
         var index = bytes.startIndex
         while index < bytes.endIndex {
-            if state == .plain, !hasPendingReturn, field.count < Self.fieldByteLimit {
+            if state == .plain, field.count < Self.fieldByteLimit {
                 // Most bytes by far: they are taken together.
                 let rest = bytes[index...].prefix(Self.fieldByteLimit - field.count)
                 let end = rest.firstIndex { $0 == separator || $0 == 0x0A || $0 == 0x0D } ?? rest.endIndex
@@ -60,10 +56,6 @@ package struct CSVReader {
 
     /// Ends the input: the last row may lack its line end.
     package mutating func finish(body: (Row, Int) throws(SubmissionError) -> Bool) throws(SubmissionError) -> Bool {
-        if hasPendingReturn {
-            hasPendingReturn = false
-            append(0x0D)
-        }
         if state == .quoted {
             state = .broken
             complaint = "unterminated quoted field"
@@ -74,24 +66,17 @@ package struct CSVReader {
     private mutating func take(
         _ byte: UInt8, _ body: (Row, Int) throws(SubmissionError) -> Bool
     ) throws(SubmissionError) -> Bool {
-        if byte == (endsRowsWithReturn ? 0x0D : 0x0A) { line += 1 }
-        if hasPendingReturn {
-            hasPendingReturn = false
-            if byte != 0x0A { append(0x0D) }
-        }
+        if byte == 0x0D || byte == 0x0A && !followsReturn { line += 1 }
+        followsReturn = byte == 0x0D
         switch (state, byte) {
         case (.quoted, UInt8(ascii: "\"")):
             state = .quoteInQuoted
         case (.quoted, _):
             append(byte)
-        case (_, 0x0A):
-            return try endRow(body)
-        case (_, 0x0D) where endsRowsWithReturn:
+        case (_, 0x0A), (_, 0x0D):
             return try endRow(body)
         case (.broken, _):
             break
-        case (_, 0x0D):
-            hasPendingReturn = true
         case (_, separator):
             endField()
         case (.fieldStart, UInt8(ascii: "\"")):

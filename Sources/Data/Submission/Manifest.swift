@@ -94,7 +94,22 @@ package struct Manifest {
     ) throws(SubmissionError) {
         if let text = dialect.note { note(text) }
         var reader = dialect.reader
+        var hasNotedJoin: Bool = false
         func take(_ row: CSVReader.Row, _ line: Int) throws(SubmissionError) -> Bool {
+            if case .fields(let fields) = row {
+                if let reason = dialect.hiddenSource(in: fields, line: line) {
+                    return try body(.broken(line: line, reason: reason))
+                }
+                if !hasNotedJoin,
+                    fields.indices.contains(where: { $0 != dialect.columns[.source] && dialect.mayHoldRows(fields[$0]) }
+                    )
+                {
+                    hasNotedJoin = true
+                    note(
+                        "line \(line) of the manifest \(name): a quoted cell spans several lines, which count as one row"
+                    )
+                }
+            }
             guard line > dialect.headerLine, let entry = entry(row, dialect, line: line) else {
                 return true
             }
@@ -106,24 +121,6 @@ package struct Manifest {
             guard try reader.feed(piece, body: take) else { return }
         }
         _ = try reader.finish(body: take)
-    }
-
-    /// Whether a quoted field is really the rows between two stray quotation marks: one of its lines names a source in the
-    /// source column, or it begins and ends where a cell would end and begin.
-    private static func joinsRows(_ field: [UInt8], column: Int, _ dialect: TableDialect) -> Bool {
-        let lineEnds: [UInt8] = [0x0A, 0x0D]
-        guard field.contains(dialect.separator), field.contains(where: lineEnds.contains),
-            let source = dialect.columns[.source], source != column
-        else { return false }
-        let ends: [UInt8] = field.prefix(1) + Array(field.suffix(1))
-        if ends.contains(dialect.separator), ends.allSatisfy((lineEnds + [dialect.separator]).contains) { return true }
-        let rows: [UInt8] = Array(repeating: dialect.separator, count: column) + field
-        return rows.split(whereSeparator: lineEnds.contains).contains { row in
-            let cells = row.split(separator: dialect.separator, omittingEmptySubsequences: false)
-            guard cells.count > max(source, 1) else { return false }
-            let name: [UInt8] = ListedName.trimmed(Array(cells[source]))
-            return ImageFormat.hasExtension(name) || ListedName.url(name) != nil
-        }
     }
 
     /// Nil for a row of which a spreadsheet has saved nothing but separators.
@@ -139,10 +136,6 @@ package struct Manifest {
             func text(_ column: ListColumn) -> String? {
                 let bytes = ListedName.trimmed(value(column))
                 return bytes.isEmpty ? nil : LegacyText.text(bytes)
-            }
-            if fields.indices.contains(where: { joinsRows(fields[$0], column: $0, dialect) }) {
-                return .broken(
-                    line: line, reason: "a stray quotation mark, such as a ditto mark, joins this row with later ones")
             }
             let source = value(.source)
             if ListedName.trimmed(source).isEmpty {

@@ -1,5 +1,5 @@
-// How a table was saved: what parts its values, what ends its lines, where its header is. Spreadsheets use semicolons where the
-// comma is the decimal sign, tabs for "Unicode Text", and CR alone for "CSV (Macintosh)"; people put a title above the header.
+// How a table was saved: what parts its values, and where its header is. Spreadsheets use semicolons where the
+// comma is the decimal sign, and tabs for "Unicode Text"; people put a title above the header.
 
 internal import ClusterModel
 
@@ -10,20 +10,18 @@ struct TableDialect {
     private static let headerRowCount = 30
 
     private(set) var separator = UInt8(ascii: ",")
-    let endsLinesWithReturn: Bool
     private(set) var headerLine = 0
     private(set) var columns: [ListColumn: Int] = [:]
     private(set) var columnCount = 0
     /// What a person should know about the columns.
     private(set) var note: String?
 
-    var reader: CSVReader { CSVReader(separator: separator, endsRowsWithReturn: endsLinesWithReturn) }
+    var reader: CSVReader { CSVReader(separator: separator) }
 
     /// Finds the header, the first row with a column for the sources. Throws what is there instead, and what to do.
     init(of beginning: [UInt8], name: String) throws(SubmissionError) {
-        endsLinesWithReturn = !beginning.contains(0x0A) && beginning.contains(0x0D)
         let tables = [UInt8(ascii: ","), UInt8(ascii: ";"), 0x09].map { separator in
-            (separator: separator, rows: Self.rows(beginning, separator, endsLinesWithReturn))
+            (separator: separator, rows: Self.rows(beginning, separator))
         }
         // The name that we ask for wins over those that people use, wherever it stands.
         for isExact in [true, false] {
@@ -61,9 +59,9 @@ struct TableDialect {
 
     /// The first rows that are not empty, and the line on which each begins.
     private static func rows(
-        _ beginning: [UInt8], _ separator: UInt8, _ endsLinesWithReturn: Bool
+        _ beginning: [UInt8], _ separator: UInt8
     ) -> [(line: Int, names: [String])] {
-        var reader = CSVReader(separator: separator, endsRowsWithReturn: endsLinesWithReturn)
+        var reader = CSVReader(separator: separator)
         var rows: [(line: Int, names: [String])] = []
         func take(_ row: CSVReader.Row, _ line: Int) -> Bool {
             if case .fields(let fields) = row {
