@@ -54,7 +54,7 @@ package protocol FolderWatchTarget: AnyObject {
 
 /// Watches one folder on the thread that calls `run`.
 ///
-/// `@unchecked Sendable`: everything but the pipe and `requestedRescan` belongs to the thread that holds `owner`.
+/// `@unchecked Sendable`: everything but the pipe and the atomics belongs to the thread that holds `owner`.
 package final class FolderWatch: @unchecked Sendable {
     private struct Unsettled {
         let fingerprint: SourceFingerprint
@@ -73,6 +73,7 @@ package final class FolderWatch: @unchecked Sendable {
     private let wakeUp: CInt
     private let stopper: WakeUpPipe
     private let requestedRescan: Atomic<Int> = Atomic(0)
+    private let isMemoryStale: Atomic<Bool> = Atomic(false)
     private let owner: Mutex<Void> = Mutex(())
 
     private var events: FolderEvents?
@@ -128,7 +129,10 @@ package final class FolderWatch: @unchecked Sendable {
     package func stop() { stopper.close() }
 
     /// Starts a full scan soon; from any thread. Returns the value of `FolderWatchState.servedRescan` after that scan.
-    package func rescan() -> Int {
+    ///
+    /// - Parameter offersAll: whether it also hands over the files that it has handed over before.
+    package func rescan(offersAll: Bool) -> Int {
+        if offersAll { isMemoryStale.store(true, ordering: .sequentiallyConsistent) }
         defer { stopper.signal() }
         return requestedRescan.add(1, ordering: .sequentiallyConsistent).newValue
     }
@@ -193,6 +197,7 @@ package final class FolderWatch: @unchecked Sendable {
         let start = Self.now()
         nextScan = start + interval
         let rescan: Int = requestedRescan.load(ordering: .sequentiallyConsistent)
+        if isMemoryStale.exchange(false, ordering: .sequentiallyConsistent) { remembered = [:] }
         let folder: FolderIdentity
         do throws(SubmissionError) {
             folder = try FolderFacts.identity(of: root)

@@ -155,7 +155,7 @@ package final class PeerCallGate: Sendable {
     private func addQuestions(to answers: inout PeerHandlers) {
         answers.answer(PeerMethod.Report.self) { [self] request, _ in
             let own = try service.own
-            own.watches.rescan(request.rescan)
+            try await own.watches.rescan(request.rescan)
             let none = ShardSet(layout: own.facts.layout)
             return try await own.ownReport(request.shards.isEmpty ? none : try own.shards(request.shards))
         }

@@ -32,7 +32,7 @@ extension ClusterQuestions {
         guard !ids.isEmpty else { return [] }
         let end: ContinuousClock.Instant = .now + timeout
         let reports: [NodeID: Ocr_V1_ReportResponse] = try await survey().nodes
-        own.watches.rescan(Array(ids))
+        try await own.watches.rescan(Array(ids))
         for other in await otherNodes() {
             var request = Ocr_V1_ReportRequest()
             request.rescan = reports[other.member.identity.id]?.watches.map(\.id).filter(ids.contains) ?? []

@@ -75,6 +75,7 @@ final class PrefixRunner: WatchRunner {
         var failureCount: Int = 0
         /// The hashes of the sources whose jobs may have restarted since the last full scan began.
         var restarted: Set<Int> = []
+        var areBlocksStale: Bool = false
         /// The pause before the next scan.
         var pause: Task<Void, any Error>?
 
@@ -127,8 +128,9 @@ final class PrefixRunner: WatchRunner {
         }
     }
 
-    func rescan() {
+    func rescan(offersAll: Bool) {
         state.withLock { state in
+            if offersAll { state.areBlocksStale = true }
             state.metrics.requestedRescan += 1
             state.pause?.cancel()
         }
@@ -198,6 +200,7 @@ final class PrefixRunner: WatchRunner {
         var scan = ScanResult()
         var token: String?
         let (failureCount, rescan): (Int, Int) = state.withLock { ($0.failureCount, $0.metrics.requestedRescan) }
+        if state.withLock({ exchange(&$0.areBlocksStale, with: false) }) { blocks = KnownBlocks() }
         blocks.begin(restarted: state.withLock { exchange(&$0.restarted, with: []) })
         repeat {
             let page = try await lister.page(token: token, startAfter: nil)

@@ -16,6 +16,8 @@ final class WatchRecorder: ClusterUser {
         /// The latest record that was decided on here, and whether the live nodes have it.
         var record: SubmissionRecord?
         var isAnnounced: Bool = false
+        /// A hash of each of the batch's other submissions, when they were last compared.
+        var others: Set<Int> = []
         /// Nil while a write that `poll` has started is in progress.
         var nextPoll: ContinuousClock.Instant? = .now
     }
@@ -48,6 +50,14 @@ final class WatchRecorder: ClusterUser {
         }
         do { try await write { _ in .open } } catch { return WatchSubmission(failure: error) }
         return await admissions.submit(entries, of: watch, isDryRun: false)
+    }
+
+    /// Whether a `submit` or `restore` has reached the batch since the last call. It may have given a job another version
+    /// of its file than the runner remembers.
+    func haveOthersSubmitted() async throws -> Bool {
+        let records = try await changes.inventory(of: watch.batch).submissions.values
+        let others: Set<Int> = Set(records.filter { !$0.isWatch && $0.kind != .repair }.map(\.hashValue))
+        return !others.isSubset(of: state.withLock { exchange(&$0.others, with: others) })
     }
 
     /// Brings the record up to date with the runner, without waiting.

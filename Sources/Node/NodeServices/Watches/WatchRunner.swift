@@ -11,7 +11,9 @@ import Wire
 protocol WatchRunner: Sendable {
     var metrics: WatchMetrics { get }
     /// Begins a full scan soon. `WatchMetrics.isRescanning` holds until that has ended.
-    func rescan()
+    ///
+    /// - Parameter offersAll: whether it also offers the files that it has submitted before.
+    func rescan(offersAll: Bool)
     /// Lets it end soon; what it is just submitting may still be admitted.
     func stop()
 }
@@ -137,7 +139,9 @@ final class FolderRunner: WatchRunner, FolderWatchTarget {
 
     func stop() { folder.withLock { $0?.stop() } }
 
-    func rescan() { state.withLock { state in state.requestedRescan = folder.withLock { $0?.rescan() } ?? .max } }
+    func rescan(offersAll: Bool) {
+        state.withLock { state in state.requestedRescan = folder.withLock { $0?.rescan(offersAll: offersAll) } ?? .max }
+    }
 
     /// See `FolderWatch.stopAndVerify`. Blocks.
     func stopAndVerify() -> Bool { folder.withLock { $0 }?.stopAndVerify() ?? false }

@@ -102,9 +102,9 @@ package final class WatchSupervisor: Sendable {
     // MARK: Last scans
 
     /// Has some of the watches that run here scan their sources again.
-    func rescan(_ ids: [String]) {
+    func rescan(_ ids: [String]) async throws {
         for (id, running) in state.withLock({ $0.running }) where ids.contains(id.description) {
-            running.runner.rescan()
+            running.runner.rescan(offersAll: try await running.recorder.haveOthersSubmitted())
         }
     }
 
