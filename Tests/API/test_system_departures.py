@@ -151,7 +151,18 @@ class Departures(APITest):
         self.ocr("backup", "corrected")
         self.node = self.start("replacement")
         self.ocr("restore", "mistaken")
-        self.ocr("backup", "corrected", status=2)
+        self.ocr("submit", self.inbox, "--batch", "c")
+        for options in ([], ["--batch", "c"]):
+            self.ocr("backup", "corrected", *options, status=2)
+
+    def test_the_last_scan_of_a_watch_corrects_what_another_submission_has_changed(self) -> None:
+        self.watch()
+        self.add("barrel", name="anchor")
+        self.submit()
+        (self.inbox / "anchor.png").unlink()
+        (self.inbox / "anchor.png").hardlink_to(self.folder / "anchor")
+        self.ocr("watch", "stop", "--batch", "b")
+        self.assertEqual(self.words(), ["anchor"])
 
     def test_scans_in_the_output_folder_of_a_new_sink_are_not_skipped(self) -> None:
         (self.inbox / "pdf").mkdir()
@@ -180,5 +191,9 @@ class Departures(APITest):
         self.add("ensign", name="anchor")
         shutil.copystat(self.folder / "dinghy", self.folder / "ensign")
         self.submit()
+        self.ocr("restore", "dinghy.backup")
+        (self.inbox / "anchor.png").unlink()
         self.assertIn("another version of 1 ", self.ocr("restore", "dinghy.backup", status=2))
+        self.ocr("wait", status=2)
+        self.ocr("batch", "accept", "b", "--yes")
         self.assertEqual(self.words(), ["ensign"])

@@ -38,7 +38,7 @@ extension OperationContext {
                     path: request.acceptsPartial ? nil : request.path, members: Set(status.nodes.map(\.id)))
             }
             let writer = try await queue.run { try BackupWriter(path: request.path) }
-            let run = BackupRun(
+            var run = BackupRun(
                 request: request, admin: admin, writer: writer, replaced: replaced, queue: queue, report: report)
             defer { report(.phaseEnded) }
             do {
@@ -53,7 +53,15 @@ extension OperationContext {
                 for batch in chosen.reversed() {
                     if let summary = try await run.copy(batch.counts) { summaries.append(summary) }
                 }
-                claim.lostBatches = try replaced.lostBatches(known, chosen: chosen).map { HumanText.printable($0) }
+                // A batch may be left out if the cluster has all its text, but not for the sake of an empty backup.
+                run.writer = nil
+                for batch in known.batches
+                where !chosen.contains(batch) && replaced.hasUnmatchedJobs(of: batch.counts.name)
+                    && chosen.contains(where: { $0.counts.total > 0 })
+                {
+                    _ = try await run.copy(batch.counts)
+                }
+                claim.lostBatches = try replaced.lostBatches(known).map { HumanText.printable($0) }
                 try Self.require(claim, completeness)
                 try await queue.run { try writer.finish() }
                 return summaries.reversed()
@@ -90,7 +98,8 @@ private struct BackupRun: Sendable {
 
     let request: BackupRequest
     let admin: AdminClient
-    let writer: BackupWriter
+    /// Nil while batches are only compared with the replaced file.
+    var writer: BackupWriter?
     let replaced: ReplacedBackup
     let queue: BlockingQueue
     let report: @Sendable (OperationEvent) -> Void
@@ -170,7 +179,7 @@ private struct BackupRun: Sendable {
     }
 
     private func write(_ blocks: [Ocr_V1_BackupBlock]) async throws {
-        try await queue.run { [writer] in for block in blocks { try writer.write(block) } }
+        try await queue.run { [writer] in for block in blocks { try writer?.write(block) } }
     }
 
     private static let olderNode = OperationError(

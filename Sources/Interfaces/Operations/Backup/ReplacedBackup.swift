@@ -67,17 +67,15 @@ final class ReplacedBackup: Sendable {
         jobs.withLock { $0[batch]?[saved.id] = nil }
     }
 
-    /// The batches with jobs that the new backup lacks, unless they were removed on request, or left out of it while the
-    /// cluster has them.
-    func lostBatches(_ known: Ocr_V1_BatchesResponse, chosen: [Ocr_V1_BatchDetail]) throws -> [String] {
-        let isEmpty: Bool = chosen.allSatisfy { $0.counts.total == 0 }
-        return try (sections ?? []).filter { section in
+    func hasUnmatchedJobs(of batch: String) -> Bool { jobs.withLock { $0[batch]?.isEmpty == false } }
+
+    /// The batches with unmatched jobs, unless they were removed on request.
+    func lostBatches(_ known: Ocr_V1_BatchesResponse) throws -> [String] {
+        try (sections ?? []).filter { section in
             let saved: Batch = try BackupCodec.batch(section.header)
-            guard jobs.withLock({ $0[saved.id.name]?.isEmpty == false }) else { return false }
-            guard let live = known.batches.first(where: section.isOf) else {
-                return !known.removed.contains { $0.name == saved.id.name && $0.createdSeconds == saved.createdSeconds }
-            }
-            return isEmpty || chosen.contains(live) || live.counts.total < section.counts.total
+            guard hasUnmatchedJobs(of: saved.id.name) else { return false }
+            return known.batches.contains(where: section.isOf)
+                || !known.removed.contains { $0.name == saved.id.name && $0.createdSeconds == saved.createdSeconds }
         }.map(\.header.batch.name)
     }
 }

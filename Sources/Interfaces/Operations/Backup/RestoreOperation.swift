@@ -155,7 +155,7 @@ private struct RestoreRun: Sendable {
         if let example = conflicts.example.map({ SourceReference(bytes: Array($0)).text }) {
             problems.append(
                 "the cluster keeps another version of \(conflicts.count) of its files, such as \(example), "
-                    + "which may be the earlier one; submit the sources again")
+                    + "which may be the earlier one; submit the sources again, then run `node batch accept`")
         }
         return (label, problems)
     }

@@ -43,6 +43,7 @@ extension AdminService {
         }
         var progress = Ocr_V1_SubmitProgress()
         progress.batch = batch.id.selector
+        var hasConflicts: Bool = false
         do {
             try await admissions.announce(record, in: batch.id)
             try await recordWatches(of: header, in: batch.id)
@@ -50,6 +51,7 @@ extension AdminService {
             while case .jobs(let jobs) = block?.kind {
                 var wanted: [Ocr_V1_CopyMessage] = jobs.jobs
                 if mayHaveJobs { (wanted, progress.rejected) = try await withoutConflicts(jobs.jobs, in: batch.id) }
+                if !progress.rejected.isEmpty { hasConflicts = true }
                 let requeued = try await admit(wanted, to: batch, sink: sink, wasRunning: header.wasRunning)
                 record.count += UInt64(jobs.jobs.count)
                 (progress.knownCount, progress.changedCount) = (UInt64(jobs.jobs.count), UInt64(requeued))
@@ -65,8 +67,9 @@ extension AdminService {
             await Task { [record] in try? await admissions.announce(record, in: batch.id) }.value
             throw error
         }
-        record.state = header.problem.isEmpty ? .finished : .interrupted
+        record.state = header.problem.isEmpty && !hasConflicts ? .finished : .interrupted
         try await admissions.announce(record, in: batch.id)
+        _ = try await questions.rescan(sinks.watches(of: batch.id), within: .zero)
         (progress.knownCount, progress.changedCount, progress.recordsSubmissions) = (0, 0, true)
         progress.rejected = []
         try await answer(progress)
@@ -157,6 +160,14 @@ extension AdminService {
             let saved = FileVersion(record.specification.fingerprint, epoch: record.epoch)
             let held: FileVersion = found[file].map { FileVersion($0.fingerprint, epoch: $0.line.epoch) } ?? saved
             let isPart: Bool = record.specification.pages != .all
+            var current: JobSpecification = record.specification
+            current.fingerprint = found[file]?.fingerprint
+            // The file itself shows that the backup's version is obsolete.
+            if saved.hash != held.hash, !held.follows(saved),
+                await admissions.tasks.files.run({ [current] in FolderFacts.hasFile(of: current) })
+            {
+                continue
+            }
             if !saved.conflicts(with: held) || isPart && saved.epoch < held.epoch {
                 wanted.append(job)
             } else if !isPart {

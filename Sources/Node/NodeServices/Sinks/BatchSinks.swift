@@ -88,7 +88,7 @@ package struct BatchSinks: ClusterUser {
             guard let existing else {
                 let reader: LedgerReader = own.reader
                 let removed = try await own.reads.run { try reader.batches() }.removed(named: draft.name, sink: sink)
-                if removed.isEmpty { try await refuseScansInOutputFolder(of: draft) }
+                try await refuseScansInOutputFolder(of: draft)
                 return try await SinkShell.run(self, BatchID(name: draft.name), in: sink) {
                     $0.begin(draft, removed: removed, isDryRun: isDryRun)
                 }
