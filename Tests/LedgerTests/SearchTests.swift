@@ -258,7 +258,7 @@ struct SearchTests {
     @Test(
         "takes a query that is no FTS5 syntax as words",
         arguments: [
-            "o'neil (", "\"neil", "o'neil AND", "no:such", "neil ^", "*", "-neil", "a\u{0}b", "  ", "", "\"", "{",
+            "o'neil (", "\"neil", "o'neil AND", "no:such", "neil ^", "*", "a\u{0}b", "  ", "", "\"", "{",
         ])
     func malformed(query: String) throws {
         let ledger = try SQLiteLedger(directory: directory.path)
@@ -266,7 +266,7 @@ struct SearchTests {
         let index = try open(ledger)
         try catchUp(index)
         let found = try numbers(index, query)
-        if query.hasPrefix("o'neil") || query == "-neil" || query == "\"neil" { #expect(found == ["/1"]) }
+        if query.hasPrefix("o'neil") || query == "\"neil" { #expect(found == ["/1"]) }
     }
 }
 

@@ -70,7 +70,7 @@ struct NearSearchTests {
 
     @Test func `a node that knows no tilde is asked for the exact matches`() {
         let request = Ocr_V1_PeerSearchRequest("Isaac~ OR \"Adams Guy\"~", in: nil)
-        #expect(request.query == "\"Isaac\" OR \"Adams Guy\"" && request.nearQuery == "Isaac~ OR \"Adams Guy\"~")
+        #expect(request.query == "\"Isaac\" OR \"Adams Guy\"" && request.nearQuery == #""Isaac~" OR "Adams~ Guy~""#)
         #expect(!Ocr_V1_PeerSearchRequest("10~20", in: nil).hasNearQuery)
     }
 }

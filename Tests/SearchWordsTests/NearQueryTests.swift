@@ -31,10 +31,10 @@ import Testing
     }
 
     @Test(arguments: ["Isaac ~", "(Isaac OR Guy)~", "NEAR(Isaac Adams)~ baker"])
-    func `a tilde that follows no word is reported`(query: String) { #expect(!NearQuery(query).gaps.isEmpty) }
+    func `a tilde that follows no word is reported`(query: String) { #expect(!NearQuery(query).warnings.isEmpty) }
 
     @Test func `a name with a hyphen or an apostrophe is a phrase, and leaves the operators alone`() {
-        #expect(NearQuery("O'Brien~ OR Smith-Jon* NOT x").exact == #""O'Brien" OR "Smith-Jon"* NOT x"#)
+        #expect(NearQuery("O'Brien~ OR Smith-Jon* NOT x").exact == #""O'Brien" OR ("Smith-Jon"* NOT "x")"#)
     }
 
     @Test(

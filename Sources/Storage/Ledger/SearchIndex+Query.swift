@@ -75,20 +75,21 @@ extension SearchIndex {
     /// pages of each job in order.
     ///
     /// - Parameters:
-    ///   - query: FTS5's syntax (`fox AND "brown dog" NOT cat*`) with `name~`; what is none is taken as words that all must occur.
+    ///   - query: as a user types it, such as `fox~ AND "brown dog" -cat*`.
     ///   - batch: nil for all batches but second passes.
     ///   - shards: only jobs of these; nil for all that are here.
     ///   - timeout: for the index's part of the answer.
     ///
-    /// Throws `invalid` when that takes longer.
+    /// Throws `invalid` when that takes longer, or the query is refused.
     package func search(
         _ query: String, batch: BatchID?, limit: Int, shards: ShardSet? = nil, timeout: Duration = longestSearch
     ) throws(LedgerError) -> SearchResults {
+        let near = NearQuery(query)
+        if let refusal = near.refusal { throw LedgerError(.invalid, refusal) }
+        guard !near.text.isEmpty else { return SearchResults() }
         let batches = try reader.liveBatchRows(batch)
         return try ask { questions throws(LedgerError) in
             let connection = questions.connection
-            guard let text = try Self.pattern(NearQuery(query).text, connection) else { return SearchResults() }
-            let near = NearQuery(text)
             var patterns = NearPatterns(near, questions)
             var found = Collection()
             var (pattern, timeLeft): (String, Duration) = ("", timeout)
@@ -121,24 +122,8 @@ extension SearchIndex {
     /// node's ledger.
     package func matches(of query: String, in pages: [String]) throws(LedgerError) -> [(page: Int, snippet: String)] {
         try ask { questions throws(LedgerError) in
-            guard let pattern = try Self.pattern(NearQuery(query).exact, questions.connection) else { return [] }
+            guard case let pattern = NearQuery(query).exact, !pattern.isEmpty else { return [] }
             return try Self.matches(questions.connection, pages, pattern).map { ($0.page, $0.snippet) }
-        }
-    }
-
-    /// The query itself where FTS5 understands it, else its words in quotes; nil where there is no word.
-    private static func pattern(_ query: String, _ connection: SQLConnection) throws(LedgerError) -> String? {
-        let words = query.split { $0.isWhitespace || $0 == "\0" }
-        guard !words.isEmpty else { return nil }
-        let probe = try connection.prepare("SELECT 1 FROM temp.hit WHERE hit MATCH ? LIMIT 1")
-        probe.bind(1, query)
-        do throws(LedgerError) {
-            try probe.run()
-            return query
-        } catch {
-            // SQLite has no code of its own for a query that does not parse.
-            guard error.kind == .other else { throw error }
-            return words.map { "\"\($0.split(separator: "\"").joined(separator: " "))\"" }.joined(separator: " ")
         }
     }
 

@@ -23,10 +23,14 @@ package struct NearQuery: Sendable {
     package static let wordLimit: Int = 16
     package static let letterLimit: Int = 64
     /// Suggestions for shorter words would be arbitrary.
-    private static let shortestLoosenedWord: Int = 3
+    static let shortestLoosenedWord: Int = 3
 
-    /// The query with each `~` in quotes.
+    /// The query in the syntax of FTS5, with each `~` in quotes. Empty if it has no word, or is refused.
     package let text: String
+    /// Why the query cannot be answered.
+    package let refusal: String?
+    /// A sentence for each operator that is out of place.
+    package let warnings: [String]
     package private(set) var words: [Word] = []
     /// For each `~` that is not applied as written, a sentence that says so.
     package private(set) var gaps: [String] = []
@@ -34,16 +38,9 @@ package struct NearQuery: Sendable {
     private var marks: [(range: Range<Int>, word: Int?)] = []
 
     package init(_ query: String) {
-        let isNear: Bool = query.contains { $0 == "~" || $0 == "～" }
-        let plain: String = isNear ? String(query.map { $0 == "～" ? "~" : "“”„".contains($0) ? "\"" : $0 }) : query
-        let bytes: [UInt8] = Self.quotingMarks(
-            Self.quotingCompounds(plain.utf8.map { $0 == WordTokenizer.synonymMark ? .space : $0 }))
-        let isStray: Bool = bytes.indices.dropFirst().contains {
-            bytes[$0] == .tilde && [.space, UInt8(ascii: ")")].contains(bytes[$0 - 1])
-                && bytes[($0 + 1)...].first.map { $0 <= .space } ?? true
-        }
-        if isStray { gaps.append("a ~ was ignored, because it does not directly follow a word or a phrase") }
-        text = String(decoding: bytes, as: UTF8.self)
+        let parsed = QueryParser(query)
+        (text, warnings, refusal) = (parsed.text, Set(parsed.warnings).sorted(), parsed.refusal)
+        let bytes: [UInt8] = Array(text.utf8)
         let excluded: [Range<Int>] = QueryText.exclusions(in: bytes)
         for word in QueryWord.all(in: bytes) {
             guard let mark = word.mark else { continue }
@@ -114,18 +111,25 @@ package struct NearQuery: Sendable {
     /// A query with a `~` behind each word that may have been misread; nil if it has no further such word.
     package static func loosened(_ query: String) -> String? {
         var bytes: [UInt8] = Array(query.utf8)
-        let excluded: [Range<Int>] = QueryText.exclusions(in: bytes)
-        let marked = Set(NearQuery(query).words.map(\.text))
+        let near = NearQuery(query)
+        let parsed: [UInt8] = Array(near.text.utf8)
+        let excluded: [Range<Int>] = QueryText.exclusions(in: parsed)
+        let fixed: [ArraySlice<UInt8>] = QueryWord.all(in: parsed)
+            .filter { $0.mark != nil || excluded.contains(where: $0.range.overlaps) }.map { parsed[$0.range] }
         let loose: [QueryWord] = QueryWord.all(in: bytes).filter { word in
             let typed = String(decoding: bytes[word.range], as: UTF8.self)
-            let endsTerm: Bool =
-                bytes[word.range.upperBound...].first.map { $0 <= .space || "\"),.".utf8.contains($0) } ?? true
-            return endsTerm && !word.isPrefix && !word.forms.isEmpty && !marked.contains(typed)
+            let next: Character =
+                String(decoding: bytes[word.range.upperBound...].prefix(4), as: UTF8.self).first ?? " "
+            return (next.isWhitespace || "\"“”«»),.".contains(next)) && !word.isPrefix
+                && !fixed.contains(bytes[word.range])
                 && (shortestLoosenedWord...letterLimit).contains(word.letterCount) && typed.contains(where: \.isLetter)
-                && !["AND", "NOT", "NEAR"].contains(typed) && !excluded.contains { $0.overlaps(word.range) }
+                && !["AND", "NOT", "NEAR"].contains(typed)
         }
-        let kept: ArraySlice<QueryWord> = loose.prefix(max(0, wordLimit - NearQuery(query).words.count))
-        for word in kept.reversed() { bytes.insert(.tilde, at: word.range.upperBound) }
+        let kept: ArraySlice<QueryWord> = loose.prefix(max(0, wordLimit - near.words.count))
+        for word in kept.reversed() {
+            let endsInDot: Bool = bytes[word.range.upperBound...].prefix { $0 > .space }.elementsEqual(".".utf8)
+            bytes.insert(.tilde, at: word.range.upperBound + (endsInDot ? 1 : 0))
+        }
         return kept.isEmpty ? nil : String(decoding: bytes, as: UTF8.self)
     }
 
@@ -135,68 +139,10 @@ package struct NearQuery: Sendable {
         if word.letterCount > Self.letterLimit { return "~ applies to words of up to \(Self.letterLimit) letters" }
         return words.count < Self.wordLimit ? nil : "~ applies to \(Self.wordLimit) words of a query"
     }
-
-    /// Rewrites `O'Brien` as a phrase, and `Smith-Jones~` as `"Smith~-Jones~"`. FTS5 would reject the whole query.
-    private static func quotingCompounds(_ query: [UInt8]) -> [UInt8] {
-        var rest: ArraySlice<ArraySlice<UInt8>> = QueryText.tokens(of: query)[...]
-        var bytes: [UInt8] = []
-        func isBare(_ token: ArraySlice<UInt8>?) -> Bool { token?.allSatisfy(QueryText.isBare) ?? false }
-        while let first = rest.popFirst() {
-            var parts: [ArraySlice<UInt8>] = [first]
-            while isBare(first), bytes.last != .tilde, let joint = rest.first?.first, "-'".utf8.contains(joint),
-                isBare(rest.dropFirst().first)
-            {
-                parts += [rest.removeFirst(), rest.removeFirst()]
-            }
-            guard parts.count > 1 else {
-                bytes += first
-                continue
-            }
-            let mark: NearMark? = rest.first.flatMap { NearMark(at: $0.startIndex, in: query) }
-            bytes += (bytes.last == .quote ? [.space] : []) + [.quote]
-            for (index, part) in parts.enumerated() {
-                bytes += part
-                guard let mark, index == parts.count - 1 || part.count >= shortestLoosenedWord else { continue }
-                bytes += query[mark.range].prefix(part.last?.isDigit == true ? 1 : mark.range.count)
-            }
-            rest = rest.drop { $0.startIndex < mark?.range.upperBound ?? 0 }
-            bytes += [.quote] + (rest.first?.first == .quote ? [.space] : [])
-        }
-        return bytes
-    }
-
-    /// Rewrites `name~` as `"name~"`, `"a phrase"~` as `"a~ phrase~"`, and `prefix*~` as `"prefix~"*`.
-    private static func quotingMarks(_ query: [UInt8]) -> [UInt8] {
-        var rest: ArraySlice<ArraySlice<UInt8>> = QueryText.tokens(of: query)[...]
-        var bytes: [UInt8] = []
-        while let token = rest.popFirst() {
-            let isPhrase: Bool = token.count > 1 && token.first == .quote
-            let star: [UInt8] = rest.first?.first == .star ? [.star] : []
-            guard isPhrase || token.allSatisfy(QueryText.isBare), let tilde = rest.dropFirst(star.count).first,
-                let mark = NearMark(at: tilde.startIndex, in: query)
-            else {
-                bytes += token
-                continue
-            }
-            rest = rest.drop { $0.startIndex < mark.range.upperBound }
-            var quoted: [UInt8] = isPhrase ? Array(token) : [.quote] + token + [.quote]
-            let all: [QueryWord] = QueryWord.all(in: quoted)
-            let spaced: [QueryWord] = all.filter { !$0.forms.isEmpty }
-            for word in (spaced.isEmpty ? all.suffix(1) : spaced).reversed() where word.mark == nil {
-                // Between digits, a ~ would be punctuation.
-                let length: Int = quoted[word.range.upperBound - 1].isDigit ? 1 : mark.range.count
-                quoted.insert(contentsOf: query[mark.range].prefix(length), at: word.range.upperBound)
-            }
-            // Two quotes in a row would be one string.
-            let (before, behind): (Bool, Bool) = (!isPhrase && bytes.last == .quote, rest.first?.first == .quote)
-            bytes += (before ? [.space] : []) + quoted + star + (behind ? [.space] : [])
-        }
-        return bytes
-    }
 }
 
 /// `~` at the end of a word, and the number of edits if one follows it. In `10~20` and `a~b` it is punctuation.
-private struct NearMark {
+struct NearMark {
     let range: Range<Int>
     let editCount: Int?
 
@@ -210,7 +156,7 @@ private struct NearMark {
 }
 
 /// A word of a query, or one character of a script without spaces.
-private struct QueryWord {
+struct QueryWord {
     let range: Range<Int>
     /// None for such a character.
     let forms: [[UInt8]]
@@ -253,10 +199,10 @@ private struct QueryWord {
 }
 
 extension UInt8 {
-    fileprivate static let space = UInt8(ascii: " ")
-    fileprivate static let quote = UInt8(ascii: "\"")
-    fileprivate static let star = UInt8(ascii: "*")
-    fileprivate static let tilde = UInt8(ascii: "~")
+    static let space = UInt8(ascii: " ")
+    static let quote = UInt8(ascii: "\"")
+    static let star = UInt8(ascii: "*")
+    static let tilde = UInt8(ascii: "~")
 
-    fileprivate var isDigit: Bool { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(self) }
+    var isDigit: Bool { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(self) }
 }

@@ -20,7 +20,8 @@ package struct SearchCommand: AsyncParsableCommand {
     @OptionGroup package var client: ClientOptions
 
     @Argument(
-        help: ArgumentHelp("Search terms; supports AND, OR, NOT, \"a phrase\", prefix* and name~.", valueName: "query"))
+        help: ArgumentHelp(
+            "Search terms; supports AND, OR, NOT, -word, \"a phrase\", prefix* and name~.", valueName: "query"))
     package var query: [String]
 
     @Option(help: ArgumentHelp("Search only this batch.", valueName: "name"))

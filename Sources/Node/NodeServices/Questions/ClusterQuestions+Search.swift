@@ -14,6 +14,8 @@ extension ClusterQuestions {
     private static let suggestionCount: Int = 5
     /// Reasons that the error of an incomplete search names.
     private static let gapCount: Int = 3
+    /// The factor by which a repeated search raises its limit.
+    private static let limitGrowth: Int = 8
 
     /// What one of the nodes that are asked has answered.
     private struct SearchPart: Sendable {
@@ -33,18 +35,27 @@ extension ClusterQuestions {
         _ request: Ocr_V1_SearchRequest, to response: GRPCCore.RPCWriter<Ocr_V1_SearchHit>
     ) async throws {
         let batch = request.hasBatch ? try await own.batch(named: request.batch).id : nil
+        let query = NearQuery(request.query)
+        if let refusal = query.refusal { throw OperationError.badUsage(refusal) }
         let limit = NodeAnswers.hitCount(request.limit)
         let survey = try await survey()
         let nodes = chosenNodes(survey)
         var part = Ocr_V1_PeerSearchRequest(request.query, in: batch)
-        part.limit = UInt32(limit + 1)
-        let parts: [SearchPart] = try await found(part, nodes) { missing in
-            var progress = Ocr_V1_SearchHit()
-            progress.indexing = missing
-            try await response.write(progress)
-        }
+        var (parts, matches, isCut): ([SearchPart], [Ocr_V1_SearchHit], Bool) = ([], [], false)
+        // No node knows which of its hits are superseded, so they are asked for more until enough remain.
+        repeat {
+            part.limit = UInt32(
+                min(max(limit + 1, Int(part.limit) * Self.limitGrowth), NodeAnswers.searchHitCeiling + 1))
+            parts = try await found(part, nodes) { missing in
+                var progress = Ocr_V1_SearchHit()
+                progress.indexing = missing
+                try await response.write(progress)
+            }
+            matches = try await current(Self.ranked(parts))
+            isCut = matches.count <= limit && parts.contains { $0.hits.count >= part.limit }
+        } while isCut && part.limit <= NodeAnswers.searchHitCeiling
         var pages: [Ocr_V1_SearchHit] = []
-        for hit in try await current(Self.ranked(parts)) where pages.count <= limit {
+        for hit in matches where pages.count <= limit {
             pages += try await everyPage(of: hit, query: part.query)
         }
         var hits = Self.byFile(pages.prefix(limit))
@@ -53,11 +64,16 @@ extension ClusterQuestions {
         if request.wantsSummary {
             var end = Ocr_V1_SearchHit()
             end.summary = hits.isEmpty ? await suggestions(for: request.query, in: batch, nodes) : .init()
-            end.summary.gaps = try await unsearchedSinks(in: batch)
+            end.summary.gaps = try await query.warnings + unsearchedSinks(in: batch)
             try await response.write(end)
         }
         try survey.requireComplete(batch, "the search may have missed pages")
-        if part.hasNearQuery { try Self.requireAllNearMatches(parts, from: nodes.map(\.node)) }
+        guard !isCut else {
+            throw OperationError(
+                "too many hits are in earlier versions of files: the search may have missed pages",
+                hint: "narrow the query", kind: .incomplete, code: "incomplete")
+        }
+        if part.hasNearQuery { try Self.requireAllNearMatches(of: query, parts, from: nodes.map(\.node)) }
     }
 
     /// Names the batches whose text is in a sink, and therefore not in the index.
@@ -84,9 +100,12 @@ extension ClusterQuestions {
         }.sorted { $0.sortKey < $1.sortKey }.map(\.hit)
     }
 
-    private static func requireAllNearMatches(_ parts: [SearchPart], from nodes: [RemoteNode?]) throws(OperationError) {
+    private static func requireAllNearMatches(of query: NearQuery, _ parts: [SearchPart], from nodes: [RemoteNode?])
+        throws(OperationError)
+    {
         let older: [String] = zip(nodes, parts).compactMap { $1.summary == nil ? $0?.name : nil }
         var gaps: [String] = Set(parts.flatMap { $0.summary?.gaps ?? [] }).sorted()
+        gaps += query.warnings.filter { $0.contains("~") }
         if !older.isEmpty {
             gaps.insert("~ was ignored by the older version on \(abridged(older, separator: ", "))", at: 0)
         }
@@ -203,12 +222,12 @@ extension ClusterQuestions {
 }
 
 extension Ocr_V1_PeerSearchRequest {
-    /// A node before 0.3 still finds the exact matches of a query with `~`.
+    /// The query is sent as parsed, so that every release reads it alike. A node before 0.3 finds its exact matches.
     init(_ text: String, in batch: BatchID?) {
         self.init()
         let near = NearQuery(text)
-        query = near.hasMarks ? near.exact : text
-        if near.hasMarks { nearQuery = text }
+        query = near.exact
+        if near.hasMarks { nearQuery = near.text }
         if let batch { (self.batch, generation) = (batch.name, batch.generation) }
     }
 }

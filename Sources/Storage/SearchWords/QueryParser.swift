@@ -1,0 +1,250 @@
+// Parses what users type into a query that FTS5 always accepts (docs/guides/search.md).
+//
+//     any     = all { "OR" all }
+//     all     = [ "NOT" ] run { ( "AND" | "NOT" | "AND" "NOT" ) run }
+//     run     = [ "-" ] operand { [ "-" ] operand }
+//     operand = term | "(" any ")" | "NEAR(" term { term } [ "," number ] ")"
+//
+// The precedence is that of FTS5. Every term is written in quotes, with each `~` inside them, so its punctuation cannot affect
+// an operator. Parsing the output again gives the same output: that is what peers are sent.
+
+/// A typed query in the syntax of FTS5.
+struct QueryParser {
+    private typealias Token = QueryLexer.Token
+
+    /// Levels of parentheses. The parser of FTS5 has a small stack.
+    private static let depthLimit: Int = 16
+
+    /// Empty if the query has no word, or is refused.
+    private(set) var text: String = ""
+    /// A sentence for each part that is not applied as written.
+    private(set) var warnings: [String]
+    /// Why the query cannot be answered.
+    private(set) var refusal: String?
+    private var rest: ArraySlice<Token>
+
+    private struct Expression {
+        let text: String
+        var isCompound: Bool = false
+
+        var operand: String { isCompound ? "(\(text))" : text }
+    }
+
+    init(_ query: String) {
+        let lexer = QueryLexer(query)
+        (rest, warnings) = (lexer.tokens[...], lexer.warnings)
+        demoteLoneOperators()
+        let whole: Expression? = rest.isEmpty ? nil : any(depth: 0)
+        if refusal == nil { text = whole?.text ?? "" }
+    }
+
+    /// Makes a word of each operator that lacks an operand, as in `Portland OR`.
+    private mutating func demoteLoneOperators() {
+        for index in rest.indices {
+            guard case .operation(let name) = rest[index] else { continue }
+            let hasLeft: Bool = rest[..<index].last?.endsOperand == true
+            let next: Token = rest[(index + 1)...].first ?? .close
+            let hasRight: Bool = ![.close, .operation("AND"), .operation("OR")].contains(next)
+            guard !hasRight || !hasLeft && name != "NOT" else { continue }
+            rest[index] = .term("\"\(name)\"")
+            warnings.append("\(name) was searched for as a word, because it lacks a term on one side")
+        }
+    }
+
+    private mutating func take(_ token: Token) -> Bool { rest.first == token && rest.popFirst() != nil }
+
+    private mutating func refuse(_ reason: String) { (refusal, rest) = (refusal ?? reason, []) }
+
+    private mutating func any(depth: Int) -> Expression {
+        var options: [Expression] = [all(depth: depth)]
+        while take(.operation("OR")) { options.append(all(depth: depth)) }
+        return joined(options, by: " OR ")
+    }
+
+    private mutating func all(depth: Int) -> Expression {
+        var (required, excluded): ([Expression], [Expression]) = ([], [])
+        repeat {
+            let isNegated: Bool = take(.operation("NOT"))
+            var run: [Expression] = []
+            while case let hasMinus = take(.minus), let next = operand(depth: depth) {
+                if hasMinus { excluded.append(next) } else { run.append(next) }
+            }
+            if isNegated { excluded.append(joined(run, by: " AND ")) } else { required += run }
+        } while take(.operation("AND")) || rest.first == .operation("NOT")
+        let wanted: Expression = joined(required, by: " AND ")
+        guard !excluded.isEmpty else { return wanted }
+        let start: String = required.count == 1 ? wanted.operand : wanted.text
+        return Expression(text: start + excluded.map { " NOT " + $0.operand }.joined(), isCompound: true)
+    }
+
+    private mutating func joined(_ parts: [Expression], by operation: String) -> Expression {
+        if parts.isEmpty { refuse("NOT and - need a word to search for beside them, as in: tyger -burning") }
+        guard parts.count != 1 else { return parts[0] }
+        return Expression(text: parts.map(\.operand).joined(separator: operation), isCompound: true)
+    }
+
+    private mutating func term() -> String? {
+        guard case .term(let text) = rest.first else { return nil }
+        rest.removeFirst()
+        return text
+    }
+
+    private mutating func operand(depth: Int) -> Expression? {
+        if take(.open) {
+            if depth == Self.depthLimit { refuse("a query has at most \(Self.depthLimit) levels of parentheses") }
+            defer { _ = take(.close) }
+            return any(depth: depth + 1)
+        }
+        guard take(.near) else { return term().map { Expression(text: $0) } }
+        var terms: [String] = []
+        while let next = term() { terms.append(String(next.trimmingPrefix("^"))) }
+        var text: String = terms.joined(separator: " ")
+        if case .distance(let count) = rest.first, take(.distance(count)) { text += ", \(count)" }
+        if terms.isEmpty || !take(.close) { refuse("NEAR takes words and phrases, as in: NEAR(tyger bright, 5)") }
+        return Expression(text: "NEAR(\(text))")
+    }
+}
+
+/// Splits a query into tokens. Their parentheses are balanced and never empty, and every term has a word.
+private struct QueryLexer {
+    enum Token: Hashable {
+        /// In the syntax of FTS5.
+        case term(String)
+        case operation(String)
+        case distance(Int32)
+        case open, near, close, minus
+
+        var endsOperand: Bool { if case .term = self { true } else { self == .close } }
+    }
+
+    /// Stands for any typographic quote: languages disagree on which of them opens.
+    private static let curlyQuote: UInt8 = 1
+    /// The first byte of every Hebrew letter. Hebrew abbreviations contain a quote.
+    private static let hebrewLead: UInt8 = 0xD7
+
+    private(set) var tokens: [Token] = []
+    private(set) var warnings: [String] = []
+    private let bytes: [UInt8]
+    private var rest: ArraySlice<UInt8>
+    /// The tokens of the parentheses that are open.
+    private var groups: [Token] = []
+    /// Whether the next term continues a phrase, after a `+`.
+    private var continuesPhrase: Bool = false
+
+    init(_ query: String) {
+        bytes = query.unicodeScalars.flatMap { scalar -> [UInt8] in
+            if scalar.value < 0x20 || scalar.properties.isWhitespace { return [.space] }
+            if "“”„‟«»「」＂".unicodeScalars.contains(scalar) { return [Self.curlyQuote] }
+            return scalar == "～" ? [.tilde] : Array(scalar.utf8)
+        }
+        rest = bytes[...]
+        while !rest.isEmpty { readToken() }
+        while !groups.isEmpty { closeGroup() }
+    }
+
+    private mutating func take(_ text: String) -> Bool {
+        guard rest.starts(with: text.utf8) else { return false }
+        rest = rest.dropFirst(text.utf8.count)
+        return true
+    }
+
+    private mutating func readToken() {
+        // `text` is the only column of the index.
+        if take(" ") || take("text:") { return }
+        if take(")") { return closeGroup() }
+        if take("+") { return continuesPhrase = true }
+        if let (count, end) = distance(at: rest.startIndex) {
+            rest = rest[end...]
+            return tokens.append(.distance(count))
+        }
+        if let mark = NearMark(at: rest.startIndex, in: bytes) {
+            rest = rest[mark.range.upperBound...]
+            return warnings.append("a ~ was ignored, because it does not directly follow a word or a phrase")
+        }
+        let startsWord: Bool = bytes[..<rest.startIndex].last.map(" (".utf8.contains) ?? true
+        let minus: [Token] = startsWord && !rest.starts(with: "--".utf8) && take("-") ? [.minus] : []
+        if let group: Token = take("(") ? .open : take("NEAR(") || take("NEAR (") ? .near : nil {
+            groups.append(group)
+            tokens += minus + [group]
+        } else {
+            readTerm(after: minus)
+        }
+    }
+
+    private mutating func closeGroup() {
+        guard let group = groups.popLast() else { return }
+        guard tokens.last == group else { return tokens.append(.close) }
+        tokens.removeLast(tokens.dropLast().last == .minus ? 2 : 1)
+    }
+
+    /// The `, 5` before the closing parenthesis of a NEAR.
+    private func distance(at index: Int) -> (count: Int32, end: Int)? {
+        guard groups.last == .near, bytes[index] == UInt8(ascii: ",") else { return nil }
+        let digits: ArraySlice<UInt8> = bytes[(index + 1)...].drop { $0 == .space }.prefix(while: \.isDigit)
+        guard bytes[digits.endIndex...].drop(while: { $0 == .space }).starts(with: ")".utf8) else { return nil }
+        return Int32(String(decoding: digits, as: UTF8.self)).map { ($0, digits.endIndex) }
+    }
+
+    /// Where the phrase ends that starts at an index. A quote without a partner, or as in `5"`, is punctuation.
+    private func closingQuote(from index: Int) -> Int? {
+        guard let opening = bytes[index...].first, opening == .quote || opening == Self.curlyQuote else { return nil }
+        let before: ArraySlice<UInt8> = bytes[rest.startIndex..<index]
+        guard before.last?.isDigit != true, before.dropLast().last != Self.hebrewLead else { return nil }
+        var after: ArraySlice<UInt8> = bytes[(index + 1)...]
+        while let end = after.firstIndex(of: opening) {
+            guard after[end...].starts(with: [.quote, .quote]) else { return end }
+            after = after[(end + 2)...]
+        }
+        return bytes[(index + 1)...].firstIndex { $0 == .quote || $0 == Self.curlyQuote }
+    }
+
+    private func endsWord(_ index: Int) -> Bool {
+        index == bytes.count || " ()*".utf8.contains(bytes[index]) || distance(at: index) != nil
+            || closingQuote(from: index) != nil
+    }
+
+    private mutating func readTerm(after minus: [Token]) {
+        let anchor: String = take("^") ? "^" : ""
+        let closing: Int? = closingQuote(from: rest.startIndex)
+        let end: Int? =
+            closing
+            ?? rest.indices.first { endsWord($0) || endsWord(NearMark(at: $0, in: bytes)?.range.upperBound ?? $0) }
+        var body: [UInt8] = rest[..<(end ?? bytes.count)].dropFirst(closing == nil ? 0 : 1).map {
+            $0 == .quote || $0 == Self.curlyQuote ? .space : $0
+        }
+        rest = rest.dropFirst(body.count + (closing == nil ? 0 : 2))
+        var isPrefix: Bool = take("*")
+        let mark: NearMark? = rest.isEmpty ? nil : NearMark(at: rest.startIndex, in: bytes)
+        rest = rest.dropFirst(mark?.range.count ?? 0)
+        let typed = String(decoding: body, as: UTF8.self)
+        if closing == nil, minus.isEmpty, !isPrefix, mark == nil, ["AND", "OR", "NOT"].contains(typed) {
+            return tokens.append(.operation(typed))
+        }
+        if take("*") || rest.starts(with: " *".utf8) && endsWord(rest.startIndex + 2) && take(" *") { isPrefix = true }
+        let words: [QueryWord] = QueryWord.all(in: body)
+        if body.contains(.star) || isPrefix && words.isEmpty {
+            warnings.append("a * was ignored, because it applies only at the end of a word or after a closing quote")
+        }
+        guard !words.isEmpty else { return }
+        if let mark { insert(bytes[mark.range], after: words, in: &body, isPhrase: closing != nil) }
+        let term: String = "\"\(String(decoding: body, as: UTF8.self))\"" + (isPrefix ? "*" : "")
+        if continuesPhrase, minus.isEmpty, case .term(let start) = tokens.last {
+            tokens[tokens.count - 1] = .term(start + " + " + term)
+        } else {
+            tokens += minus + [.term(anchor + term)]
+        }
+        continuesPhrase = false
+    }
+
+    /// Gives the `~` of a term to each of its words, but not to the O of `O'Brien~`.
+    private func insert(_ mark: ArraySlice<UInt8>, after words: [QueryWord], in body: inout [UInt8], isPhrase: Bool) {
+        let shortest: Int = isPhrase ? 1 : NearQuery.shortestLoosenedWord
+        let chosen: [QueryWord] = words.filter { $0.letterCount >= shortest }
+        for word in (chosen.isEmpty ? words.suffix(1) : chosen).reversed() where word.mark == nil {
+            let end: Int = word.range.upperBound
+            // Between digits, or directly before more text, a ~ would be punctuation.
+            let space: [UInt8] = body[end...].first.map(QueryText.isBare) == true ? [.space] : []
+            body.insert(contentsOf: Array(mark.prefix(body[end - 1].isDigit ? 1 : mark.count)) + space, at: end)
+        }
+    }
+}
