@@ -80,6 +80,12 @@ extension OperationContext {
                     staleFilter = StalePageFilter()
                 }
                 files[files.count - 1].jobs.append((detail, record))
+                if record.job == target.id, record.page != nil, record.result != nil, files.last?.isSecondPass == false,
+                    let first = try await admin.firstPart(of: detail.line.source, in: batch ?? record.batch),
+                    FileResult([first.part, record.part]).parts.count == 1
+                {
+                    continue
+                }
                 let current: ExportRecord = record.job == target.id ? record : staleFilter.pass(record)
                 if record.job == target.id || !current.part.isBeyondEnd {
                     files[files.count - 1].records.append(current)

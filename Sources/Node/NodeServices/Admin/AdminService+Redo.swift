@@ -116,9 +116,17 @@ extension AdminService {
             part.generation = first.id.generation
             part.outcomes = [Outcome.done.name]
             part.belowConfidence = parameters.belowConfidence
-            try await questions.merged(part, questions.chosenNodes(survey)) { row in
-                if try await pass.take(row) { try await response.write(pass.progress) }
+            var rows: [Ocr_V1_ExportRow] = []
+            func takeRows() async throws {
+                for row in try await questions.current(exchange(&rows, with: [])) where try await pass.take(row) {
+                    try await response.write(pass.progress)
+                }
             }
+            try await questions.merged(part, questions.chosenNodes(survey)) { row in
+                rows.append(row)
+                if rows.count == Limits.lookupCount { try await takeRows() }
+            }
+            try await takeRows()
             try await pass.submit()
             pass.progress.finished = true
             try await response.write(pass.progress)

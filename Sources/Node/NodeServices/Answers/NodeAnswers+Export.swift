@@ -119,11 +119,10 @@ extension NodeAnswers {
         return row
     }
 
-    /// The export row of a job that needs a second pass; nil if its result is good enough. An empty page has no
-    /// confidence, and is not recognised again.
+    /// The export row of a job that needs a second pass; nil if the review would not list it.
     func lowConfidenceRow(_ entry: ReadRecord, below limit: Float) -> Ocr_V1_ExportRow? {
         guard let stored = entry.result, let result = try? ResultCodec.decode(stored.body, withOutputs: false),
-            (result.confidence ?? limit) < limit || result.unreadInkPageCount > 0
+            !result.lowConfidencePages(below: limit).isEmpty
         else { return nil }
         var row = row(entry.record, nil)
         row.specification = CoordinationCodec.encode(entry.record.specification)

@@ -15,6 +15,27 @@ package struct FileJobs: Sendable {
     package let result: FileResult
 }
 
+/// An item of a listing, which names its job.
+protocol JobReference: Sendable {
+    var job: String { get }
+    var source: Data { get }
+    var batch: String { get }
+    var pageRange: PageRange { get }
+}
+
+extension Ocr_V1_JobLine: JobReference {}
+
+extension Ocr_V1_ExportRow: JobReference {
+    var pageRange: PageRange { hasFirstPage ? .pages(first: Int(firstPage), last: Int(lastPage)) : .all }
+}
+
+extension Ocr_V1_SearchHit: JobReference {
+    var pageRange: PageRange {
+        page > Limits.partPageCount && pages > Limits.unsplitPageCount
+            ? PageSplit.part(with: Int(page), pageCount: Int(pages)) : .all
+    }
+}
+
 extension ClusterQuestions {
     /// The file to which a job belongs. Throws if there is no such job, or if a node that has a part of it is silent.
     package func file(ofJob key: JobKey) async throws -> FileJobs {
@@ -70,18 +91,19 @@ extension ClusterQuestions {
         return keys.compactMap { found[$0] }
     }
 
-    /// The hits without those on pages of a file's earlier version.
-    func current(_ hits: [Ocr_V1_SearchHit]) async throws -> [Ocr_V1_SearchHit] {
+    /// The items without those on pages of a file's earlier version. Apply it before any limit.
+    func current<Item: JobReference>(_ items: [Item]) async throws -> [Item] {
+        // Only further parts can be superseded.
+        let further: [Item] = items.filter { $0.pageRange != .all }
+        guard !further.isEmpty else { return items }
         let batches = Dictionary(
             grouping: try await own.batches(named: nil).filter { $0.improves == nil }, by: \.id.name)
-        // Only further parts can be superseded, and theirs are not the first pages.
         var firsts: [JobKey: [JobKey]] = [:]
-        for hit in hits where hit.page > Limits.partPageCount && hit.pages > Limits.unsplitPageCount {
-            guard let key = Bits128(hex: hit.job).map(JobKey.init) else { continue }
-            let source = SourceReference(bytes: Array(hit.source))
-            let pages: PageRange = PageSplit.part(with: Int(hit.page), pageCount: Int(hit.pages))
-            for batch in batches[hit.batch] ?? []
-            where JobKeys.key(batch: batch.id, source: source, pages: pages) == key {
+        for item in further {
+            guard let key = Bits128(hex: item.job).map(JobKey.init) else { continue }
+            let source = SourceReference(bytes: Array(item.source))
+            for batch in batches[item.batch] ?? []
+            where JobKeys.key(batch: batch.id, source: source, pages: item.pageRange) == key {
                 firsts[key] = [JobKeys.key(batch: batch.id, source: source, pages: .all), key]
             }
         }
@@ -96,6 +118,6 @@ extension ClusterQuestions {
                 let known: [FilePart] = pair.compactMap { parts[$0] }
                 return FileResult(known).parts.count < known.count
             }.keys.map(\.description))
-        return hits.filter { !superseded.contains($0.job) }
+        return items.filter { !superseded.contains($0.job) }
     }
 }

@@ -56,7 +56,14 @@ extension ClusterQuestions {
             part.shards = shards.words
             if request.hasBelowConfidence {
                 part.belowConfidence = request.belowConfidence
-            } else if running.count <= Limits.heldJobCount {
+                try await listLowConfidence(part, on: node) { line in
+                    try await response.write(line)
+                    try await pacer.pass(weight: Self.lineByteCount)
+                    sent.add(1)
+                }
+                continue
+            }
+            if running.count <= Limits.heldJobCount {
                 // More do not go into a message: then each job comes by itself.
                 part.form = request.form
                 part.running = Data(running.flatMap(\.bits.bytes))
@@ -67,11 +74,6 @@ extension ClusterQuestions {
                     try await response.write(line)
                     try await pacer.pass(weight: line.printed.text.count)
                     return sent.add(line.printed.count)
-                }
-                if request.hasBelowConfidence, !line.hasConfidence {
-                    throw OperationError(
-                        "node \(node?.name ?? facts.name) cannot list low-confidence pages",
-                        hint: "it runs an older version: upgrade it", code: "older-node")
                 }
                 var line = line
                 line.running = Bits128(hex: line.job).map { running.contains(JobKey($0)) } ?? false
@@ -102,6 +104,44 @@ extension ClusterQuestions {
         }
         guard survey.coversAllShards || sent.value >= limit else {
             throw incomplete(survey, "their jobs are not listed")
+        }
+    }
+
+    /// Gives the low-confidence jobs of one node. Superseded ones are left out, and do not count towards the limit.
+    private func listLowConfidence(
+        _ request: Ocr_V1_PeerListRequest, on node: RemoteNode?,
+        _ take: @escaping @Sendable (Ocr_V1_JobLine) async throws -> Void
+    ) async throws {
+        let limit: UInt64 = request.limit == 0 ? .max : request.limit
+        let sent = Tally()
+        let held = Mutex<[Ocr_V1_JobLine]>([])
+        let flush: @Sendable () async throws -> Void = {
+            for line in try await current(held.withLock { exchange(&$0, with: []) }) {
+                try await take(line)
+                sent.add(1)
+                if sent.value == limit { throw CancellationError() }
+            }
+        }
+        let receive: @Sendable (Ocr_V1_JobLine) async throws -> Void = { line in
+            guard line.hasConfidence else {
+                throw OperationError(
+                    "node \(node?.name ?? facts.name) cannot list low-confidence pages",
+                    hint: "it runs an older version: upgrade it", code: "older-node")
+            }
+            held.withLock { $0.append(line) }
+            if held.withLock({ $0.count }) >= min(limit, UInt64(Limits.lookupCount)) { try await flush() }
+        }
+        var unlimited: Ocr_V1_PeerListRequest = request
+        unlimited.limit = 0
+        do {
+            if let node {
+                try await node.follow(PeerMethod.ListJobs.self, unlimited, receive: receive)
+            } else {
+                try await own.listHere(unlimited, receive)
+            }
+            try await flush()
+        } catch {
+            guard sent.value == limit else { throw error }
         }
     }
 
