@@ -60,7 +60,7 @@ package struct ExportTrailer {
 
 /// The formats of `node export`.
 package enum ExportFormat: String, CaseIterable, Sendable {
-    case jsonl, csv, text, hocr, alto, tsv, words, pdf, tables, sqlite, opensearch, dolma
+    case jsonl, csv, text, hocr, alto, tsv, words, pdf, tables, sqlite, opensearch, dolma, pages
 
     /// What stands in the files of a tree; nil for formats that are one file.
     package var tree: TreeKind? { TreeKind(rawValue: rawValue) }
@@ -75,6 +75,7 @@ package enum ExportFormat: String, CaseIterable, Sendable {
     package func lines(_ facts: ExportFacts, index: String? = nil, isForExcel: Bool = false) -> (any LineFormat)? {
         switch self {
         case .jsonl: JSONLinesFormat()
+        case .pages: PagesFormat()
         case .csv: CSVFormat(isForExcel: isForExcel)
         case .opensearch: BulkFormat(index: index ?? BulkFormat.indexName(facts.batch))
         case .dolma: DolmaFormat(added: facts.created)

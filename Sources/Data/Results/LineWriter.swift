@@ -107,6 +107,52 @@ struct CSVFormat: LineFormat {
     }
 }
 
+/// One row per page, with the same keys and types in every row. No value is null: loaders infer a schema from the first rows.
+struct PagesFormat: LineFormat {
+    /// Of a page without words, as in Tesseract's TSV.
+    private static let noConfidence: Float = -1
+
+    private var pageCount: Int?
+    /// The file's first job, if it has no result: only a further part shows that it has more than one page.
+    private var opening: ExportRecord?
+
+    mutating func render(_ record: ExportRecord) -> [UInt8] {
+        guard !record.part.isBeyondEnd else { return [] }
+        var lines: [UInt8] = []
+        if let opening = opening.take() { lines = (2...Limits.partPageCount).flatMap { row(opening, number: $0) } }
+        let first: Int = record.page ?? 1
+        guard let result = record.result else {
+            if record.page == nil { opening = record }
+            let last: Int = min(record.lastPage ?? first, pageCount ?? Limits.filePageCount)
+            return lines + (first...max(first, last)).flatMap { row(record, number: $0) }
+        }
+        pageCount = result.filePageCount
+        return lines + result.pages.indices.flatMap { row(record, number: first + $0) }
+    }
+
+    mutating func endSource() -> [UInt8] {
+        self = PagesFormat()
+        return []
+    }
+
+    private func row(_ record: ExportRecord, number: Int) -> [UInt8] {
+        let page = record.result?.pages[number - (record.page ?? 1)]
+        let damage: String? = page?.notes.damage
+        let status: String = page?.notes.isUnread == true ? "failed" : damage == nil ? record.outcome.name : "damaged"
+        let members: [(String, JSONValue)] = [
+            ("source", .text(record.source.text)), ("page", JSONValue(number)), ("status", .text(status)),
+            ("text", .text(page?.text ?? "")), ("confidence", .float(page?.confidence ?? Self.noConfidence)),
+            ("language", .text(page?.findings?.language ?? record.language)),
+            ("width", JSONValue(page?.width ?? 0)), ("height", JSONValue(page?.height ?? 0)),
+            ("engine", .text(page?.notes.readings.first(where: \.isKept)?.reader ?? record.result?.engine ?? "")),
+            ("reason", .text(damage ?? record.failure?.text ?? page?.notes.remark ?? "")),
+        ]
+        var line: [UInt8] = []
+        JSONValue.object(members).write(to: &line)
+        return line + [0x0A]
+    }
+}
+
 /// The body of OpenSearch's (and Elasticsearch's) `_bulk`: two lines a page, of done jobs. A page is a document, so that a
 /// hit is a page, and a book of a thousand pages is no document of a megabyte.
 struct BulkFormat: LineFormat {

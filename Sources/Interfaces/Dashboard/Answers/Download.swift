@@ -4,13 +4,13 @@
 package struct Download: Sendable {
     /// Those of `node export` (docs/guides/export.md#formats).
     package enum Format: String, CaseIterable, Hashable, Sendable {
-        case jsonl, csv, text, hocr, alto, tsv, words, pdf, tables, sqlite, opensearch, dolma
+        case jsonl, csv, text, hocr, alto, tsv, words, pdf, tables, sqlite, opensearch, dolma, pages
 
         /// How its file is called behind the name of the batch.
         var ending: String {
             switch self {
             case .jsonl, .csv, .sqlite: ".\(rawValue)"
-            case .opensearch, .dolma: ".\(rawValue).jsonl"
+            case .opensearch, .dolma, .pages: ".\(rawValue).jsonl"
             case .text, .hocr, .alto, .tsv, .words, .pdf, .tables: ".\(rawValue).tar"
             }
         }
@@ -20,7 +20,7 @@ package struct Download: Sendable {
 
         package var type: String {
             switch self {
-            case .jsonl, .opensearch, .dolma: "application/jsonl"
+            case .jsonl, .opensearch, .dolma, .pages: "application/jsonl"
             case .csv: "text/csv; charset=utf-8"
             case .sqlite: "application/vnd.sqlite3"
             case .text, .hocr, .alto, .tsv, .words, .pdf, .tables: "application/x-tar"
