@@ -87,6 +87,20 @@ import Testing
         #expect(rows.split(separator: "\n").map { String($0) } == expected)
     }
 
+    @Test func `every page has a row with the same types, whatever became of its job`() throws {
+        var records: [ExportRecord] = Array(repeating: ExportSamples.records(2)[2], count: 3)
+        let page = try #require(records[1].result?.pages.first)
+        (records[0].page, records[0].lastPage) = (nil, nil)
+        (records[1].page, records[1].lastPage, records[2].page, records[2].lastPage) = (5, 8, 9, 12)
+        records[1].result?.pages = [page, page, page, page]
+        records[1].result?.filePageCount = 10
+        records[0].end(as: .failed, Failure(.timeout, "slow"))
+        records[2].end(as: .cancelled, Failure(.timeout, "slow").dismissed)
+        _ = try scratch.export(.pages, "x.jsonl", records)
+        #expect(try scratch.output("jq -j '.page, .status[:1]' x.jsonl") == "1f2f3f4f5d6d7d8d9c10c")
+        #expect(try scratch.output("jq -c 'map_values(type)' x.jsonl | sort -u | grep -vc null") == "1\n")
+    }
+
     @Test func `what is compressed is what is not`() throws {
         let records = ExportSamples.records(280, text: String(repeating: "word ", count: 8_000))
         for format in [ExportFormat.jsonl, .csv] {
@@ -116,6 +130,7 @@ import Testing
     ) throws {
         // The parts of a PDF are joined by a worker process: Tests/API/test_documents_pdf.py.
         guard format != .pdf, !compressed || format.tree == nil && format != .sqlite else { return }
+        guard format != .pages || Tier.isLong else { return }
         // All formats share the compressor.
         guard !compressed || format == .jsonl || Tier.isLong else { return }
         // Each has a checkpoint behind 8 MiB; trees behind 1,024 files, databases behind 4,096 rows as well.

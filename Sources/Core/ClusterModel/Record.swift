@@ -78,6 +78,19 @@ package struct AttemptFailure: Hashable, Comparable, Sendable {
     }
 }
 
+extension Failure {
+    private static let dismissalMark: String = "dismissed: "
+
+    /// The reason of a job after a user has dismissed this failure.
+    package var dismissed: Failure {
+        // In a cancelled job, `sourceChanged` means that the file no longer has its pages.
+        Failure(code == .sourceChanged ? .sourceUnreadable : code, Self.dismissalMark + detail)
+    }
+
+    /// Of the reason of a cancelled job: whether it was made by `dismissed`.
+    package var isDismissed: Bool { detail.utf8.starts(with: Self.dismissalMark.utf8) }
+}
+
 /// A job's record: a value in a join-semilattice (ARCHITECTURE.md#records). The body of a result travels beside it as
 /// `StoredResult`.
 package struct Record: Hashable, Sendable {

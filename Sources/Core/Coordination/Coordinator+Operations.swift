@@ -1,4 +1,4 @@
-// Operators' bulk changes to jobs: cancel, retry and relabel. The request goes to the primaries of the affected shards.
+// Operators' bulk changes to jobs: cancel, dismiss, retry and relabel. The request goes to the shards' primaries.
 // Each processes one page of records per step, so that neither transactions nor memory grow with the batch.
 
 import ClusterModel
@@ -141,6 +141,10 @@ extension Coordinator {
             guard record.outcome == .pending || record.outcome == .failed && record.isRejected else { return false }
             changed.outcome = .cancelled
             withdraw(record.key, from: [.queue, .lease], in: &step)
+        case .dismiss:
+            guard record.outcome == .failed, let reason = record.reason else { return false }
+            changed.outcome = .cancelled
+            if !record.isRejected { changed.lastFailure = AttemptFailure(attempt: 0, failure: reason.dismissed) }
         case .retry(let onlyFailed):
             // A rejected input has no valid form to run: only submitting it again gives it one.
             guard !record.isRejected, !record.part.isBeyondEnd,

@@ -26,6 +26,8 @@ extension AdminAnswers {
             case .retryFile(let job): try await retry(try await file(of: job))
             case .cancel(let batch): try await cancel(JobSelection(batch: batch))
             case .cancelFile(let job): try await cancel(try await file(of: job))
+            case .dismiss(let batch, let reason):
+                Self.answer("Dismissed", try await client.dismiss(JobSelection(batch: batch), reason: reason))
             case .remove(let batch): try await remove(batch)
             case .pause(let node): try await pause(node)
             case .resume(let node): try await resume(node)

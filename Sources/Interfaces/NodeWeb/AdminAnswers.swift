@@ -140,11 +140,16 @@ struct AdminAnswers: Answers {
             guard let found = batches.first(where: { $0.counts.label == name }) else {
                 throw OperationError("there is no batch \(name)", hint: "see the overview", kind: .notFound)
             }
-            return BatchAnswer(
+            var answer = BatchAnswer(
                 batch: BatchRow(found.counts), language: found.language, outputs: found.outputs,
                 createdSeconds: found.createdSeconds, sink: found.hasSink ? found.sink : nil,
                 failures: try await failures(found.counts.failed, in: name),
                 confidences: try await confidences(found.counts.done, in: name))
+            if (1...UInt64(FailureSummary.countedLimit)).contains(found.counts.cancelled) {
+                // If they cannot be listed, downloads stay marked as partial.
+                answer.dismissed = (try? await client.ids(of: .cancelled, in: name) { $0.part.isWithdrawn })?.count ?? 0
+            }
+            return answer
         }
     }
 
@@ -188,12 +193,19 @@ struct AdminAnswers: Answers {
             if let batch = question.batch { request.batch = batch }
             request.belowConfidence = limit
             request.limit = UInt64(Self.reviewedCount)
-            let found = try await jobs(request).sorted {
+            var found: [JobRow] = try await jobs(request)
+            // The distribution also counts superseded jobs, which are not listed.
+            if found.count < wanted, limit < question.below {
+                request.belowConfidence = question.below
+                found = try await jobs(request)
+            }
+            found.sort {
                 ($0.confidence ?? 0, $0.source, $0.job) < ($1.confidence ?? 0, $1.source, $1.job)
             }
             let worst = Array(found.dropFirst(question.offset).prefix(question.limit))
             let seen = UInt64(min(question.offset, found.count) + worst.count)
-            let total = confidences.prefix(Int(question.below.rounded(.up))).reduce(0, +)
+            let isAll: Bool = request.belowConfidence == question.below && found.count < Self.reviewedCount
+            let total = isAll ? 0 : confidences.prefix(Int(question.below.rounded(.up))).reduce(0, +)
             return ReviewAnswer(
                 jobs: worst, moreCount: max(total, UInt64(found.count)) - seen, confidences: confidences)
         }

@@ -98,6 +98,7 @@ extension CoordinationCodec {
         switch request.operation.kind {
         case .retry(let onlyFailed): message.retry.onlyFailed = onlyFailed
         case .cancel: message.cancel = Ocr_V1_CancelOperationMessage()
+        case .dismiss: message.cancel.dismiss = true
         case .relabel(let language, let pattern, let redo):
             message.relabel.language = language
             message.relabel.pattern = Data(pattern)
@@ -216,7 +217,7 @@ extension CoordinationCodec {
         let kind: Operation.Kind
         switch message.kind {
         case .retry(let retry): kind = .retry(onlyFailed: retry.onlyFailed)
-        case .cancel: kind = .cancel
+        case .cancel(let cancel): kind = cancel.dismiss ? .dismiss : .cancel
         case .relabel(let relabel):
             guard relabel.pattern.count <= Limits.sourceByteCount else { throw .malformed("pattern") }
             kind = .relabel(

@@ -28,9 +28,9 @@ package enum RejectedInput {
         return String(tail.dropFirst(opening.count).dropLast())
     }
 
-    /// Whether a job is a rejected input whose failure was withdrawn. It does not affect any exit status.
+    /// Whether a job is a withdrawn rejection or a dismissed failure. Neither affects the exit status for its batch.
     package static func isWithdrawn(outcome: Outcome, failure: Failure?) -> Bool {
-        outcome == .cancelled && failure.flatMap { label(in: $0.detail) } != nil
+        outcome == .cancelled && failure.map { $0.isDismissed || label(in: $0.detail) != nil } == true
     }
 
     /// A valid job source for any name, including one that was rejected for its form.

@@ -212,7 +212,7 @@ extension ClusterWorld {
     /// Tells the checkers what a job command may do.
     func expect(_ operation: Operation) {
         switch operation.kind {
-        case .cancel:
+        case .cancel, .dismiss:
             if case .batch(let id) = operation.selection { client.cancelled.insert(id) }
             jobs.editAll { job in
                 if Self.selects(operation.selection, job) { job.mayBeCancelled = true }

@@ -23,6 +23,8 @@ package enum Change: Hashable, Sendable {
     case cancelFile(job: String)
     /// Runs the failed and cancelled jobs of that file again.
     case retryFile(job: String)
+    /// Dismisses the failures of a batch: those with one code, or all (nil).
+    case dismiss(batch: String, reason: String?)
     /// Deletes a batch with its results.
     case remove(batch: String)
     case pause(node: String)
@@ -106,12 +108,13 @@ package enum Change: Hashable, Sendable {
                 throw OperationError(
                     "the change 'redo' is missing `job`, or `below` with a confidence", kind: .badUsage)
             }
-        // Neither ever means all batches.
+        // None of these ever means all batches.
         case "cancel":
             self =
                 if let file = form.file { .cancelFile(job: file) } else {
                     .cancel(batch: try named(form.batch, "batch"))
                 }
+        case "dismiss": self = .dismiss(batch: try named(form.batch, "batch"), reason: form.reason)
         case "remove": self = .remove(batch: try named(form.batch, "batch"))
         case "resume" where form.cluster == true: self = .resumeCluster
         case "pause": self = .pause(node: try named(form.node, "node"))
@@ -124,7 +127,7 @@ package enum Change: Hashable, Sendable {
         default:
             throw OperationError(
                 "unknown change '\(form.kind)'",
-                hint: "expected one of retry, redo, cancel, remove, pause, resume, drain",
+                hint: "expected one of retry, redo, cancel, dismiss, remove, pause, resume, drain",
                 kind: .badUsage)
         }
     }

@@ -92,6 +92,8 @@ package struct BatchAnswer: Encodable, Hashable, Sendable {
     /// Where its results go as they are made.
     @Known package var sink: String?
     package var failures: FailureSummary
+    /// Of the cancelled jobs, those that no longer fail the batch.
+    package var dismissed: Int = 0
     /// Done jobs by the confidence of their worst page: 0 to 1, 1 to 2, … 99 to 100; empty where it is not known.
     package var confidences: [UInt64]
 

@@ -84,8 +84,8 @@ extension API {
         try Self.changed(try await admin.retry(selection))
     }
 
-    func cancel(_ selection: JobSelection) async throws -> Response {
-        try Self.changed(try await admin.cancel(selection))
+    func cancel(_ selection: JobSelection, _ call: Call) async throws -> Response {
+        try Self.changed(try await call.flag("failed") ? admin.dismiss(selection) : admin.cancel(selection))
     }
 
     private static func changed(_ answer: Ocr_V1_CountResponse) throws -> Response {

@@ -27,6 +27,7 @@ private enum Parameter {
     static let excel: Schema.Field = .optional(
         "excel", .flag,
         "With the format tables: add a byte order mark, and prefix text that looks like a formula with '.")
+    static let failed: Schema.Field = .optional("failed", .flag, "Dismiss the failed jobs instead.")
     static let fileName: Schema.Field = .optional(
         "name", .text(1...IncomingFile.nameLength), "The name of a file that is sent as the body.")
     static let paging: [Schema.Field] = [
@@ -147,8 +148,8 @@ extension API {
             Route(
                 method: .post, path: "/v1/batches/{batch}/cancel", name: "cancelBatch",
                 summary: "Cancel the pending jobs.",
-                role: .operating, parameters: [Parameter.batch], reply: .json(.changed),
-                handle: { try await cancel(JobSelection(batch: $0.text("batch"))) }),
+                role: .operating, parameters: [Parameter.batch, Parameter.failed], reply: .json(.changed),
+                handle: { try await cancel(JobSelection(batch: $0.text("batch")), $0) }),
             Route(
                 method: .post, path: "/v1/batches/{batch}/webhooks", name: "addWebhook",
                 summary: "Have a URL notified when the batch has a final state.", role: .operating,
@@ -204,8 +205,8 @@ extension API {
             Route(
                 method: .post, path: "/v1/jobs/{id}/cancel", name: "cancelJob",
                 summary: "Cancel the pending parts of a file.",
-                role: .operating, parameters: [Parameter.job], reply: .json(.changed),
-                handle: { try await cancel(parts(of: $0)) }),
+                role: .operating, parameters: [Parameter.job, Parameter.failed], reply: .json(.changed),
+                handle: { try await cancel(parts(of: $0), $0) }),
         ]
     }
 

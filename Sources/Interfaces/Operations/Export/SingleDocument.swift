@@ -106,13 +106,13 @@ package final class SingleDocument {
     /// and with "no-tables" if it would be empty.
     package func finish() throws {
         guard let source else { throw OperationError.notFound("the batch has no such file") }
-        let (isComplete, pageCount): (Bool, Int?) = (file.verdict.hasAllText, file.pageCount)
-        guard let pageCount, isComplete || acceptsPartial else {
+        let isComplete: Bool = file.verdict.hasAllText && !file.parts.contains(where: \.isWithdrawn)
+        guard let pageCount = file.pageCount, isComplete || acceptsPartial else {
             throw OperationError.refused(
                 "pages-missing",
-                (pageCount.map { "\(readCount) of \($0) pages have text" } ?? "the file has no text")
+                (file.pageCount.map { "\(readCount) of \($0) pages have text" } ?? "the file has no text")
                     + (problem.map { ": \($0)" } ?? ""),
-                hint: pageCount == nil ? "" : "add partial=true to get those pages")
+                hint: file.pageCount == nil ? "" : "add partial=true to get those pages")
         }
         if let stream {
             try stream.finish()

@@ -3405,6 +3405,9 @@ package nonisolated struct Ocr_V1_CancelRequest: Sendable {
 
   package var sources: [Data] = []
 
+  /// Dismisses the failures of `jobs` instead. A node before 0.4 ignores it, so name only failed jobs.
+  package var dismiss: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -9317,7 +9320,7 @@ nonisolated extension Ocr_V1_RetryRequest: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_CancelRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CancelRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}jobs\0\u{1}sources\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}jobs\0\u{1}sources\0\u{1}dismiss\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9328,6 +9331,7 @@ nonisolated extension Ocr_V1_CancelRequest: SwiftProtobuf.Message, SwiftProtobuf
       case 1: try { try decoder.decodeSingularStringField(value: &self._batch) }()
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.jobs) }()
       case 3: try { try decoder.decodeRepeatedBytesField(value: &self.sources) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.dismiss) }()
       default: break
       }
     }
@@ -9347,6 +9351,9 @@ nonisolated extension Ocr_V1_CancelRequest: SwiftProtobuf.Message, SwiftProtobuf
     if !self.sources.isEmpty {
       try visitor.visitRepeatedBytesField(value: self.sources, fieldNumber: 3)
     }
+    if self.dismiss != false {
+      try visitor.visitSingularBoolField(value: self.dismiss, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -9354,6 +9361,7 @@ nonisolated extension Ocr_V1_CancelRequest: SwiftProtobuf.Message, SwiftProtobuf
     if lhs._batch != rhs._batch {return false}
     if lhs.jobs != rhs.jobs {return false}
     if lhs.sources != rhs.sources {return false}
+    if lhs.dismiss != rhs.dismiss {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

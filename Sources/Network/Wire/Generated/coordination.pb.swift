@@ -1237,6 +1237,9 @@ package nonisolated struct Ocr_V1_CancelOperationMessage: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
+  /// Applies to failed jobs instead of pending ones. Since 0.4.
+  package var dismiss: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3617,18 +3620,29 @@ nonisolated extension Ocr_V1_RetryOperationMessage: SwiftProtobuf.Message, Swift
 
 nonisolated extension Ocr_V1_CancelOperationMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CancelOperationMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}dismiss\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    // Load everything into unknown fields
-    while try decoder.nextFieldNumber() != nil {}
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.dismiss) }()
+      default: break
+      }
+    }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.dismiss != false {
+      try visitor.visitSingularBoolField(value: self.dismiss, fieldNumber: 1)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_CancelOperationMessage, rhs: Ocr_V1_CancelOperationMessage) -> Bool {
+    if lhs.dismiss != rhs.dismiss {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -21,8 +21,10 @@ extension AdminService {
     package func cancel(
         request: Ocr_V1_CancelRequest, context: GRPCCore.ServerContext
     ) async throws -> Ocr_V1_CountResponse {
-        try await operate(
-            .cancel, batch: request.hasBatch ? request.batch : nil, jobs: request.jobs, sources: request.sources)
+        if request.dismiss, request.jobs.isEmpty { throw OperationError.badUsage("name the jobs to dismiss") }
+        return try await operate(
+            request.dismiss ? .dismiss : .cancel, batch: request.hasBatch ? request.batch : nil, jobs: request.jobs,
+            sources: request.sources)
     }
 
     package func relabel(
