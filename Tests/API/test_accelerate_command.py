@@ -86,6 +86,7 @@ class CommandTests(AcceleratedTest):
         ran = self.call(*ACCELERATE, "tesseract", PATH=str(self.folder))
         self.assertEqual(ran.status, 127)
         self.assertIn(b"only speeds up an installed Tesseract", ran.errors)
+        self.assertIn(b"cannot run tesseract", ran.errors, "the launcher must not stand in for it")
         self.assertEqual(self.doctor(str(self.folder)), ("ok", "not active: there is no tesseract command in PATH"))
 
     def test_the_library_does_not_reach_what_a_wrapper_starts(self) -> None:

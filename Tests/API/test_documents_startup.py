@@ -81,7 +81,9 @@ class OnDemand(unittest.TestCase):
     def run_with_damaged_model(self, *options: str) -> subprocess.CompletedProcess[str]:
         """A run on two scans, of which only the one that says "barrel" has a model that loads."""
         whole = english_model().read_bytes()
-        for name, content in (("models/eng.traineddata", whole), ("models/deu.traineddata", whole[: len(whole) // 2]),
+        # A truncated model would be refused before any work.
+        damaged = whole[: len(whole) // 2].ljust(len(whole), b"\0")
+        for name, content in (("models/eng.traineddata", whole), ("models/deu.traineddata", damaged),
                               ("scans/1.png", image("anchor")), ("scans/2.png", image("barrel"))):
             (self.folder / name).parent.mkdir(exist_ok=True)
             (self.folder / name).write_bytes(content)

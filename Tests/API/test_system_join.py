@@ -21,7 +21,13 @@ class Keys(APITest):
             return second("join", seed.peer, "--listen", peer, "--name", "b", "--workers", "1", "--key", key, *flags)
 
         self.addCleanup(second, "drain", "--restart", "--deadline", "10s")
-        self.assertEqual(join("wrong.key", "--timeout", "1s").returncode, 2)
+        # Neither mistake waits for the timeout.
+        own = command("join", seed.peer, "--data-dir", seed.data, "--timeout", "1h", cwd=folder)
+        self.assertEqual((own.returncode, "own address" in own.stderr), (2, True), own.stderr)
+        wrong = join("wrong.key", "--detach", "--timeout", "1h")
+        self.assertEqual((wrong.returncode, "wrong cluster key" in wrong.stderr), (2, True), wrong.stderr)
+        second("stop")
+        until("the node has exited", lambda: not (folder / "second/node.sock").exists())
         joined = join(str(seed.data / "cluster.key"), "--detach")
         self.assertEqual(joined.returncode, 0, joined.stderr)
 

@@ -7,7 +7,7 @@ import Testing
 @Suite(.waits)
 struct BrokenModelTests {
     @Test(.systemTier)
-    func `a truncated model is named, and its jobs run once it is replaced`() async throws {
+    func `a damaged model is named, and its jobs run once it is replaced`() async throws {
         let locations: [String] = [
             ProcessInfo.processInfo.environment["TESSDATA_PREFIX"] ?? "", "/usr/share/tesseract-ocr/5/tessdata",
         ]
@@ -18,7 +18,8 @@ struct BrokenModelTests {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: folder) }
         let model = folder + "/eng.traineddata"
-        try whole.prefix(whole.count / 2).write(to: URL(filePath: model))
+        // Its table of contents is intact, so only loading it shows the damage.
+        try (whole.prefix(whole.count / 2) + Data(count: whole.count / 2 + 1)).write(to: URL(filePath: model))
         let unused = folder + "/unused.traineddata"
         try whole.prefix(whole.count / 3).write(to: URL(filePath: unused))
 
@@ -27,6 +28,12 @@ struct BrokenModelTests {
             workers: 1, configuration: "[ocr]\ntessdata = \"\(folder)\"\n[work]\nmax_attempts = 1\n",
             flags: ["--http", "\(port)"])
         let page = TestPaths.repository + "/Tests/Fixtures/corpus/images/eng_slip.png"
+        try FileManager.default.createSymbolicLink(atPath: folder + "/fra.traineddata", withDestinationPath: "gone")
+        for (language, defect) in [("eng+unused", "is damaged"), ("fra", "is a broken symbolic link")] {
+            let refused = node.command("submit", page, "-l", language)
+            #expect(refused.exitCode == 3 && refused.errors.contains(defect), "\(refused.errors)")
+        }
+        try FileManager.default.removeItem(atPath: folder + "/fra.traineddata")
         #expect(node.command("submit", page, "--batch", "b").exitCode == 0)
         try node.wait("status names the file") {
             node.command("status", "--json").output.contains("cannot use the model")

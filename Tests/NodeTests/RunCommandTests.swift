@@ -113,7 +113,7 @@ import Wire
         #expect(
             result.exitCode == 0 && !result.output.isEmpty && !result.errors.contains("no/such"), "\(result.errors)")
         let named = home.run(scan, home.path + "/out.txt")
-        #expect(named.exitCode == 1 && named.output == result.output && named.errors.contains("--to DIR"))
+        #expect(named.exitCode == 1 && named.output.isEmpty && named.errors.contains("--to DIR"))
     }
 
     @Test func `a folder is open to others only with what is in it`() throws {

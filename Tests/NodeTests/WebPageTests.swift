@@ -244,7 +244,9 @@ struct WebPageTests {
         let port = try LoopbackPort.free()
         let first = try RunningNode(flags: ["--http", "\(port)"])
         let second = try RunningNode(flags: ["--http", "\(port)"], waits: false)
-        #expect(second.exitCode() == 78 && second.log.contains("the dashboard cannot be served at 127.0.0.1:\(port)"))
+        #expect(
+            second.exitCode() == 78
+                && second.log.contains("the dashboard cannot be served at 127.0.0.1:\(port): Address already"))
         #expect(!first.status().isEmpty)
     }
 }

@@ -33,6 +33,13 @@ package struct Accelerator: Sendable {
     /// A value of PATH with this directory first.
     package func prepended(to path: String?) -> String { directory + ":" + (path ?? Self.defaultPath) }
 
+    /// Whether a value of PATH leads to a `tesseract`. True if that is unknown, because the value was not UTF-8.
+    package static func findsTesseract(in path: String?) -> Bool {
+        (path ?? defaultPath).split(separator: ":", omittingEmptySubsequences: false).contains {
+            $0.contains("\u{FFFD}") || hasCommand($0.isEmpty ? "." : String($0))
+        }
+    }
+
     /// Whether a directory has a `tesseract` that can be run.
     private static func hasCommand(_ directory: String) -> Bool { access(directory + "/tesseract", X_OK) == 0 }
 }

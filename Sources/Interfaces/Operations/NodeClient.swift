@@ -80,7 +80,8 @@ package enum NodeClient {
                 "no node is responding in the data directory \(name)",
                 hint: name == DataDirectories.serviceDirectory
                     ? "check the service: systemctl status ocr-node"
-                    : "if a node is running in another data directory, select it with --data-dir DIR or NODE_DATA_DIR; otherwise start one with `node start`",
+                    : "if a node is running in another data directory, select it with --data-dir DIR or NODE_DATA_DIR; otherwise start one with `node start`"
+                        + " (`node run` stops its own node when it ends)",
                 kind: .unavailable)
         default:
             OperationError(

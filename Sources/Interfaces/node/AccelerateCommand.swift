@@ -38,7 +38,12 @@ struct AccelerateCommand: ParsableCommand {
             // PATH may not be UTF-8 either.
             let path: [CChar]? = getenv("PATH").map { Array(UnsafeBufferPointer(start: $0, count: strlen($0))) }
             let start: String = try Accelerator().prepended(to: path == nil ? nil : "")
-            setenv("PATH", start.utf8CString.dropLast() + (path ?? []) + [0], 1)
+            // The launcher alone would make the command believe that Tesseract is installed.
+            if Accelerator.findsTesseract(in: getenv("PATH").map { String(cString: $0) }) {
+                setenv("PATH", start.utf8CString.dropLast() + (path ?? []) + [0], 1)
+            } else {
+                Output.show(.warning("tesseract is not in PATH; accelerate only speeds up an installed Tesseract"))
+            }
         } catch {
             Output.message("warning: tesseract will run unmodified: \(error.message)\n  hint: \(error.hint)")
         }

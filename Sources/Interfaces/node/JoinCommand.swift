@@ -68,7 +68,8 @@ package struct JoinCommand: AsyncParsableCommand {
             guard KeyFile.isLoaded(in: directory) else { throw missingKey(directory) }
             if !ignored.isEmpty {
                 Output.message(
-                    "note: the node is already running; \(ignored.joined(separator: ", ")) would require a restart")
+                    "note: the node is already running; \(ignored.joined(separator: ", ")) would require a restart, "
+                        + "and a second node its own --data-dir")
             }
             report(try await tell(directory))
             return 0
@@ -120,6 +121,7 @@ package struct JoinCommand: AsyncParsableCommand {
             ("--listen", options.listen != nil), ("--advertise", options.advertise != nil),
             ("--name", options.name != nil), ("--zone", options.zone != nil), ("--workers", options.workers != nil),
             ("--key", options.key != nil), ("--cost-per-hour", options.costPerHour != nil),
+            ("--http", options.http != nil),
         ].filter(\.1).map(\.0)
     }
 
@@ -141,6 +143,7 @@ package struct JoinCommand: AsyncParsableCommand {
     /// Starts a node in the background and says what it joined.
     private func joinDetached(_ node: NodeOptions) async throws -> Int32 {
         let process = try await StartCommand.startDetached(node, says: false)
+        let deadline: ContinuousClock.Instant? = timeout.map { .now + $0.duration - Self.answerMargin }
         let log = StartCommand.logPath(of: node)
         do {
             let joined = try await tell(node.dataDirectory)
@@ -150,14 +153,16 @@ package struct JoinCommand: AsyncParsableCommand {
         } catch {
             let failure = OperationError(from: error)
             // With a timeout the node itself gives up too, at about the same time.
-            let end = timeout == nil ? Duration.zero : Self.endTimeout
+            let end = failure.kind == .refused || deadline.map { $0 <= .now } == true ? Self.endTimeout : .zero
             if let code = try await process.exitStatus(within: end) {
                 throw OperationError(
                     "the node exited before joining (exit \(code)): \(failure.message)", hint: "see \(log)",
                     kind: OperationError.Kind(exitStatus: code == 0 ? 1 : code))
             }
             throw OperationError(
-                failure.message, hint: "the node (pid \(process.id)) is running and keeps retrying: see \(log)",
+                failure.message,
+                hint: "the node (pid \(process.id)) is running and keeps retrying: see \(log)"
+                    + (failure.hint.isEmpty ? "" : "; " + failure.hint.trimmingPrefix("the node keeps retrying; ")),
                 kind: .incomplete)
         }
     }

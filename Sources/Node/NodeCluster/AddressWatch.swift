@@ -81,6 +81,11 @@ package final class AddressWatch: Sendable {
     /// Where other nodes reach this one.
     package var endpoint: Endpoint { state.withLock { $0.choice.advertised } }
 
+    /// Whether an address is known to lead to this node.
+    func isOwn(_ other: Endpoint) -> Bool {
+        other == endpoint || other == listen || listen.isUnspecified && other.isLoopback && other.port == listen.port
+    }
+
     /// Why they do not; nil when they do, or nobody has tried.
     package var problem: String? { state.withLock { $0.choice.problem?.text($0.choice.advertised) } }
 

@@ -234,6 +234,9 @@ package final class Cluster: Sendable {
         search.start(loop, keys: keys, joinState: joinState)
         if !remembered.isEmpty { loop.post(.rejoin(remembered)) }
         feed.start(loop)
+        if options.isJoining, !search.seeds.addresses.isEmpty, search.seeds.addresses.allSatisfy(address.isOwn) {
+            logger.warning("every seed is this node's own address: it stays alone until another node joins it")
+        }
         if options.isJoining, let timeout = options.joinTimeout { joinState.giveUp(after: timeout, options.seeds) }
     }
 
@@ -338,13 +341,21 @@ package final class Cluster: Sendable {
         guard !endpoints.isEmpty else {
             throw OperationError.badUsage("none of the seeds can be resolved: \(seeds.joined(separator: ", "))")
         }
+        guard !endpoints.allSatisfy(address.isOwn) else {
+            throw OperationError(
+                "\(seeds.joined(separator: ", ")) is the node's own address",
+                hint: "name another member, or give a second node its own --data-dir and --listen", kind: .incomplete,
+                code: "own-address")
+        }
         if endpoints.allSatisfy({ address.obstacle(toward: $0, isOutgoing: true) != nil }),
             let problem = address.problem
         {
             throw OperationError(problem, hint: Self.addressHint, kind: .incomplete, code: "address")
         }
         let deadline = ContinuousClock.now + timeout
-        let joined = try await joinState.join(within: timeout) { [loop] in loop.post(.join(endpoints)) }
+        let joined = try await joinState.join(endpoints.filter { !address.isOwn($0) }, within: timeout) { [loop] in
+            loop.post(.join(endpoints))
+        }
         await calls.finishWriting()
         if let problem = await address.verify(until: deadline) {
             throw OperationError(

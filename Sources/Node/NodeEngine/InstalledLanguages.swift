@@ -36,7 +36,13 @@ package struct InstalledLanguages: LanguageCatalogue {
         }
         let installed = ModelDirectory.installed(in: directory)
         let missing = names.dropFirst(isAutomatic ? 1 : 0).filter { !installed.contains($0) }
-        guard !missing.isEmpty else { return nil }
+        guard !missing.isEmpty else {
+            return names.filter(installed.contains).compactMap { name in
+                Self.defect(of: name, in: directory).map {
+                    ($0, models.installHint(for: [name], in: directory, replacing: true))
+                }
+            }.first
+        }
         let list = missing.map { "'\($0)'" }.joined(separator: ", ")
         let meant = missing.map { name in
             LanguageWords.isModel(name) ? [name] : LanguageWords.models(for: name, installed: installed.sorted())
@@ -98,6 +104,14 @@ extension Profile.ModelSet {
 }
 
 extension InstalledLanguages {
+    /// Why a model that a directory lists cannot be loaded, as far as its header shows.
+    package static func defect(of name: String, in directory: String) -> String? {
+        guard !ModelDirectory.isComplete(name, in: directory) else { return nil }
+        let isDangling: Bool = ModelDirectory.facts(of: name, in: directory) == nil
+        return "the model \(ModelDirectory.path(of: name, in: directory)) is "
+            + (isDangling ? "a broken symbolic link" : "damaged or unreadable")
+    }
+
     /// The first of a profile's variables that the installed Tesseract does not take.
     package static func invalidVariable(in profile: Profile) -> String? { Recogniser.invalidVariable(in: profile) }
 }

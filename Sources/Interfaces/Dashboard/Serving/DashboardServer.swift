@@ -1,6 +1,7 @@
 // The web page of a node and its `/metrics`: an HTTP server that shows answers (docs/guides/dashboard.md).
 
 import ClusterModel
+import Glibc
 import Hummingbird
 import HummingbirdCore
 import HummingbirdTLS
@@ -101,8 +102,9 @@ package final class DashboardServer: Sendable {
                 return DashboardServer(address: settings.address(port: port), services, serving)
             }
         } catch {
+            let reason: String = (error as? IOError).map { String(cString: strerror($0.errnoCode)) } ?? "\(error)"
             throw OperationError(
-                "the dashboard cannot be served at \(settings.host):\(settings.port): \(error)",
+                "the dashboard cannot be served at \(settings.host):\(settings.port): \(reason)",
                 hint: "choose another address or port with --http", kind: .configuration)
         }
         throw OperationError("the dashboard stopped during startup", kind: .configuration)

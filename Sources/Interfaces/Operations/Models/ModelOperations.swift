@@ -17,9 +17,24 @@ package struct InstalledModels: Sendable {
     package let directory: String?
     /// Its languages, or the digest of the line model.
     package let models: [String]
+
+    /// A sentence for each of `models` that cannot be loaded.
+    package var defects: [String] {
+        guard let directory, name != LineModelFiles.name else { return [] }
+        return models.compactMap { InstalledLanguages.defect(of: $0, in: directory) }
+    }
 }
 
 extension OperationContext {
+    /// Whether every name in a specification is a language, or a model on this machine.
+    package func knows(language: String) async -> Bool {
+        let installed: [String] = ((try? await installedModels()) ?? []).flatMap(\.models)
+        return (LanguageSpecification.written(language) ?? language).split(separator: "+").map(String.init).allSatisfy {
+            $0 == LanguageSpecification.automatic || installed.contains($0) || LanguageWords.isModel($0)
+                || LanguageWords.specification($0, installed: installed) != nil
+        }
+    }
+
     /// The standard models, tessdata_best and the line model.
     package func installedModels() async throws -> [InstalledModels] {
         let configuration: NodeConfiguration = try configuration()

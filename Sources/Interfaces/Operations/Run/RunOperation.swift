@@ -138,6 +138,11 @@ private final class RunOperation: Sendable {
                 throw OperationError("there is no \(name)", hint: "specify files, a folder or a URL")
             }
             if request.folder == nil, request.file == nil, last == input.named.last {
+                if input.named.count == 2, name.lowercased().hasSuffix(".pdf") || !ImageFormat.hasExtension(last) {
+                    throw OperationError(
+                        "there is no \(name)",
+                        hint: "every argument is a source; name the output with -o FILE or --to DIR")
+                }
                 context.report(.note("there is no \(name); results go to standard output, -o FILE or --to DIR"))
             }
         }

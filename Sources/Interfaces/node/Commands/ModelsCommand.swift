@@ -38,6 +38,7 @@ struct ModelsListCommand: AsyncParsableCommand {
     func run() async throws {
         try await runCommand {
             let sets: [InstalledModels] = try await options.context.installedModels()
+            for defect in sets.flatMap(\.defects) { Output.show(.warning(HumanText.printable(defect))) }
             if json {
                 let values: [JSONValue] = sets.map { set in
                     .object([

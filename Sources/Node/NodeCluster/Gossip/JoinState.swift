@@ -12,6 +12,8 @@ final class JoinState: Sendable {
         var waiters: [UInt64: CheckedContinuation<(Endpoint, Int), any Error>] = [:]
         var nextWaiter: UInt64 = 0
         var hasJoined = false
+        /// Of the latest `join`.
+        var seeds: [Endpoint] = []
         /// What went wrong at the latest try of each address.
         var complaints: [Endpoint: String] = [:]
 
@@ -19,7 +21,7 @@ final class JoinState: Sendable {
             complaints.sorted { $0.key < $1.key }.map { "\($0.key): \($0.value)" }.joined(separator: "; ")
         }
 
-        /// The failure of a join that has timed out, if a seed did respond but has another key.
+        /// The failure of a join, if a seed did respond but has another key.
         var keyFailure: OperationError? {
             let seeds = complaints.filter { $0.value.contains(JoinState.wrongKeyText) }.keys.sorted()
             guard !seeds.isEmpty else { return nil }
@@ -62,7 +64,13 @@ final class JoinState: Sendable {
                 return Array(state.waiters.values)
             }
             for waiter in waiters { waiter.resume(returning: (endpoint, members)) }
-        case .joinFailed(let endpoint, let why, _): state.withLock { $0.complaints[endpoint] = why }
+        case .joinFailed(let endpoint, let why, _):
+            let failure: OperationError? = state.withLock { state in
+                state.complaints[endpoint] = why
+                let isFinal: Bool = state.seeds.allSatisfy { state.complaints[$0]?.contains(Self.wrongKeyText) == true }
+                return isFinal ? state.keyFailure : nil
+            }
+            if let failure { failWaiters(failure, code: failure.code) }
         case .joinRefused(let endpoint, let refusal, _):
             let hasJoined = state.withLock { state in
                 state.complaints[endpoint] = refusal.description
@@ -83,7 +91,7 @@ final class JoinState: Sendable {
         state.withLock { state in for endpoint in endpoints { state.complaints[endpoint] = nil } }
     }
 
-    private func failWaiters(_ failure: OperationError) {
+    private func failWaiters(_ failure: OperationError, code: String = "join") {
         let waiters = state.withLock { state in
             defer { state.waiters = [:] }
             return Array(state.waiters.values)
@@ -91,15 +99,18 @@ final class JoinState: Sendable {
         for waiter in waiters {
             waiter.resume(
                 throwing: OperationError(
-                    failure.message, hint: failure.hint, kind: failure.kind, code: "join"))
+                    failure.message, hint: failure.hint, kind: failure.kind, code: code))
         }
     }
 
-    /// Begins a try and returns when a seed has answered. Throws when none has within the time, or one refuses.
-    func join(within timeout: Duration, _ begin: () -> Void) async throws -> (through: Endpoint, members: Int) {
+    /// Begins a try and returns when a seed has answered. Throws when none has within the time, one refuses, or all
+    /// have another key.
+    func join(_ seeds: [Endpoint], within timeout: Duration, _ begin: () -> Void) async throws -> (
+        through: Endpoint, members: Int
+    ) {
         let answer = try await withCheckedThrowingContinuation { continuation in
             let number = state.withLock { state in
-                state.hasJoined = false
+                (state.hasJoined, state.seeds) = (false, seeds)
                 state.complaints = [:]
                 defer { state.nextWaiter += 1 }
                 state.waiters[state.nextWaiter] = continuation

@@ -39,7 +39,7 @@ final class SeedSearch: Sendable {
     /// The source number of all host names together; registries follow.
     private static let nameSource = 0
 
-    private let seeds: Seeds
+    let seeds: Seeds
     private let names: SeedNames
     private let visitors: [RegistryVisitor]
     /// What each source yielded last.
