@@ -8,6 +8,9 @@ import SystemPackage
 package enum TreeKind: String, CaseIterable, Sendable {
     case text, hocr, alto, tsv, words, pdf, tables
 
+    /// Also takes "txt".
+    package init?(typed name: String) { self.init(rawValue: name == "txt" ? "text" : name) }
+
     /// "text, hocr, …", for messages.
     package static var names: String { allCases.map(\.rawValue).joined(separator: ", ") }
 

@@ -2,6 +2,7 @@
 
 import ArgumentParser
 import ClusterModel
+import Operations
 
 /// The name by which this process was started.
 enum ProgramName {
@@ -38,10 +39,23 @@ enum ProgramName {
 }
 
 extension RootCommand {
+    /// Warns about values that a later one replaces. They must still be valid, as ArgumentParser requires of numbers.
+    private static func checkRepeatedOptions(of command: any ParsableCommand.Type) async throws {
+        let typed = TypedOptions(Array(CommandLine.arguments.dropFirst()))
+        for warning in try typed.warnings(for: command) { Output.show(.warning(warning)) }
+        for language in typed.replacedLanguages {
+            let client = try ClientOptions.parse(typed.values["--config"]?.map { "--config=" + $0 } ?? [])
+            guard await client.context().knows(language: language) else {
+                throw ValidationError("'\(language)' is neither a language nor an installed model.")
+            }
+        }
+    }
+
     /// Runs what the command line asks for; help and errors have the program's present name.
     static func runNamed() async {
         do {
             var command = try await asyncParseAsRoot()
+            try await checkRepeatedOptions(of: type(of: command))
             if var command = command as? any AsyncParsableCommand {
                 try await command.run()
             } else {

@@ -41,7 +41,9 @@ package struct RunOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Hourly cost of this machine in dollars, shown by `node status`.", valueName: "dollars"))
     package var costPerHour: Double?
 
-    @Option(help: ArgumentHelp("Number of worker processes (default: one per available core).", valueName: "n"))
+    @Option(
+        name: OptionNames.all("--workers"),
+        help: ArgumentHelp("Number of worker processes (default: one per available core).", valueName: "n"))
     package var workers: Int?
 
     @Option(

@@ -13,6 +13,7 @@ package struct ExportCommand: AsyncParsableCommand {
         commandName: "export", abstract: "Export the results of a batch.",
         discussion: """
             Each job is exported once, in source order. Single-file formats: jsonl and csv (one job per line), \
+            pages (one page per line), \
             opensearch (a _bulk request body, one document per page), dolma (one document per source) and sqlite (with \
             a full-text index). Folder formats, with one file per source: text, hocr, alto, tsv, words and pdf. The \
             format tables is a folder with one CSV file per table.
@@ -31,7 +32,7 @@ package struct ExportCommand: AsyncParsableCommand {
             A batch with a sink is read from the sink. Use --from to read a sink without a cluster, with --batch if it \
             holds several batches.
 
-            Example: node export --batch letters --format csv -o letters.csv
+            Example: node export --batch letters -o letters.csv
             """)
 
     @OptionGroup package var client: ClientOptions
@@ -45,11 +46,12 @@ package struct ExportCommand: AsyncParsableCommand {
     package var from: String?
 
     @Option(
+        name: OptionNames.all("--format"),
         help: ArgumentHelp(
-            "Output format: jsonl, csv, opensearch, dolma or sqlite; or a folder of text, hocr, alto, tsv, "
-                + "words, pdf or tables.",
+            "Output format: jsonl, csv, pages, opensearch, dolma or sqlite; or a folder of text, hocr, alto, tsv, "
+                + "words, pdf or tables (default: from the output's name, or else jsonl).",
             valueName: "format"))
-    package var format: String = "jsonl"
+    package var format: String?
 
     @Option(
         name: .shortAndLong,
@@ -57,6 +59,10 @@ package struct ExportCommand: AsyncParsableCommand {
             "Output path or s3://bucket/key (default: -, standard output). NAME.zst is compressed; for a "
                 + "folder format, NAME.tar is a single archive.", valueName: "path"))
     package var output: String?
+
+    @Option(
+        help: ArgumentHelp("Like --output, but a name without an extension gives a folder of text.", valueName: "dir"))
+    package var to: String?
 
     @Option(help: ArgumentHelp("Compression: zstd. Implied by a path that ends in .zst.", valueName: "method"))
     package var compress: String?
@@ -107,13 +113,21 @@ package struct ExportCommand: AsyncParsableCommand {
 
     package init() {}
 
-    private var chosenFormat: ExportFormat? { format == "txt" ? .text : ExportFormat(rawValue: format) }
+    private var destination: String? { output ?? to }
+
+    private var outputName: OutputName { OutputName(destination ?? "", isFolder: unpacked || to != nil && to != "-") }
+
+    private var chosenFormat: ExportFormat? {
+        guard let format else { return outputName.format }
+        return format == "txt" ? .text : ExportFormat(rawValue: format)
+    }
 
     package func validate() throws {
+        if to != nil, output != nil { throw ValidationError("Specify either --to or --output.") }
         if batch == nil, from == nil { throw ValidationError("Specify --batch, or a sink with --from.") }
         guard let format = chosenFormat else {
             let names = ExportFormat.allCases.map(\.rawValue).joined(separator: ", ")
-            throw ValidationError("unknown format '\(format)'; expected one of \(names).")
+            throw ValidationError("unknown format '\(format ?? "")'; expected one of \(names).")
         }
         guard let order = SourceOrder(rawValue: order) else {
             throw ValidationError("unknown order '\(order)'; expected one of bytes, natural.")
@@ -125,7 +139,7 @@ package struct ExportCommand: AsyncParsableCommand {
             throw ValidationError("unknown compression '\(compress)'; expected zstd.")
         }
         if compress != nil, format == .sqlite { throw ValidationError("--format sqlite cannot be compressed.") }
-        if unpacked, format.tree == nil || !(output?.hasPrefix("s3://") ?? false) {
+        if unpacked, format.tree == nil || !(destination?.hasPrefix("s3://") ?? false) {
             throw ValidationError("--unpacked requires a folder format and an s3:// output.")
         }
         if documents.join != nil, format.tree == nil, format != .dolma {
@@ -152,11 +166,14 @@ package struct ExportCommand: AsyncParsableCommand {
     package func run() async throws {
         try await runCommand {
             var request = ExportRequest(batch: batch, plan: try plan(), acceptsPartial: partial)
+            if let warning = outputName.warning(about: request.plan, isChosen: format != nil) {
+                Output.show(.warning(HumanText.printable(warning)))
+            }
             request.sink = from
             request.documents = documents.options
             request.documents.fileGroup = fileGroup
             request.documents.relocations = try originals.map { try .init(RawArguments.process.bytes(of: $0)) }
-            if let output, output.hasPrefix("s3://") {
+            if let output = destination, output.hasPrefix("s3://") {
                 request.object = SourceReference(bytes: RawArguments.process.bytes(of: output))
             }
             let tally = try await client.context().export(request, stream: try OutputFile(path: nil))
@@ -187,7 +204,7 @@ package struct ExportCommand: AsyncParsableCommand {
                 UInt64(tally.lowConfidencePageCount), quality: quality, batch: batch, isListed: batch != nil)
             if let note { Output.message(note) }
         }
-        if format == ExportFormat.tables.rawValue, tally.tableCount == 0 { Output.message(NoTables.text) }
+        if chosenFormat == .tables, tally.tableCount == 0 { Output.message(NoTables.text) }
     }
 
     /// What the options ask for. Throws bad usage for what does not go together.
@@ -195,9 +212,9 @@ package struct ExportCommand: AsyncParsableCommand {
         // `validate` has already checked the format.
         guard let format = chosenFormat else { throw OperationError("no format", kind: .badUsage) }
         let arguments = RawArguments.process
-        let isRemote = output?.hasPrefix("s3://") ?? false
-        let path = output.flatMap { $0 == "-" || isRemote ? nil : arguments.bytes(of: $0) }
-        if output == nil, !format.isStream {
+        let isRemote = destination?.hasPrefix("s3://") ?? false
+        let path = destination.flatMap { $0 == "-" || isRemote ? nil : arguments.bytes(of: $0) }
+        if destination == nil, !format.isStream {
             throw OperationError(
                 "the format \(format.rawValue) needs an output path", hint: "add -o PATH, or -o - for standard output",
                 kind: .badUsage)
@@ -207,10 +224,10 @@ package struct ExportCommand: AsyncParsableCommand {
                 "--manifest and --failures apply only to an export to standard output",
                 hint: "other exports write both files next to the output, or inside the folder", kind: .badUsage)
         }
-        let name = output ?? ""
+        let name = destination ?? ""
         var plan = ExportPlan(format: format, path: path)
-        plan.isCompressed = compress == "zstd" || (name.hasSuffix(".zst") && format != .sqlite)
-        let isArchive = name.hasSuffix(".tar") || name.hasSuffix(".tar.zst") || isRemote || name == "-"
+        plan.isCompressed = compress == "zstd" || (outputName.isCompressed && format != .sqlite)
+        let isArchive = outputName.isArchive || isRemote || name == "-"
         plan.isPacked = format.tree != nil && isArchive && !unpacked
         if plan.isCompressed, format.tree != nil, !plan.isPacked {
             throw OperationError(

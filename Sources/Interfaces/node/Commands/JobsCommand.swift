@@ -21,6 +21,7 @@ package struct JobsCommand: AsyncParsableCommand {
     package var outcome: String?
 
     @Option(
+        name: OptionNames.all("--below"),
         help: ArgumentHelp(
             "Only done jobs with a page below this confidence (0 to 100). A page with large unrecognised areas counts as 0.",
             valueName: "confidence"))

@@ -51,7 +51,7 @@ package struct RetryCommand: AsyncParsableCommand {
 /// `node cancel`.
 package struct CancelCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "cancel", abstract: "Cancel unfinished jobs.",
+        commandName: "cancel", abstract: "Cancel unfinished jobs, or dismiss failed ones.",
         discussion: """
             If no job is named, --batch is required, and all of its unfinished jobs are cancelled. Finished results \
             are kept.
@@ -63,6 +63,9 @@ package struct CancelCommand: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("Batch name.", valueName: "name"))
     package var batch: String?
+
+    @Flag(help: "Dismiss failed jobs instead: they keep their reasons, but no longer fail the batch.")
+    package var failed: Bool = false
 
     @Argument(help: ArgumentHelp("Job IDs or sources.", valueName: "job"))
     package var jobs: [String] = []
@@ -79,8 +82,8 @@ package struct CancelCommand: AsyncParsableCommand {
     package func run() async throws {
         try await runCommand {
             let selection = try JobSelection(jobs, batch: batch)
-            let response = try await client.withNode { try await $0.cancel(selection) }
-            return CountText.report(response, name: "cancelled", verb: "cancelled", json: json)
+            let response = try await client.withNode { try await failed ? $0.dismiss(selection) : $0.cancel(selection) }
+            return CountText.report(response, name: "cancelled", verb: failed ? "dismissed" : "cancelled", json: json)
         }
     }
 }
@@ -98,7 +101,7 @@ package struct RelabelCommand: AsyncParsableCommand {
     @OptionGroup package var client: ClientOptions
 
     @Option(
-        name: [.long, .customShort("l"), .customLong("lang")],
+        name: OptionNames.all("--language"),
         help: ArgumentHelp("New language, such as eng, deu+eng or auto.", valueName: "language"))
     package var language: String
 

@@ -47,6 +47,7 @@ package struct PlanCommand: AsyncParsableCommand {
     package var manifest: String?
 
     @Option(
+        name: OptionNames.all("--workers"),
         help: ArgumentHelp(
             "Number of worker processes (default: one per available core).", valueName: "n"))
     package var workers: Int?

@@ -54,9 +54,9 @@ package struct ProfileFlags<Scope: FlagScope>: ParsableArguments, CustomReflecta
                 }
             case .choice, .text: asked[option.name] = try values.decode(Option<String?>.self, forKey: key).wrappedValue
             case .list:
-                asked[option.name] = try values.decode(Option<String?>.self, forKey: key).wrappedValue.flatMap {
-                    $0.isEmpty ? nil : $0
-                }
+                let given: [String] = try values.decode(Option<[String]>.self, forKey: key).wrappedValue
+                let items: [Substring] = given.flatMap { $0.split(separator: ",") }.map { $0 == "txt" ? "text" : $0 }
+                asked[option.name] = items.isEmpty ? nil : items.joined(separator: ",")
             case .assignments:
                 let given: [String] = try values.decode(Option<[String]>.self, forKey: key).wrappedValue
                 asked[option.name] = given.isEmpty ? nil : given.joined(separator: "\n")
@@ -87,19 +87,17 @@ package struct ProfileFlags<Scope: FlagScope>: ParsableArguments, CustomReflecta
     }
 
     private static func argument(_ option: Profile.Option) -> Any {
-        let name: NameSpecification = .customLong(option.flag)
+        let name: NameSpecification = OptionNames.all("--" + option.flag)
         func help(_ value: String?) -> ArgumentHelp { ArgumentHelp(option.help, valueName: value) }
         return switch option.kind {
         case .flag: Flag<Bool?>(name: name, inversion: .prefixedNo, help: help(nil))
         case .integer: Option<UInt32?>(name: name, help: help("n"))
         case .choice: Option<String?>(name: name, help: help(option.name))
-        case .list: Option<String?>(name: name, help: help("text,…"))
+        case .list: Option<[String]>(wrappedValue: [], name: name, parsing: .singleValue, help: help("text,…"))
         case .text: Option<String?>(name: name, help: help("name"))
         case .lines: Option<String?>(name: name, help: help("file"))
         case .assignments:
-            Option<[String]>(
-                wrappedValue: [], name: [.customShort("c"), .customLong(option.flag)], parsing: .singleValue,
-                help: help("name=value"))
+            Option<[String]>(wrappedValue: [], name: name, parsing: .singleValue, help: help("name=value"))
         }
     }
 }

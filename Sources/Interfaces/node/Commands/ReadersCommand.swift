@@ -114,7 +114,8 @@ struct ReadersTestCommand: AsyncParsableCommand {
 
     @Argument(help: "Name of the fallback engine.") var name: String
     @Argument(help: "An image or PDF file. Its first page is sent as in a job.") var page: String
-    @Option(help: "Language of the page, as a Tesseract language code.") var language = ""
+    @Option(name: OptionNames.all("--language"), help: "Language of the page, as a Tesseract language code.")
+    var language = ""
     @OptionGroup var client: ClientOptions
 
     func run() async throws {

@@ -8,7 +8,7 @@ import Submission
 /// Options that decide the text of a page.
 package struct RecognitionOptions<Scope: FlagScope>: ParsableArguments {
     @Option(
-        name: [.long, .customShort("l"), .customLong("lang")],
+        name: OptionNames.all("--language"),
         help: ArgumentHelp(
             "Language of the images, such as eng or deu+eng; auto detects it for each page.", valueName: "language"))
     package var language: String?

@@ -20,16 +20,17 @@ package struct RedoCommand: AsyncParsableCommand {
     @OptionGroup package var client: ClientOptions
 
     @Option(
-        name: [.long, .customLong("below")],
+        name: OptionNames.all("--below-confidence"),
         help: ArgumentHelp(
-            "Select jobs whose mean word confidence is below this value (above 0, at most 100).", valueName: "n"))
+            "Select jobs with a page below this confidence (above 0, at most 100), as `node jobs --below` does.",
+            valueName: "n"))
     package var belowConfidence: Float
 
     @Option(help: ArgumentHelp("Batch name (default: all batches).", valueName: "name"))
     package var batch: String?
 
     @Option(
-        name: [.long, .customShort("l"), .customLong("lang")],
+        name: OptionNames.all("--language"),
         help: ArgumentHelp("Use a different language, such as eng or deu+eng.", valueName: "language"))
     package var language: String?
 

@@ -61,7 +61,7 @@ package struct RunCommand: AsyncParsableCommand {
     package var isNullSeparated = false
 
     @Option(
-        name: [.customShort("j", allowingJoined: true), .long, .customLong("jobs")],
+        name: OptionNames.all("--workers"),
         help: ArgumentHelp(
             "Use a temporary node with this many worker processes (default: one per core).", valueName: "n"))
     package var workers: Int?

@@ -19,10 +19,11 @@ package struct RunOutput: ParsableArguments {
     package var output: String?
 
     @Option(
+        name: OptionNames.all("--format"), parsing: .singleValue,
         help: ArgumentHelp(
             "Output formats: text (the default), hocr, alto, tsv, words, pdf (searchable), tables (CSV).",
             valueName: "text,…"))
-    package var format: String?
+    package var format: [String] = []
 
     @Flag(help: "Write tables for Excel: add a byte order mark, and prefix text that looks like a formula with '.")
     package var excel: Bool = false
@@ -44,10 +45,10 @@ package struct RunOutput: ParsableArguments {
 
     /// The formats of `--format`, each once.
     private func askedKinds() throws -> [TreeKind] {
-        guard let format else { return [] }
+        guard !format.isEmpty else { return [] }
         var kinds: [TreeKind] = []
-        for name in format.split(separator: ",") {
-            guard let kind = TreeKind(rawValue: name == "txt" ? "text" : String(name)) else {
+        for name in format.joined(separator: ",").split(separator: ",") {
+            guard let kind = TreeKind(typed: String(name)) else {
                 throw ValidationError("unknown format '\(name)'; expected one of \(TreeKind.names).")
             }
             if !kinds.contains(kind) { kinds.append(kind) }
@@ -55,11 +56,6 @@ package struct RunOutput: ParsableArguments {
         if kinds.isEmpty { throw ValidationError("--format must be one of \(TreeKind.names).") }
         return kinds
     }
-
-    private static let kindsByExtension: [String: TreeKind] = [
-        "txt": .text, "hocr": .hocr, "html": .hocr, "alto": .alto, "xml": .alto, "tsv": .tsv, "json": .words,
-        "jsonl": .words, "pdf": .pdf, "csv": .tables,
-    ]
 
     /// Where the documents go, and their formats.
     ///
@@ -75,7 +71,7 @@ package struct RunOutput: ParsableArguments {
         }
         let status = FileStatus(path)
         if name.hasSuffix("/") || status?.isFolder == true { return (.folder(path), kinds) }
-        let implied: TreeKind? = Self.kindsByExtension.first { name.lowercased().hasSuffix("." + $0.key) }?.value
+        let implied: TreeKind? = OutputName(name).kind
         let isFile: Bool =
             if output == nil { implied != nil && isOneFile && kinds.count == 1 } else {
                 implied != nil || status != nil || isOneFile && kinds.count == 1
@@ -85,8 +81,7 @@ package struct RunOutput: ParsableArguments {
             throw OperationError.badUsage(
                 "the output file can hold only one format", hint: "specify a folder: --to DIR")
         }
-        let parts: [Substring] = name.split(separator: "/").last?.split(separator: ".") ?? []
-        if asked.isEmpty, implied == nil, parts.count > 1, let ending = parts.last, ending.lowercased() != "text" {
+        if asked.isEmpty, implied == nil, let ending = OutputName(name).lastExtension, ending != "text" {
             Output.show(
                 .warning(
                     "no format has the extension .\(ending), so \(name) will be plain text; "

@@ -31,6 +31,7 @@ package struct ShowCommand: AsyncParsableCommand {
     package var json = false
 
     @Option(
+        name: OptionNames.all("--format"),
         help: ArgumentHelp(
             "Print the document instead: text or tables, or hocr, alto, tsv, words or pdf if the batch has that output.",
             valueName: "format"))
@@ -40,7 +41,7 @@ package struct ShowCommand: AsyncParsableCommand {
 
     package func validate() throws {
         guard let format else { return }
-        if TreeKind(rawValue: format) == nil {
+        if TreeKind(typed: format) == nil {
             throw ValidationError("unknown format '\(format)'; expected one of \(TreeKind.names).")
         }
         if text || otherText || json {
@@ -53,7 +54,7 @@ package struct ShowCommand: AsyncParsableCommand {
             let printsText: Bool = text || otherText
             let files: [ShownFile] = try await client.context().show(
                 try JobTarget(job), in: batch, withTexts: printsText || format != nil)
-            if let kind = format.flatMap(TreeKind.init) { return try await write(kind, of: files) }
+            if let kind = format.flatMap(TreeKind.init(typed:)) { return try await write(kind, of: files) }
             if printsText, !json { return writeTexts(of: files) }
             for (index, job) in files.flatMap({ file in file.jobs.map { (file, $0.detail, $0.record) } }).enumerated() {
                 let (file, detail, record) = job
@@ -122,7 +123,7 @@ package struct ShowCommand: AsyncParsableCommand {
 
     /// Says which text is missing or damaged, and prints the remarks. Returns the exit status.
     private func reportGaps(in file: ShownFile) -> Int32 {
-        var problems: [String] = []
+        var problems: [String] = file.records.isEmpty ? [": the job is of an earlier version of the file"] : []
         for record in file.records {
             if let damage = record.result?.damage(firstPage: record.page ?? 1) {
                 Output.message("damaged: \(HumanText.printable(damage))")

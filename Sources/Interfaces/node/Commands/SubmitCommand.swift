@@ -58,6 +58,7 @@ package struct SubmitCommand: AsyncParsableCommand {
     package var priority: Int32 = 0
 
     @Option(
+        name: [.long, .customLong("to")],
         help: ArgumentHelp(
             "Move results out of the cluster as they finish: to s3://bucket/prefix, or a folder shared by all nodes.",
             valueName: "location"))

@@ -1,0 +1,63 @@
+// What the name of an output says about its contents, for `run` and `export`.
+
+/// The extensions of an output path, such as `letters.alto.tar.zst`.
+package struct OutputName: Sendable {
+    private static let kinds: [String: TreeKind] = [
+        "txt": .text, "hocr": .hocr, "html": .hocr, "alto": .alto, "xml": .alto, "tsv": .tsv, "json": .words,
+        "jsonl": .words, "pdf": .pdf, "csv": .tables,
+    ]
+    private static let aliases: [String: ExportFormat] = [
+        "json": .jsonl, "ndjson": .jsonl, "db": .sqlite, "sqlite3": .sqlite,
+    ]
+    /// Archives and compressions that cannot be written.
+    private static let foreignPackings: Set<String> = ["gz", "tgz", "bz2", "xz", "lz4", "zip", "7z"]
+
+    package let isCompressed: Bool
+    package let isArchive: Bool
+    private let isFolder: Bool
+    /// The last extension, and the last one that is neither an archive nor a compression; in lower case.
+    package let lastExtension: String?
+    private let formatExtension: String?
+
+    /// - Parameter isFolder: whether a folder is asked for in another way than by a final slash.
+    package init(_ path: String, isFolder: Bool = false) {
+        let name: Substring = path.split(separator: "/", omittingEmptySubsequences: false).last ?? ""
+        // The digits of `letters-1.2` are no extension.
+        let endings: [String] = name.split(separator: ".").dropFirst().map { $0.lowercased() }.reversed()
+            .prefix { $0.contains(where: \.isLetter) }
+        lastExtension = endings.first
+        isCompressed = lastExtension == "zst"
+        isArchive = endings.dropFirst(isCompressed ? 1 : 0).first == "tar"
+        formatExtension = endings.first { !Self.foreignPackings.contains($0) && $0 != "zst" && $0 != "tar" }
+        self.isFolder = isFolder || path.hasSuffix("/") || endings.contains("tar")
+    }
+
+    /// The format of a single document with this name.
+    package var kind: TreeKind? { lastExtension.flatMap { Self.kinds[$0] } }
+
+    private var namedFormat: ExportFormat? {
+        formatExtension.flatMap {
+            Self.aliases[$0] ?? ExportFormat(rawValue: $0) ?? ExportFormat(rawValue: Self.kinds[$0]?.rawValue ?? "")
+        }
+    }
+
+    /// The format of an export with this name and no `--format`.
+    package var format: ExportFormat { namedFormat ?? (isFolder ? .text : .jsonl) }
+
+    /// Says how an export will differ from what its name promises; nil if it will not.
+    ///
+    /// - Parameter isChosen: whether `--format` has set the plan's format.
+    package func warning(about plan: ExportPlan, isChosen: Bool) -> String? {
+        let makesFolder: Bool = plan.format.tree != nil && !plan.isPacked
+        let shape: String = makesFolder ? "a folder" : plan.isPacked ? "a tar archive" : "a single file"
+        let outcome: String = "the output will be \(shape) in the format \(plan.format.rawValue)"
+        if let lastExtension, Self.foreignPackings.contains(lastExtension) {
+            return "export cannot write .\(lastExtension), so \(outcome); it can write .zst, .tar and .tar.zst"
+        }
+        if isCompressed, !plan.isCompressed { return "\(outcome), which cannot be compressed" }
+        if isFolder, plan.format.tree == nil, isArchive || formatExtension == nil { return outcome }
+        guard let formatExtension, !isArchive else { return nil }
+        if namedFormat != nil { return makesFolder ? "\(outcome), with a file for each source" : nil }
+        return isChosen || isFolder ? nil : "no format has the extension .\(formatExtension), so \(outcome)"
+    }
+}
