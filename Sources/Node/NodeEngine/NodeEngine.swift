@@ -202,11 +202,13 @@ package struct NodeEngine: Sendable {
         return configuration
     }
 
-    /// Nil for what is no result.
+    /// The pages that a worker has recognised; nil for a failure or a deduplicated result.
     private static func pageCount(of outcome: WorkOutcome) -> Int? {
         switch outcome {
         case .recognised(let stored), .recognisedFirstPart(let stored, _):
-            (try? ResultCodec.decode(stored.body, withOutputs: false))?.pages.count
+            (try? ResultCodec.decode(stored.body, withOutputs: false)).flatMap {
+                $0.reused == nil ? $0.pages.count : nil
+            }
         case .failed, .returned: nil
         }
     }
