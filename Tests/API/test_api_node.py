@@ -157,6 +157,66 @@ class OneNode(APITest):
             self.node.call("GET", f"/v1/jobs/{first['jobs'][0]['id']}/document?format=pdf"), 409, "no pdf"
         )
 
+    def test_uploads_skip_what_a_folder_submission_skips_and_keep_their_names(self) -> None:
+        files = {"a.gif": SCAN, "scan.001": SCAN, "Thumbs.db": b"x", "._a.gif": b"x", "notes.txt": b"", "README": b"x",
+                 "@eaDir/a.gif": SCAN, "letter.docx": archive({"a.gif": SCAN})}
+        for name, content in files.items():
+            (self.folder / "shared/drop" / name).parent.mkdir(exist_ok=True)
+            (self.folder / "shared/drop" / name).write_bytes(content)
+        walked = self.node.json("POST", "/v1/batches", json={"sources": [f"{self.folder}/shared/drop"]})
+        self.node.final(f"/v1/batches/{walked['batch']}")
+        recognised = self.node.metric("ocr_pages_total")
+        sent = self.node.json("POST", "/v1/jobs?batch=drop", files=[("file", file) for file in files.items()])
+        self.assertEqual((sent["new"], sent["skipped"], len(sent["warnings"])), (walked["new"], walked["skipped"], 6))
+        self.assert_problem(self.node.call("POST", "/v1/jobs?batch=drop&name=Thumbs.db", data=b"x"), 422, "skipped")
+        self.assertEqual(self.node.final("/v1/batches/drop")["state"], "succeeded")
+        self.assertEqual(self.node.metric("ocr_pages_total"), recognised, "deduplicated pages do not count")
+        self.node.upload("drop", "a.gif", NOTICE)
+        self.node.final("/v1/batches/drop")
+        download = self.node.call("GET", "/v1/batches/drop/export?format=text").content
+        with tarfile.open(fileobj=io.BytesIO(download)) as tar:
+            names = {name for name in tar.getnames() if name.endswith(".txt")}
+        self.assertLess({"uploads/a.gif.txt", "uploads/scan.001.txt"}, names)
+
+    def test_a_dismissed_failure_keeps_its_reason_and_no_longer_fails_its_batch(self) -> None:
+        for batch, options in (("dismiss", {}), ("dismiss-sink", {"sink": f"{self.folder}/sinks"})):
+            first, _ = (self.node.upload(batch, name, DAMAGED, **options) for name in ("a.gif", "b.gif"))
+            self.node.final(f"/v1/batches/{batch}")
+            self.assertEqual(self.node.json("POST", f"/v1/jobs/{first}/cancel?failed=true"), {"changed": 1})
+            self.assertEqual(self.node.final(f"/v1/batches/{batch}")["state"], "failed")
+            self.assertEqual(self.node.run("cancel", "--batch", batch, "--failed"), "1 job dismissed\n")
+            self.assertEqual(self.node.final(f"/v1/batches/{batch}")["state"], "succeeded")
+            self.assertEqual(self.node.run("export", "--batch", batch, "--format", "pages").count("dismissed: "), 2)
+            self.assert_problem(self.node.call("GET", f"/v1/jobs/{first}/document"), 409, "dismissed")
+            self.assertEqual(self.node.json("POST", f"/v1/jobs/{first}/retry"), {"changed": 1})
+            self.assertEqual(self.node.final(f"/v1/batches/{batch}")["state"], "failed")
+
+    def test_search_review_and_redo_select_the_same_current_pages(self) -> None:
+        def submit(name: str, content: bytes) -> None:
+            (self.folder / "shared" / name).write_bytes(content)
+            self.node.json("POST", "/v1/batches", json={"batch": "old", "sources": [f"{self.folder}/shared/{name}"]})
+            self.node.final("/v1/batches/old")
+
+        submit("kept.zip", archive({"1.gif": SCAN, "2.webp": NOTICE}))
+        submit("replaced.zip", archive({f"{page}.gif": SCAN for page in range(9)}))
+        kept, *_, part = map(json.loads, self.node.run("export", "--batch", "old").splitlines())
+        submit("replaced.zip", b"garbage")
+        hits = self.node.json("GET", f"/v1/search?batch=old&q={SCAN_WORD}&limit=1")["items"]
+        self.assertEqual([hit["source"] for hit in hits], [kept["source"]])
+        self.assertIn("earlier version", self.remote("show", part["job"], "--text").stderr)
+        self.assertIn(kept["source"], self.node.run("jobs", "--batch", "old", "--below", "100", "--limit", "1"))
+        worst = min(page["confidence"] for page in kept["page_results"])
+        for below in ("100", f"{(worst + kept['confidence']) / 2:.3f}"):
+            review = self.node.json("GET", f"/api/review?batch=old&below={below}")
+            redo = json.loads(self.node.run("redo", "--batch=old", "--below", below, "--psm=6", "--dry-run", "--json"))
+            self.assertEqual((len(review["jobs"]), review["more_count"], redo["batches"][0]["found"]), (1, 0, 1))
+
+    def test_no_route_ignores_an_unknown_parameter(self) -> None:
+        for path, methods in self.node.json("GET", "/openapi.json")["paths"].items():
+            for method in methods if path.startswith("/v1/") else ():
+                response = self.node.call(method, path.format(batch="none", id="0" * 32) + "?colour=1")
+                self.assert_problem(response, 400, "colour")
+
     def test_only_a_whole_batch_is_exported_unless_the_caller_accepts_less(self) -> None:
         node, batch = self.node, "/v1/batches/Grüße 1"
         good = node.upload("Grüße 1", "good.gif", SCAN)

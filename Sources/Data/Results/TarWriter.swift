@@ -15,11 +15,12 @@ final class TarWriter: ExportWriter {
     private let document: DocumentFile
     private var rows: [ExportRecord] = []
     private var files = TreeFiles()
-    /// Hashes of the names so far, where they lack the extension that would tell two sources apart.
-    private var bareNames: Set<UInt64>?
+    /// Hashes of the names so far, where they lack the extension or digest that would tell two sources apart.
+    private var shortNames: Set<UInt64> = []
+    private let isBare: Bool
 
     init(_ output: any ByteOutput, kind: TreeKind, style: DocumentStyle, isBare: Bool = false) throws(ExportError) {
-        bareNames = isBare ? [] : nil
+        self.isBare = isBare
         self.output = output
         self.kind = kind
         scratch = try ScratchFolder()
@@ -57,10 +58,14 @@ final class TarWriter: ExportWriter {
     }
 
     private func path(of piece: DocumentPiece, _ first: ExportRecord) -> [[UInt8]] {
-        let path = TreeName.path(
-            of: first.document, kind, piece: piece.nameMark, isBare: bareNames != nil, job: first.job)
-        let isTaken: Bool = bareNames?.insert(InventoryHash.of(Array(path.joined(separator: [0])))).inserted == false
-        return isTaken ? TreeName.path(of: first.document, kind, piece: piece.nameMark, job: first.job) : path
+        let name: SourceReference = first.document.asUploaded
+        let path = TreeName.path(of: name, kind, piece: piece.nameMark, isBare: isBare, job: first.job)
+        guard isBare || name.bytes.starts(with: "/uploads/".utf8) else { return path }
+        let isTaken: Bool = !shortNames.insert(InventoryHash.of(Array(path.joined(separator: [0])))).inserted
+        guard isTaken else { return path }
+        let whole = TreeName.path(of: first.document, kind, piece: piece.nameMark, job: first.job)
+        return whole != path
+            ? whole : TreeName.path(of: name, kind, piece: "~\(first.job)\(piece.nameMark)", job: first.job)
     }
 
     /// Adds a file of the scratch folder.

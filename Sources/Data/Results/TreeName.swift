@@ -95,6 +95,14 @@ enum TreeName {
 }
 
 extension SourceReference {
+    /// An upload without the digest that the node has added to its name; any other source as it is.
+    package var asUploaded: SourceReference {
+        guard bytes.starts(with: "/uploads/".utf8),
+            let match = text.wholeMatch(of: #/(/uploads/[^/]+)\.[89ab][0-9a-f]{15}(\.[^./]*|)/#)
+        else { return self }
+        return SourceReference(path: String(match.1 + match.2))
+    }
+
     /// The path of this source's PDF below a folder, by its whole name.
     package func pdfPath(job: String) -> [[UInt8]] { TreeName.path(of: self, .pdf, job: job) }
 }

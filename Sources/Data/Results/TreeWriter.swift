@@ -127,7 +127,7 @@ final class TreeWriter: ExportWriter {
         defer { rows = [] }
         let pieces: [DocumentPiece] = document.isOpen ? try document.end() : []
         guard !pieces.isEmpty else { return try index.add(rows, files: []) }
-        let parts = TreeName.components(of: first.document)
+        let parts = TreeName.components(of: first.document.asUploaded)
         let placed = try open(Array(parts.dropLast()))
         let named = try pieces.map { piece throws(ExportError) in
             (piece: piece, name: try freeName(parts.last ?? [], piece, for: first, in: placed.descriptor))

@@ -125,8 +125,7 @@ package struct DirectoryWalk {
                 let hasOtherExtension = RawPath.name(of: name).contains(RawPath.dot)
                 return hasOtherExtension ? skip(FileSystem.reason(code)) : fail(code: code)
             }
-            // Office documents and much else are ZIP files inside.
-            guard start.withUnsafeBytes(ImageFormat.sniff)?.isArchive == false else { return skip(SkipReason.noImage) }
+            if let reason = SkipReason.of(start: start) { return skip(reason) }
         }
         return found(.file(path: full, fingerprint: facts.fingerprint))
     }

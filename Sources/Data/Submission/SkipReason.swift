@@ -10,6 +10,12 @@ package enum SkipReason {
     package static let filtered = "left out by --include or --exclude"
     package static let sinkOutput = "the output of a sink (another batch can name its pdf folder as a source)"
 
+    /// Why a file that is not named like an image is skipped, given its first bytes; nil if it is an image all the same.
+    package static func of(start: [UInt8]) -> String? {
+        // Office documents and much else are ZIP files inside.
+        start.withUnsafeBytes(ImageFormat.sniff)?.isArchive == false ? nil : noImage
+    }
+
     /// What to count a file as, "*.xml"; nil for a reason that is said of each.
     package static func ending(of path: [UInt8], reason: String) -> String? {
         let name = RawPath.name(of: path)

@@ -54,7 +54,7 @@ extension OperationError {
             case "method-not-allowed": .methodNotAllowed
             case "too-large": .contentTooLarge
             case "unsupported-format": .unsupportedMediaType
-            case "unprocessable": .unprocessableContent
+            case "unprocessable", "skipped": .unprocessableContent
             case "overloaded": .tooManyRequests
             default: usualStatus
             }

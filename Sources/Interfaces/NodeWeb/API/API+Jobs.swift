@@ -9,6 +9,7 @@ import NodeServices
 import NodeSupport
 import Operations
 import Results
+import Submission
 import Wire
 
 extension API {
@@ -72,7 +73,7 @@ extension API {
             dataDirectory: service.facts.dataDirectory, source: source,
             isForExcel: call.flag("excel"))
         let download: Download = try await DownloadProcess.start(request, context, try documents.take())
-        let name = String(decoding: source.split(separator: UInt8(ascii: "/")).last ?? [], as: UTF8.self)
+        let name = String(decoding: RawPath.name(of: SourceReference(bytes: source).asUploaded.bytes), as: UTF8.self)
         return Delivery(connection: call.connection).response(
             of: download, type: format.mediaType, fileName: name + (format.kind?.ending ?? ".json"))
     }

@@ -42,8 +42,13 @@ extension API {
     func upload(_ call: Call) async throws -> Response {
         var call: Call = call
         var hold: OpenStreams.Hold? = call.text("batch").map(service.incomingUploads.hold)
-        let files: [IncomingFile] = try await incoming.receive(&call) { hold = service.incomingUploads.hold(batch: $0) }
-        defer { withExtendedLifetime((files, hold)) {} }
+        let all: [IncomingFile] = try await incoming.receive(&call, skips: true) {
+            hold = service.incomingUploads.hold(batch: $0)
+        }
+        defer { withExtendedLifetime((all, hold)) {} }
+        let files: [IncomingFile] = all.filter { $0.skipReason == nil }
+        let skipped: [String] = all.compactMap { file in file.skipReason.map { "skipped \(file.name): \($0)" } }
+        guard !files.isEmpty else { throw OperationError.refused("skipped", skipped.joined(separator: "; ")) }
         let named: [UploadFilter.Named] = try await BlockingQueue("upload").run {
             try files.map { file in
                 let fingerprint: SourceFingerprint = try self.open(file).uploadFingerprint(name: file.path)
@@ -53,7 +58,7 @@ extension API {
         }
         let receipt = Receipt()
         try await submit(files.map(\.path), call, UploadFilter(api: self, receipt: receipt, files: named), receipt)
-        return receipt.response(to: call)
+        return receipt.response(to: call, warnings: skipped, skippedCount: skipped.count)
     }
 
     /// "/uploads/scan.3fa9c1d07b2e4411.png". The digits come from the content, so that no file replaces another of its name.
@@ -139,13 +144,15 @@ private final class Receipt: Sendable {
     }
 
     /// - Parameter more: warnings besides those of the submissions.
-    func response(to call: Call, warnings more: [String] = []) -> Response {
+    /// - Parameter skippedCount: files that were left out before them.
+    func response(to call: Call, warnings more: [String], skippedCount: Int = 0) -> Response {
         let state: State = state.withLock { $0 }
         func sum(_ count: (SubmissionTally) -> UInt64) -> JSONValue { .unsigned(state.tallies.map(count).reduce(0, +)) }
         let warnings: [String] = state.tallies.compactMap(\.languageWarning).map(call.spell) + more
         return JSONValue.object([
             ("batch", JSONValue(batch)), ("new", sum(\.new)), ("changed", sum(\.changed)), ("known", sum(\.known)),
-            ("failed", sum(\.failed)), ("skipped", sum(\.skippedTotal)), ("replicas", JSONValue(state.replicas)),
+            ("failed", sum(\.failed)), ("skipped", sum { $0.skippedTotal + UInt64(skippedCount) }),
+            ("replicas", JSONValue(state.replicas)),
             ("jobs", .array(state.jobs)), ("warnings", .array(warnings.map(JSONValue.text))),
         ]).response(.accepted).warning(warnings)
     }

@@ -8,6 +8,7 @@ import HTTPTypes
 import Hummingbird
 import NIOCore
 import NodeSupport
+import Submission
 import Synchronization
 import SystemPackage
 import SystemSupport
@@ -21,10 +22,14 @@ final class IncomingFile: Sendable {
     let path: SourceReference
     /// What the caller calls it, without folders and control characters.
     let name: String
+    /// The name as it was sent, with its folders.
+    private let givenName: [UInt8]
+    private let start = Mutex<[UInt8]>([])
     private let state: Mutex<(descriptor: SystemPackage.FileDescriptor?, room: [Permits.Permit])>
 
     fileprivate init(path: String, name: String?) throws(Errno) {
         self.path = SourceReference(path: path)
+        givenName = Array((name ?? "").utf8)
         let last = name?.unicodeScalars.split { $0 == "/" || $0 == "\\" }.last?.filter {
             $0.value >= 0x20 && $0.value != 0x7F
         }
@@ -42,7 +47,16 @@ final class IncomingFile: Sendable {
 
     var isEmpty: Bool { state.withLock { $0.room.isEmpty } }
 
+    /// Why a folder submission would skip the file. One without a name, or an archive without an extension, is meant as a scan.
+    var skipReason: String? {
+        if SideFile.kind(inKey: givenName) != nil { return SkipReason.sideFile }
+        guard !givenName.isEmpty, !ImageFormat.hasExtension(givenName) else { return nil }
+        let start: [UInt8] = start.withLock { $0 }
+        return name.contains(".") || start.withUnsafeBytes(ImageFormat.sniff) == nil ? SkipReason.of(start: start) : nil
+    }
+
     fileprivate func append(_ bytes: [UInt8], room: Permits.Permit) throws(Errno) {
+        start.withLock { $0 += bytes.prefix(ImageFormat.sniffByteCount - $0.count) }
         try state.withLock { state throws(Errno) in
             state.room.append(room)
             try state.descriptor?.write(all: bytes)
@@ -91,7 +105,10 @@ final class IncomingFiles: Sendable {
     /// Stores the files of a request, and adds the other fields of a form to its arguments. None of the files is empty.
     ///
     /// - Parameter onBatch: gets the field `batch` of a form while the rest is still arriving.
-    func receive(_ call: inout Call, onBatch: (String) -> Void = { _ in }) async throws -> [IncomingFile] {
+    /// - Parameter skips: whether the caller leaves out the files with a `skipReason`, which may then be empty.
+    func receive(_ call: inout Call, skips: Bool = false, onBatch: (String) -> Void = { _ in }) async throws
+        -> [IncomingFile]
+    {
         var form: MultipartReader? = try MultipartReader(contentType: call.request.headers[.contentType] ?? "")
         let limit: Int = byteLimit + (form == nil ? 0 : Self.formByteCount)
         // Only a trial: room is taken as the bytes arrive.
@@ -120,7 +137,7 @@ final class IncomingFiles: Sendable {
         guard !files.isEmpty else {
             throw OperationError.badUsage("the form has no file", hint: "curl: -F file=@scan.png")
         }
-        if let empty = files.first(where: \.isEmpty) {
+        if let empty = files.first(where: { $0.isEmpty && (!skips || $0.skipReason == nil) }) {
             throw OperationError.refused("unprocessable", "the file \(empty.name) is empty")
         }
         return files
