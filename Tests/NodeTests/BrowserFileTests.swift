@@ -91,14 +91,15 @@ struct BrowserFileTests {
               };
               const dataTransfer = new DataTransfer();
               const bytes = Uint8Array.from(atob("\(pdf)"), (letter) => letter.charCodeAt(0));
-              for (const name of ["a&b +ü.pdf", "huge.pdf"]) dataTransfer.items.add(new File([bytes], name, { type: "application/pdf" }));
+              for (const name of ["a&b +ü.pdf", "huge.pdf", "._a.pdf"]) dataTransfer.items.add(new File([bytes], name, { type: "application/pdf" }));
               return document.dispatchEvent(new DragEvent("drop", { dataTransfer, cancelable: true }));
             })()
             """)
         try browser.wait("both files", "document.querySelector('.uploads').innerText.includes('Retry failed')")
         let report = try #require(try browser.value("document.querySelector('.uploads').innerText") as? String)
         try #require(
-            report.contains("1 of 2 files submitted, 1 failed") && report.contains("huge.pdf too large"), "\(report)")
+            report.contains("1 of 3 files submitted, 1 failed, 1 skipped") && report.contains("huge.pdf too large"),
+            "\(report)")
         try browser.keepPictures("upload")
         #expect(node.command("wait", "--batch", "dropped").exitCode == 0)
 
@@ -113,7 +114,18 @@ struct BrowserFileTests {
         try browser.click("Download text")
         try browser.wait("the document", "window.saved?.includes(\(Browser.quoted(PDFBuilder.line(2)))) === true")
         #expect(try browser.value("window.savedAs") as? String == "a&b +ü.pdf.txt")
-        #expect(browser.complaints.isEmpty, "\(browser.complaints)")
+
+        try browser.open(site + "/search?q=\(PDFBuilder.line(1).prefix { $0 != " " })")
+        try browser.wait("its own name", "document.querySelector('.hits a')?.textContent === 'a&b +ü.pdf'")
+        try browser.open(site + "/batch?name=dropped")
+        try browser.click("tables")
+        try browser.wait("the reason", "document.getElementById('notice').innerText.startsWith('no tables')")
+        try browser.open(site + "/review")
+        _ = try browser.value(
+            "void fetch('./api/upload-options').then((r) => r.json()).then((o) => { window.levels = o.qualities })")
+        try browser.wait(
+            "the installed levels", "document.querySelector('[name=quality]')?.length === (window.levels ?? []).length")
+        #expect(browser.complaints.allSatisfy { $0.contains("422") || $0.contains("409") }, "\(browser.complaints)")
     }
 }
 

@@ -116,6 +116,17 @@ struct BrowserTests {
         try browser.wait(
             "the answer", "document.getElementById('notice').innerText.startsWith('Requeued 1 job')")
         #expect(try #require(epoch()) > before)
+
+        #expect(node.command("wait").exitCode == 1)
+        try browser.open(site + "/batch?name=b")
+        try browser.wait("the reason", "document.querySelector('.reason') !== null")
+        _ = try browser.value("document.querySelector('.reason summary').click()")
+        try browser.click("Dismiss 1")
+        try browser.wait("the mark", "/^Download as.*1 dismissed/s.test(document.querySelector('.exports').innerText)")
+
+        #expect(node.command("pause").exitCode == 0 && node.command("submit", broken, "--batch", "next").exitCode == 0)
+        try browser.open(site)
+        try browser.wait("the new batch alone", "document.querySelector('.share')?.innerText.startsWith('0.0')")
         #expect(browser.complaints.isEmpty, "\(browser.complaints)")
     }
 

@@ -6,8 +6,9 @@ import { address, h } from "./dom.js";
 /** What the node says instead of an answer. */
 export class Complaint extends Error {
   /** @param {string} message @param {string} hint @param {number | null} retrySeconds when an overloaded node may be asked again */
-  constructor(message, hint, retrySeconds = null) {
+  constructor(message, hint, retrySeconds = null, code = "") {
     super(message);
+    this.code = code;
     this.hint = hint;
     this.retrySeconds = retrySeconds;
   }
@@ -26,10 +27,10 @@ async function request(path, options) {
   if (response.status === 401) location.reload();
   if (response.ok) return response;
   // Errors under /v1 are RFC 9457 problem documents.
-  const { error, detail, title, hint } = await response.json().catch(() => ({}));
+  const { error, detail, title, hint, code } = await response.json().catch(() => ({}));
   const wait = Number(response.headers.get("Retry-After") ?? 1);
   throw new Complaint(error ?? detail ?? title ?? `The node returned status ${response.status}.`, hint ?? "",
-    response.status !== 429 ? null : wait >= 0 ? wait : 1);
+    response.status !== 429 ? null : wait >= 0 ? wait : 1, code);
 }
 
 /** @param {string} path @param {RequestInit} [options] */

@@ -1,11 +1,11 @@
 // @ts-check
 // A batch, and why jobs have failed.
 
-import { address, bar, code, count, counted, h, name, percent, printable, section, shortProgress, show } from "./dom.js";
-import { ask, change, keepFresh, session } from "./ask.js";
+import { address, bar, code, count, counted, h, name, percent, printable, section, shortProgress, show, sourceName } from "./dom.js";
+import { ask, change, keepFresh, save, session } from "./ask.js";
 import { distribution } from "./review.js";
 
-const FORMATS = ["text", "csv", "jsonl", "sqlite", "tables", "pdf", "hocr", "alto", "tsv", "words", "dolma", "opensearch"];
+const FORMATS = ["text", "csv", "jsonl", "pages", "sqlite", "tables", "pdf", "hocr", "alto", "tsv", "words", "dolma", "opensearch"];
 /** Only for batches that were submitted with them. */
 const OUTPUTS = ["pdf", "hocr", "alto", "tsv", "words"];
 
@@ -18,7 +18,7 @@ export async function batch(main, questions) {
     const { jobs, files, pages, poor_pages: poor, incomplete_reason: doubt } = answer.batch;
     document.title = `${shortProgress(jobs, !doubt)} · ${printable(wanted)}`;
     const left = jobs.pending + jobs.running;
-    const partial = jobs.done < jobs.total || jobs.damaged > 0 || doubt !== "";
+    const partial = jobs.done + answer.dismissed < jobs.total || jobs.damaged > 0 || doubt !== "";
     const act = (/** @type {string} */ label, /** @type {string} */ kind, /** @type {string} */ question) => button(label, async () => {
       if (!confirm(question)) return "Nothing was changed.";
       const said = await change({ kind, batch: wanted });
@@ -42,7 +42,8 @@ export async function batch(main, questions) {
       h("p.tools.exports", {}, partial ? h("span.damaged", {}, `Partial download (${lacking(jobs, doubt)}) as`) : "Download as",
         FORMATS.filter((format) => !OUTPUTS.includes(format) || answer.outputs.includes(format)
           || answer.outputs.includes(`${format}-layer`))
-        .map((format) => h("a", { href: address("./api/export", { batch: wanted, format, partial: `${partial}` }) }, format)),
+        .map((format) => download(wanted, format, partial)),
+        answer.dismissed > 0 && counted(answer.dismissed, "dismissed failure"),
         answer.sink !== null && h("span", {}, "Results are written to ", name(answer.sink), ".")),
       failures(answer.failures, wanted, mayChange ? load : null),
       section("Confidence", jobs.done > 0 && h("a", { href: address("./review", { batch: wanted, below: 100 }) }, "Review pages"),
@@ -50,6 +51,16 @@ export async function batch(main, questions) {
   };
   await load();
   keepFresh(load);
+}
+
+/** @param {string} batch @param {string} format @param {boolean} isPartial */
+function download(batch, format, isPartial) {
+  const href = address("./api/export", { batch, format, partial: `${isPartial}` });
+  // Only the export itself shows whether a batch has tables.
+  return format !== "tables" ? h("a", { href }, format) : button(format, async () => {
+    await save(href, `${batch}${isPartial ? ".partial" : ""}.tables.tar`);
+    return "Downloaded the tables.";
+  });
 }
 
 /**
@@ -77,7 +88,7 @@ export function jobFacts(jobs, batch) {
  * Failed jobs by reason, with examples.
  * @param {any} summary
  * @param {string | null} batch null for all
- * @param {(() => Promise<void>) | null} onChange where the page may try them again
+ * @param {(() => Promise<void>) | null} onChange where the page may retry or dismiss them
  */
 export function failures(summary, batch, onChange) {
   if (summary.total === 0) return section("Failures", null, h("p.quiet", {}, "No failures."));
@@ -87,13 +98,13 @@ export function failures(summary, batch, onChange) {
     h("details.reason", {},
       h("summary", {}, h("span", {}, group.reason.replaceAll("-", " ")), h("span.number", {}, count(group.count))),
       h("ul", {}, group.examples.map((/** @type {any} */ job) => h("li", {},
-        h("a", { href: address("./page", { job: job.job }) }, name(job.source)), " ",
+        h("a", { href: address("./page", { job: job.job }) }, name(sourceName(job.source))), " ",
         h("span.quiet", {}, name(job.detail ?? ""))))),
-      onChange && button(`Retry ${count(group.count)}`, async () => {
-        const said = await change({ kind: "retry", batch, reason: group.reason });
+      onChange && (batch === null ? ["Retry"] : ["Retry", "Dismiss"]).map((verb) => [button(`${verb} ${count(group.count)}`, async () => {
+        const said = await change({ kind: verb.toLowerCase(), batch, reason: group.reason });
         await onChange();
         return said;
-      }))));
+      }), " "]))));
 }
 
 /**

@@ -91,6 +91,12 @@ export function name(text) {
   return h("bdi", {}, printable(text));
 }
 
+/**
+ * A source as its user knows it: an upload lacks the folder and the digest that the node has added.
+ * @param {string} source
+ */
+export const sourceName = (source) => source.replace(/^\/uploads\/([^/]+)\.[89ab][0-9a-f]{15}(\.[^./]*|)$/, "$1$2");
+
 /** @param {string} text */
 export function printable(text) {
   return text.replace(/[\p{Cc}\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/gu, "\ufffd");

@@ -1,7 +1,7 @@
 // @ts-check
 // The table of files, and the download of one document.
 
-import { address, count, h, name, printable, section, show } from "./dom.js";
+import { address, count, h, name, printable, section, show, sourceName } from "./dom.js";
 import { ask, change, keepFresh, save, session } from "./ask.js";
 import { button } from "./batch.js";
 
@@ -83,15 +83,8 @@ function table(rows, showsBatch, offersPDF, reload) {
         jobs.failed + jobs.cancelled > 0 && act("Retry", "retry", job.job))))));
 }
 
-/**
- * The name that the user gave a file: that of an upload lacks the digest which the node has added.
- * @param {string} source
- */
-export function baseName(source) {
-  const last = source.slice(source.lastIndexOf("/") + 1) || source;
-  return source.startsWith("/uploads/") ? last.replace(/\.[0-9a-f]{16}(?=(\.[^.]*)?$)/, "") : last;
-}
-
+/** The name that the user gave a file. @param {string} source */
+export const baseName = (source) => sourceName(source).split("/").at(-1) || source;
 
 /**
  * "done" only if every part of the file is, and undamaged.

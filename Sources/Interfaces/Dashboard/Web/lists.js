@@ -1,7 +1,7 @@
 // @ts-check
 // Pages that hold a text, and the way through any list of pages.
 
-import { address, cells, code, count, h, name, printable, section, show } from "./dom.js";
+import { address, cells, code, count, h, name, printable, section, show, sourceName } from "./dom.js";
 import { ask } from "./ask.js";
 
 /** Pages that a search shows when more of them are wanted. */
@@ -77,7 +77,7 @@ export async function search(main, questions) {
       suggestions.map((/** @type {string} */ word, /** @type {number} */ index) => [index > 0 && ", ", link(`"${word.replaceAll("\"", " ")}"`, word)]),
       "? To find all near matches, search for ", link(answer.suggested_query, answer.suggested_query), "."),
     h("ol.hits", {}, hits.map((/** @type {any} */ hit) => h("li", {},
-      h("a", { href: address("./page", { job: hit.job, page: hit.page, word: wordOf(hit) }) }, thumbnail(hit), name(hit.source)),
+      h("a", { href: address("./page", { job: hit.job, page: hit.page, word: wordOf(hit) }) }, thumbnail(hit), name(sourceName(hit.source))),
       hit.pages > 1 && h("span.quiet", {}, ` page ${hit.page} of ${hit.pages}`),
       !hit.exact && h("span.quiet.near", {}, " · near match"),
       snippet(hit.snippet)))),

@@ -1,7 +1,7 @@
 // @ts-check
 // The machines.
 
-import { address, code, count, duration, h, name, printable, rate, section, show } from "./dom.js";
+import { address, code, count, duration, h, name, printable, rate, section, show, sourceName } from "./dom.js";
 import { ask, change, follow, keepFresh, session } from "./ask.js";
 import { button } from "./batch.js";
 
@@ -112,5 +112,5 @@ function workerTable(workers) {
     h("thead", {}, h("tr", {}, h("th", {}, "State"), h("th", {}, "Language"), h("th.number", {}, "Elapsed"), h("th.wide", {}, "File"))),
     h("tbody", {}, workers.map((worker) => h("tr", {}, h("td", {}, worker.state), h("td", {}, name(worker.language ?? "")),
       h("td.number", {}, worker.running_seconds === null ? "" : duration(worker.running_seconds)),
-      h("td", {}, worker.job !== null && h("a", { href: address("./page", { job: worker.job }) }, name(worker.source ?? worker.job))))))));
+      h("td", {}, worker.job !== null && h("a", { href: address("./page", { job: worker.job }) }, name(sourceName(worker.source ?? worker.job)))))))));
 }

@@ -14,9 +14,10 @@ export async function overview(main) {
   follow((news) => {
     const { overview, rate: curve } = news;
     const { work } = overview;
-    document.title = `${shortProgress(work.jobs, work.is_complete)} · ${overview.cluster}`;
+    const active = activeJobs(overview);
+    document.title = `${shortProgress(active, work.is_complete)} · ${overview.cluster}`;
     nameCluster(overview.cluster);
-    show(main, progress(work, overview.readers), attention(overview.troubles),
+    show(main, progress(work, active, overview.readers), attention(overview.troubles),
       work.is_paused && mayChange && h("p.tools", {}, button("Resume cluster", () => change({ kind: "resume", cluster: true }))),
       curveSection(curve),
       section("Nodes", `${overview.nodes.filter(isHere).length}/${overview.nodes.length} online`, nodeTable(overview.nodes), departures(overview)),
@@ -27,8 +28,20 @@ export async function overview(main) {
 /** @param {any} node */
 const isHere = (node) => node.state !== "dead" && node.state !== "left";
 
-/** @param {any} work @param {{name: string, spent: number}[]} readers */
-function progress(work, readers) {
+/**
+ * The jobs of the unfinished batches; all jobs if there is no such batch, or more than are listed.
+ * @param {any} overview
+ */
+function activeJobs({ work, batches }) {
+  const left = (/** @type {any} */ jobs) => jobs.pending + jobs.running;
+  /** @type {any[]} */
+  const active = batches.map((/** @type {any} */ batch) => batch.jobs).filter(left);
+  const sums = Object.fromEntries(Object.keys(work.jobs).map((state) => [state, active.reduce((sum, jobs) => sum + jobs[state], 0)]));
+  return active.length > 0 && left(sums) >= left(work.jobs) ? sums : work.jobs;
+}
+
+/** @param {any} work @param {any} active @param {{name: string, spent: number}[]} readers */
+function progress(work, active, readers) {
   const { jobs } = work;
   const left = jobs.pending + jobs.running;
   const cancelled = jobs.cancelled > 0 ? `, ${count(jobs.cancelled)} cancelled` : "";
@@ -40,9 +53,9 @@ function progress(work, readers) {
     : [`ETA ${clock(work.eta_seconds)}`, `in about ${duration(work.eta_seconds)}`];
   const fact = (/** @type {any} */ value, /** @type {string} */ what) => h("span", {}, h("b", {}, value), ` ${what}`);
   return h("section.progress", { "aria-label": "Progress" },
-    h("div.share", {}, left === 0 && !work.is_complete ? "?" : percent(jobs), " ", h("small", {}, "%")),
+    h("div.share", {}, left === 0 && !work.is_complete ? "?" : percent(active), " ", h("small", {}, "%")),
     h("div.ends", {}, h("b", {}, end[0]), h("br"), h("span.quiet", {}, code(end[1]))),
-    bar(jobs),
+    bar(active),
     h("div.facts", {},
       h("a", { href: "./files" }, counted(work.files, "file")), counted(work.pages, "page", " done"),
       left > 0 && (work.pages_per_second === null ? fact(rate(work.jobs_per_second), "jobs/s") : fact(rate(work.pages_per_second), "pages/s")),

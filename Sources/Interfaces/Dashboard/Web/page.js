@@ -1,7 +1,7 @@
 // @ts-check
 // A page beside its text: pointing at a word in one marks it in the other.
 
-import { address, cells, count, h, name, printable, show } from "./dom.js";
+import { address, cells, count, h, name, printable, show, sourceName } from "./dom.js";
 import { ask, awaitOther, change, session } from "./ask.js";
 import { button } from "./batch.js";
 import { baseName, downloads } from "./files.js";
@@ -89,7 +89,7 @@ export function present(main, stored, wanted, mayChange, located) {
   const controls = h("div.controls", {}, zoomControls(pane, sheet), pageControls(answer, wanted.join("\t")), listControls(answer));
   listenToKeys();
   show(main);
-  main.append(h("div.scan", {}, controls, pane), h("article", {}, h("h2", {}, name(answer.job.source)),
+  main.append(h("div.scan", {}, controls, pane), h("article", {}, h("h2", {}, name(sourceName(answer.job.source))),
     tools(answer, words, marked, mayChange ? (what) => change(what).finally(watch) : null),
     notes(answer), located && wanted.length > 0 && found < 0 && h("p.quiet", {}, "The hit was not found on the scan."),
     answer.words === null && answer.outcome === "done" && !answer.is_elsewhere

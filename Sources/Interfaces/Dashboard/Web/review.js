@@ -1,7 +1,7 @@
 // @ts-check
 // Pages from the least certain up: what is good enough, and what is to be read again.
 
-import { address, count, h, name, printable, section, show } from "./dom.js";
+import { address, count, h, name, printable, section, show, sourceName } from "./dom.js";
 import { ask, change, session } from "./ask.js";
 import { button } from "./batch.js";
 import { chart } from "./chart.js";
@@ -52,6 +52,7 @@ export async function review(main, questions) {
   const below = Number(questions.get("below") ?? 60);
   document.title = "Review";
   const mayChange = (await session()).may_change;
+  const levels = await qualities();
   const found = new Set(enough());
   let offset = Number(questions.get("offset") ?? 0);
   let [answer, rows, left] = await part(batch, below, offset, found);
@@ -66,7 +67,7 @@ export async function review(main, questions) {
   const figure = h("div");
   const tell = (/** @type {number} */ limit) => {
     const poor = total(answer.confidences.slice(0, limit));
-    sum.textContent = `${count(poor)} jobs have a page below ${limit} %, ${count(total(answer.confidences) - poor)} have none`;
+    sum.textContent = `Jobs with a page below ${limit} %: ${count(poor)} of ${count(total(answer.confidences))}`;
     show(figure, distribution(answer.confidences, limit));
   };
   const slider = h("input", {
@@ -82,8 +83,8 @@ export async function review(main, questions) {
       h("form.limit", { action: "./review" }, batch !== null && h("input", { type: "hidden", name: "batch", value: batch }),
         slider, sum),
       mayChange && again(`Reprocess jobs below ${below} %…`, { batch, below })),
-    section("Pages", note, table(left), h("p.quiet", {},
-      answer.more_count > 0 && [`${count(answer.more_count)} more jobs are below ${below} %. `,
+    section("Pages", note, table(left, levels), h("p.quiet", {},
+      answer.more_count > 0 && [`${count(answer.more_count)} more below ${below} %. `,
         h("a", { href: address("./review", { batch, below, offset: offset + PART }) }, "Show more"), " "],
       hidden > 0 && [`${count(hidden)} accepted in this browser. `, h("button", {
         type: "button", onclick: () => { localStorage.removeItem(ENOUGH); location.reload(); },
@@ -93,18 +94,22 @@ export async function review(main, questions) {
 /** @param {number[]} counts */
 const total = (counts) => counts.reduce((sum, value) => sum + value, 0);
 
-/** @param {any[]} rows */
-function table(rows) {
+/** The quality levels whose models are installed; all if the node cannot tell. @returns {Promise<string[]>} */
+const qualities = () => ask("upload-options").then((options) => options.qualities, () => ["better", "best"]);
+
+/** @param {any[]} rows @param {string[]} levels */
+function table(rows, levels) {
   if (rows.length === 0) return null;
   return h("table", {},
     h("thead", {}, h("tr", {}, h("th.number.narrow", { title: "Confidence" }, "Conf."), h("th", {}, "Page"), h("th.optional", {}, "Batch"))),
     h("tbody", {}, rows.map((row) => h("tr", {},
       h("td.number", {}, row.confidence === null || row.countsAsZero ? "–" : `${Math.round(row.confidence)} %`),
-      h("td", {}, h("a", { href: address("./page", { job: row.job, page: row.page }) }, thumbnail(row), name(row.source)),
+      h("td", {}, h("a", { href: address("./page", { job: row.job, page: row.page }) }, thumbnail(row), name(sourceName(row.source))),
         row.page > 1 && h("span.quiet", {}, ` page ${row.page}`),
         row.isUnread && h("span.damaged", {}, " · large unrecognised areas"),
         row.isAmbiguous && h("span.damaged", {}, " · ambiguous layout"),
-        row.advice && h("span.quiet", {}, " · try ", h("code", {}, row.advice))),
+        row.advice && (!row.advice.startsWith("--quality") || levels.includes(row.advice.split(" ")[1]))
+          && h("span.quiet", {}, " · try ", h("code", {}, row.advice))),
       h("td.quiet.optional", {}, name(row.batch))))));
 }
 
@@ -118,7 +123,7 @@ export function distribution(counts, limit) {
   // Few poor ones among many good ones would not be seen.
   const most = Math.max(...counts);
   const height = (/** @type {number} */ value) => Math.sqrt(value / most);
-  const label = `${count(total(counts.slice(0, limit)))} of ${count(total(counts))} jobs have a page below ${limit} %`;
+  const label = `Jobs with a page below ${limit} %: ${count(total(counts.slice(0, limit)))} of ${count(total(counts))}`;
   const drawing = h("svg:svg.spread", { viewBox: "0 0 100 1", preserveAspectRatio: "none", role: "img", "aria-label": label },
     counts.map((value, step) => value > 0 && h(step < limit ? "svg:rect.poor" : "svg:rect", {
       x: step + 0.1, width: 0.8, y: 1 - height(value), height: height(value),
@@ -138,8 +143,8 @@ export function again(label, what, send = change) {
   const language = h("input", { name: "language", placeholder: "unchanged", size: 10, autocomplete: "off", spellcheck: "false" });
   const models = h("select", { name: "models" }, h("option", { value: "" }, "unchanged"),
     h("option", { value: "best" }, "better, slower"), h("option", { value: "fast" }, "fast"));
-  const quality = h("select", { name: "quality" }, h("option", { value: "" }, "unchanged"),
-    ["better", "best"].map((level) => h("option", { value: level }, level)));
+  const quality = h("select", { name: "quality" }, h("option", { value: "" }, "unchanged"));
+  qualities().then((levels) => quality.append(...levels.filter((level) => level !== "plain").map((level) => h("option", { value: level }, level))));
   const turned = h("input", { type: "checkbox" });
   return h("details.again", {}, h("summary", {}, label), h("div.tools", {},
     h("label", {}, "Language ", language), h("label", {}, "Models ", models), h("label", {}, turned, " Auto-rotate"),
@@ -152,5 +157,5 @@ export function again(label, what, send = change) {
       if (!Object.values(reading).some(Boolean)) return "Change at least one option.";
       return send({ kind: "redo", ...what, ...reading });
     }),
-    h("span", {}, "The better result is kept for each page.")));
+    h("span", {}, "The better result is kept for each job.")));
 }

@@ -13,6 +13,8 @@ const LONGEST_WAIT = 60;
 /** Files of one drop, and failures that are listed by name. */
 const FILE_LIMIT = 100_000;
 const LISTED = 200;
+/** Characters of the name of an upload. */
+const NAME_LIMIT = 255;
 
 const LEVELS = { plain: "fastest", better: "for low-quality scans, columns and tables", best: "slowest" };
 
@@ -72,6 +74,8 @@ function uploader(wanted, options) {
   const queue = [];
   /** @type {{item: Item, reason: string}[]} */
   let failed = [];
+  /** @type {string[]} what the node has said of each file that is no scan */
+  const skipped = [];
   /** @type {Map<string, boolean>} whether each has searchable PDFs */
   const batches = new Map();
   let [accepted, active] = [0, 0];
@@ -81,14 +85,16 @@ function uploader(wanted, options) {
     // Closing the page would lose the rest without a word.
     globalThis.onbeforeunload = left > 0 ? (event) => event.preventDefault() : null;
     show(report,
-      h("p", {}, h("b", {}, `${count(accepted)} of ${count(accepted + failed.length + left)} files submitted`),
+      h("p", {}, h("b", {}, `${count(accepted)} of ${count(accepted + failed.length + skipped.length + left)} files submitted`),
         left > 0 && `, ${count(left)} uploading`, failed.length > 0 && h("span.refused", {}, `, ${count(failed.length)} failed`),
+        skipped.length > 0 && `, ${count(skipped.length)} skipped`,
         [...batches].map(([label, hasPDFs]) => [" · ", h("a", { href: address("./batch", { name: label }) }, name(label)), " · ",
           hasPDFs ? h("a", { href: address("./files", { batch: label }) }, "Download searchable PDFs") : "this batch makes no PDFs"])),
       h("p.tools", {},
         queue.length > 0 && h("button", { type: "button", onclick: stop }, "Stop"),
         left === 0 && failed.length > 0 && h("button", { type: "button", onclick: retry }, "Retry failed uploads")),
-      h("ul", {}, failed.slice(0, LISTED).map(({ item, reason }) => h("li", {}, name(item.name), " ", h("span.quiet", {}, name(reason))))));
+      h("ul", {}, failed.slice(0, LISTED).map(({ item, reason }) => h("li", {}, name(item.name), " ", h("span.quiet", {}, name(reason)))),
+        skipped.slice(0, LISTED).map((message) => h("li.quiet", {}, name(message)))));
   };
   const work = async () => {
     for (let next = queue.shift(); next; next = queue.shift()) {
@@ -99,8 +105,8 @@ function uploader(wanted, options) {
         batches.set((await send(next.item, settings)).batch, hasPDF(settings.outputs.split(",")));
         accepted += 1;
       } catch (error) {
-        const { message, hint } = /** @type {any} */ (error);
-        failed.push({ item: next.item, reason: `${message} ${hint ?? ""}` });
+        const { message, hint, code } = /** @type {any} */ (error);
+        if (code === "skipped") skipped.push(message); else failed.push({ item: next.item, reason: `${message} ${hint ?? ""}` });
       }
       active -= 1;
     }
@@ -147,7 +153,7 @@ const itemOf = (file) => ({ name: file.name, read: () => Promise.resolve(file) }
 const unusable = (path, reason) => ({ name: path, read: () => Promise.reject(new Complaint(reason, "")) });
 
 /**
- * The files of a drop, with those in its folders except hidden ones.
+ * The files of a drop, with those in its folders.
  * @param {DataTransfer} transfer
  */
 async function dropped(transfer) {
@@ -162,7 +168,7 @@ async function dropped(transfer) {
       // Each call gives some of the entries, and none at the end.
       for (let part; (part = await new Promise((resolve, reject) => reader.readEntries(resolve, reject))).length > 0;) {
         if (items.length >= FILE_LIMIT) return void items.push(unusable(path, `More than ${count(FILE_LIMIT)} files: submit this folder from the command line.`));
-        for (const child of part) if (!child.name.startsWith(".")) await walk(child);
+        for (const child of part) await walk(child);
       }
     } catch {
       items.push(unusable(path, "The folder cannot be read."));
@@ -184,7 +190,8 @@ async function send(item, settings) {
   const file = await item.read();
   for (let tries = 1; ; tries += 1) {
     try {
-      return await upload(address("./v1/jobs", { ...settings, name: file.name }), file);
+      // The node keeps only the name, but skips files in folders such as @eaDir.
+      return await upload(address("./v1/jobs", { ...settings, name: [...item.name].slice(-NAME_LIMIT).join("") }), file);
     } catch (error) {
       const seconds = error instanceof Complaint ? error.retrySeconds : null;
       if (seconds === null || tries === TRIES) throw error;
