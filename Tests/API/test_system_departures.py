@@ -164,6 +164,14 @@ class Departures(APITest):
         self.ocr("watch", "stop", "--batch", "b")
         self.assertEqual(self.words(), ["anchor"])
 
+    def test_a_rejected_version_of_a_known_file_fails_its_batch_until_it_is_accepted(self) -> None:
+        self.submit()
+        self.add("barrel", name="anchor")
+        for language, status in (("xyz", 1), ("eng", 0)):
+            (self.folder / "list.csv").write_text(f"source,language\nin/anchor.png,{language}\n")
+            self.ocr("submit", "--manifest", "list.csv", "--batch", "b", status=status)
+            self.ocr("wait", status=status)
+
     def test_scans_in_the_output_folder_of_a_new_sink_are_not_skipped(self) -> None:
         (self.inbox / "pdf").mkdir()
         (self.inbox / "pdf/scan.pdf").write_bytes(pdf(""))

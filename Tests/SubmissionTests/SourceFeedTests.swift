@@ -150,7 +150,7 @@ import Testing
             let (bytes, lines) = (Array(text.utf8), text.split(separator: "\n"))
             var variants = lines.indices.map { Array((lines[$0...] + lines[..<$0]).joined(separator: "\n").utf8) }
             for index in bytes.indices {
-                let slips: [[UInt8]] = [[], [0x0D], [0x22, bytes[index]]]
+                let slips: [[UInt8]] = [[], [0x0D], [text.contains(";") ? 0x3B : 0x2C], [0x22, bytes[index]]]
                 variants += slips.map { Array(bytes[..<index]) + $0 + Array(bytes[(index + 1)...]) }
             }
             for variant in variants {

@@ -320,7 +320,9 @@ extension Coordinator {
         }
         if entry.rejection != nil { return nil }
         // The old signature may be why it failed.
-        if existing.outcome == .failed, signedURL(of: existing, after: entry) != existing.specification.signedURL {
+        if existing.outcome == .failed || existing.reason?.isDismissed == true,
+            signedURL(of: existing, after: entry) != existing.specification.signedURL
+        {
             return max(NextEpoch.changedFile(after: existing.epoch), entry.fileEpoch)
         }
         if let before = existing.specification.fingerprint, let after = entry.specification.fingerprint,

@@ -94,21 +94,9 @@ package struct Manifest {
     ) throws(SubmissionError) {
         if let text = dialect.note { note(text) }
         var reader = dialect.reader
-        var hasNotedJoin: Bool = false
         func take(_ row: CSVReader.Row, _ line: Int) throws(SubmissionError) -> Bool {
-            if case .fields(let fields) = row {
-                if let reason = dialect.hiddenSource(in: fields, line: line) {
-                    return try body(.broken(line: line, reason: reason))
-                }
-                if !hasNotedJoin,
-                    fields.indices.contains(where: { $0 != dialect.columns[.source] && dialect.mayHoldRows(fields[$0]) }
-                    )
-                {
-                    hasNotedJoin = true
-                    note(
-                        "line \(line) of the manifest \(name): a quoted cell spans several lines, which count as one row"
-                    )
-                }
+            if case .fields(let fields) = row, let reason = dialect.hiddenSource(in: fields, line: line) {
+                return try body(.broken(line: line, reason: reason))
             }
             guard line > dialect.headerLine, let entry = entry(row, dialect, line: line) else {
                 return true

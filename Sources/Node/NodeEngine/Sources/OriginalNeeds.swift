@@ -116,11 +116,11 @@ struct OriginalNeeds {
         for first in firsts {
             if let count = first.part.filePageCount {
                 wanted[first.key] = Self.keys(PageSplit.furtherParts(pageCount: count), of: first)
-            } else if first.part.outcome != .cancelled {
+            } else {
                 probes[first.key] = Self.keys(Self.secondParts, of: first)
             }
         }
-        // A first job without a result may have split its file before it failed. Cancelling one cancels its parts.
+        // A first job without a result may have split its file before it failed or was dismissed.
         for (key, seconds) in try add(probes, &files) {
             wanted[key] = seconds.flatMap {
                 Self.keys(PageSplit.possibleParts(of: $0.specification.pages.firstPage - 1), of: $0)

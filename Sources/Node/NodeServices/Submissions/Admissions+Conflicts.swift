@@ -31,8 +31,7 @@ extension Admissions {
             guard source.isPath, entry.hasByteCount, !entry.hasTag else { return nil }
             return SourceRequest(
                 key: JobKeys.key(batch: batch, source: source, pages: .all), batch: batch, source: source, pages: .all,
-                fingerprint: SourceFingerprint(
-                    byteCount: entry.byteCount, modifiedNanoseconds: entry.modifiedNanoseconds),
+                fingerprint: entry.fingerprint,
                 isDigestOnly: true)
         }
         guard !files.isEmpty else { return [:] }
@@ -58,7 +57,7 @@ extension Admissions {
     private func isVersion(
         _ file: SourceRequest, of job: Ocr_V1_JobDetail, at origin: MemberView, among members: [MemberView]
     ) async throws -> Bool {
-        if job.line.part.outcome == .cancelled { return true }
+        if job.line.part.outcome == .cancelled, job.line.part.failure?.isDismissed != true { return true }
         // A member that is down cannot say whether it shares the file.
         if !origin.status.isPresent, await tasks.files.run({ FolderFacts.isOnNetwork(file.source.bytes) }) {
             return true
@@ -77,6 +76,33 @@ extension Admissions {
         let isStandIn: Bool =
             theirs == [] && !members.contains { $0.identity.id == result.node }
         return isStandIn || result.sourceSHA256 == own
+    }
+
+    /// A failed job for each rejected input that is another version of a known file. The file's own job keeps its text, so
+    /// it cannot record the failure.
+    func rejectedVersions(among rejections: [Submission], of entries: [Ocr_V1_SubmitEntry]) async throws -> [Submission]
+    {
+        let candidates: [Submission] = rejections.filter { $0.rejection?.code != .sourceMissing }
+        guard !candidates.isEmpty else { return [] }
+        let jobs: [JobKey: Ocr_V1_JobDetail] = try await questions.details(of: candidates.map(\.key)).found
+        let offered = Dictionary(entries.map { (Array($0.source), $0.fingerprint) }) { $1 }
+        return await tasks.files.run {
+            candidates.compactMap { rejected in
+                var job: JobSpecification = rejected.specification
+                guard let failure = rejected.rejection,
+                    let known = jobs[rejected.key]?.fingerprint ?? rejected.sinkEntry?.record.specification.fingerprint
+                else { return nil }
+                job.fingerprint = known
+                guard offered[job.source.bytes]??.isOther(than: known) ?? !FolderFacts.hasFile(of: job) else {
+                    return nil
+                }
+                job.source = RejectedInput.source(for: SourceReference(bytes: job.source.bytes + " (resubmitted)".utf8))
+                job.fingerprint = nil
+                return Submission(
+                    key: JobKeys.key(batch: job.batch, source: job.source, pages: .all), specification: job,
+                    rejection: failure)
+            }
+        }
     }
 
     /// Whether clashes must be found before the primaries see the entries: the journal of a sink gets a new version first,

@@ -125,17 +125,13 @@ package struct Admissions: ClusterUser {
                 reject(Failure(.languageUnavailable, complaint))
                 continue
             }
-            let fingerprint =
-                entry.hasByteCount && entry.hasModifiedNanoseconds
-                ? SourceFingerprint(
-                    byteCount: entry.byteCount, modifiedNanoseconds: entry.modifiedNanoseconds,
-                    tag: entry.hasTag ? Array(entry.tag) : nil) : nil
             submissions.append(
                 Submission(
                     key: JobKeys.key(batch: batch.id, source: source, pages: .all),
                     specification: JobSpecification(
                         batch: batch.id, source: source, language: language, priority: priority,
-                        fingerprint: fingerprint, origin: origin, signedURL: source == given ? nil : SignedURL(given))))
+                        fingerprint: entry.fingerprint, origin: origin,
+                        signedURL: source == given ? nil : SignedURL(given))))
         }
         if !header.dryRun { try await renewParts(of: submissions) }
         if !header.dryRun, batch.sink != nil { try await sinks.openSink(of: batch.id) }
@@ -148,6 +144,8 @@ package struct Admissions: ClusterUser {
         }
         // A source that is gone now may have been recognised before.
         rejections = try await sinks.adopt(rejections, of: batch, isDryRun: header.dryRun).entries
+        let versions: [Submission] = try await rejectedVersions(among: rejections, of: entries)
+        rejections += try await sinks.adopt(versions, of: batch, isDryRun: header.dryRun).entries
         progress.sunkCount = UInt64(adopted.deliveredCount)
         var answer = SubmissionAnswer(told: progress, entryCount: entries.count, rejectedKeys: rejections.map(\.key))
         // Apart from the others, whose counts the client is told.
@@ -236,6 +234,15 @@ struct SubmissionAnswer: Sendable {
         }
         if let refusal = admission.refusal { throw OperationError(refusal, code: "batch-removed") }
         return admission
+    }
+}
+
+extension Ocr_V1_SubmitEntry {
+    /// Nil if the client does not know the version of the source.
+    var fingerprint: SourceFingerprint? {
+        guard hasByteCount, hasModifiedNanoseconds else { return nil }
+        return SourceFingerprint(
+            byteCount: byteCount, modifiedNanoseconds: modifiedNanoseconds, tag: hasTag ? Array(tag) : nil)
     }
 }
 

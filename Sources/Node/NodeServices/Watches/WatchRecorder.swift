@@ -52,11 +52,17 @@ final class WatchRecorder: ClusterUser {
         return await admissions.submit(entries, of: watch, isDryRun: false)
     }
 
-    /// Whether a `submit` or `restore` has reached the batch since the last call. It may have given a job another version
-    /// of its file than the runner remembers.
+    /// Whether another submission, watch or restore has reached the batch since the last call. It may have given a job
+    /// another version of its file than the runner remembers.
     func haveOthersSubmitted() async throws -> Bool {
         let records = try await changes.inventory(of: watch.batch).submissions.values
-        let others: Set<Int> = Set(records.filter { !$0.isWatch && $0.kind != .repair }.map(\.hashValue))
+        let all: [Watch] = admissions.sinks.watches(of: watch.batch)
+        let overlapping: [UInt64] = all.filter {
+            $0.id != watch.id && zip($0.source.bytes, watch.source.bytes).allSatisfy(==)
+        }
+        .map { WatchRecords($0, among: all).id }
+        let others: Set<Int> = Set(
+            records.filter { $0.isWatch ? overlapping.contains($0.id) : $0.kind != .repair }.map(\.hashValue))
         return !others.isSubset(of: state.withLock { exchange(&$0.others, with: others) })
     }
 
