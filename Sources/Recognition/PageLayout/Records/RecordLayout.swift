@@ -121,13 +121,13 @@ package struct RecordLayout {
             {
                 isAmbiguous = true
             }
-            if fields.allSatisfy({ $0.count == 1 }), isDoubtful(unrelated: division) { isAmbiguous = true }
+            if fields.allSatisfy({ $0.count == 1 }), needsReview(unrelated: division) { isAmbiguous = true }
             guard division.allSatisfy(\.isWide) || !pairOff && !division[0].isNumeric else { continue }
             return fields.allSatisfy { $0.contains(where: \.isRunningText) }
                 ? cut(into: division) : division.map(\.phrases)
         }
         guard let records = columns.indices.lazy.compactMap({ RecordRows(columns, key: $0) }).first else {
-            if isDoubtful(unrelated: columns.filter(\.isSubstantial)) { isAmbiguous = true }
+            if needsReview(unrelated: columns.filter(\.isSubstantial)) { isAmbiguous = true }
             return columns.map(\.phrases)
         }
         guard records.range == columns.indices else {
@@ -139,21 +139,21 @@ package struct RecordLayout {
                 }
                 // It has a value for each row, so joining the other columns alone would detach those.
                 if areReadAcross(pair), areReadAcross(records.fields) { return [] }
-                if isDoubtful(unrelated: pair) { isAmbiguous = true }
+                if needsReview(unrelated: pair) { isAmbiguous = true }
             }
             return [columns[..<records.range.lowerBound], columns[records.range], columns[records.range.upperBound...]]
                 .map { $0.flatMap(\.phrases) }
         }
         if case let sections = records.sections, sections.count > 1 { return sections }
         let evidence: RecordRows.Evidence = records.evidence
-        if evidence != .strong, isDoubtful(records) { isAmbiguous = true }
+        if evidence != .strong, needsReview(records) { isAmbiguous = true }
         guard evidence != .absent else { return areReadAcross(columns) ? [] : columns.map(\.phrases) }
         add(records)
         return []
     }
 
     /// Whether columns that form no records need a review: dates are read apart from a text, or two texts across.
-    private func isDoubtful(unrelated columns: [PhraseColumn]) -> Bool {
+    private func needsReview(unrelated columns: [PhraseColumn]) -> Bool {
         columns.neighbours.contains { one, other in
             guard min(one.lines.count, other.lines.count) >= RecordRows.leastKeys, one.runsBeside(other) else {
                 return false
@@ -165,7 +165,7 @@ package struct RecordLayout {
     }
 
     /// Whether records without strong evidence need a review. Not if several unlike fields were read as rows anyway.
-    private func isDoubtful(_ records: RecordRows) -> Bool {
+    private func needsReview(_ records: RecordRows) -> Bool {
         let fields: [PhraseColumn] = records.fields
         guard records.rows.count(where: { $0.count { !$0.isEmpty } > 1 }) >= RecordRows.leastKeys else { return false }
         guard areReadAcross(fields), records.entries == nil, !records.mayBeBlocks else { return true }
@@ -197,7 +197,7 @@ package struct RecordLayout {
         return columns.map(\.phrases)
     }
 
-    /// Not if its words are too doubtful to tell, or if it is a slice of the page's columns, which may line up by chance.
+    /// Not if its words are too uncertain to tell, or if it is a slice of the page's columns, which may line up by chance.
     private func mayHaveRecords(_ columns: [PhraseColumn]) -> Bool {
         let phrases: [Phrase] = columns.filter(\.isSubstantial).flatMap(\.phrases)
         // So do the wide spaces of a few justified lines, which have more of them within the columns.

@@ -6,7 +6,7 @@ private enum Rules {
     static let sizeFactors: [Double] = [0.95, 1.05]
     /// Of the words, those that keep their order.
     static let stableShare: Double = 0.9
-    /// A table is beyond doubt with so many rows of several legible cells, or with this share of its rows.
+    /// A table is certain with so many rows of several legible cells, or with this share of its rows.
     static let firmRows: Int = 12
     static let firmShare: Double = 0.6
     /// With so few it barely counts as a table, and needs this share of legible cells.
