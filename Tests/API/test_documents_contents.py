@@ -282,6 +282,8 @@ class ArchiveContentTests(DocumentTest):
     def test_a_constant_limit_does_not_advise_a_setting(self) -> None:
         deep = self.write("deep.zip", archive({"a.zip": archive({"b.zip": archive({"1.png": image("anchor")})})}))
         self.assertNotIn("max_bytes", self.ocr("run", deep, status=1).stderr)
+        wide = self.write("wide.pdf", pdf("", size="14000 72"))
+        self.assertNotIn("max_pixels", self.ocr("run", wide, "--dpi", "300", status=1).stderr)
 
 
 class ManifestContentTests(DocumentTest):

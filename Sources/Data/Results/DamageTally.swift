@@ -130,8 +130,9 @@ extension Failure.Code {
     /// Returns the fix for a failure with this code and the given reason. Some limits are constants that no setting
     /// raises; their reasons name no configuration key.
     package func fix(for reason: String) -> String {
-        (self == .tooManyBytes || self == .tooManyPages) && !reason.contains("[limits]")
-            ? "split or unpack the file" : fix
+        guard !reason.contains("[limits]") else { return fix }
+        if self == .tooManyPixels, reason.contains("longest side") { return "scale it down, or lower --dpi for a PDF" }
+        return self == .tooManyBytes || self == .tooManyPages ? "split or unpack the file" : fix
     }
 
     /// The fix for a failure with this code, as in docs/reference/failures.md#failure-codes. It is worded for a user
