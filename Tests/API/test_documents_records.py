@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import os
 
-from documents import DocumentTest
+from documents import DocumentTest, pdf
 from record_pages import RecordPage
 
 BETTER = ("--quality", "better")
@@ -34,6 +34,18 @@ class RecordTests(DocumentTest):
             height = min(word["box"][3] - word["box"][1] for word in words)
             ends = [index for index in range(1, len(words)) if words[index]["box"][0] < words[index - 1]["box"][0]]
             self.assertGreater(abs(words[0]["box"][3] - words[ends[0] - 1]["box"][3]), height / 2, seed)
+
+    def test_two_lists_and_wrapped_names_are_listed_for_review(self) -> None:
+        lists, wrapped = [(60, 215, "Annual report of the parish council for the year")], []
+        for row, name in enumerate(["John", "Peter", "Henry", "Thomas", "Samuel"]):
+            date, y = f"{3 + 3 * row} May 180{row}", 170 - 34 * row
+            lists += [(50, y, date), (140, y, f"{name} Smith"), (320, y, date), (410, y, f"{name} Jones")]
+            wrapped += [(60, y, date), (200, y, f"{name} William"), (200, y - 13, "Smith")]
+            wrapped += [(380, y, f"{name} Louis"), (380, y - 13, "Jones")]
+        for name, cells in {"lists": lists, "wrapped": wrapped}.items():
+            drawing = " ".join(f"BT /F 11 Tf {x} {y} Td ({text}) Tj ET" for x, y, text in cells)
+            self.write(f"in/{name}.pdf", pdf(drawing, size="520 240"))
+        self.assertEqual(["ambiguous" in (row.get("remark") or "") for row in self.rows("in")], [True, True])
 
     def test_an_ambiguous_layout_is_listed_for_review(self) -> None:
         page = RecordPage("couples", 1)

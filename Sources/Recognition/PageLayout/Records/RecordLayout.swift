@@ -89,6 +89,7 @@ package struct RecordLayout {
 
     /// Adds the records that span all columns of a band, or else returns the parts that may have their own.
     private mutating func examine(_ columns: [PhraseColumn]) -> [[Phrase]] {
+        if Self.mayBeTwoLists(columns), areReadAcross(columns) { isAmbiguous = true }
         guard mayHaveRecords(columns) else { return columns.map(\.phrases) }
         for groups in Self.divisions(of: columns) {
             let division: [PhraseColumn] = groups.map {
@@ -144,12 +145,22 @@ package struct RecordLayout {
             return [columns[..<records.range.lowerBound], columns[records.range], columns[records.range.upperBound...]]
                 .map { $0.flatMap(\.phrases) }
         }
+        if records.mayWrap { isAmbiguous = true }
         if case let sections = records.sections, sections.count > 1 { return sections }
         let evidence: RecordRows.Evidence = records.evidence
         if evidence != .strong, needsReview(records) { isAmbiguous = true }
         guard evidence != .absent else { return areReadAcross(columns) ? [] : columns.map(\.phrases) }
         add(records)
         return []
+    }
+
+    /// Whether most rows are a date and a text, twice. Rows tell that also where a heading has merged two columns.
+    private static func mayBeTwoLists(_ columns: [PhraseColumn]) -> Bool {
+        let rows: [[Phrase]] = Phrase.rows(of: columns.flatMap(\.phrases))
+        let full: [[Phrase]] = rows.filter { $0.count == 4 }.map { $0.sorted { $0.box.left < $1.box.left } }
+        return full.count >= RecordRows.leastKeys && 2 * full.count > rows.count
+            && (0..<4).allSatisfy { field in PhraseColumn(full.map { $0[field] }).isDated == field.isMultiple(of: 2) }
+            && full.allSatisfy { !$0[1].hasDigit && !$0[3].hasDigit }
     }
 
     /// Whether columns that form no records need a review: dates are read apart from a text, or two texts across.

@@ -112,6 +112,13 @@ struct RecordRows {
         return shorter == fields.count - 1
     }
 
+    /// Whether several fields have a block of lines for each key, which `rows` take apart.
+    var mayWrap: Bool {
+        guard let count = fields.first(where: \.hasValues)?.lines.count, count >= Self.leastKeys else { return false }
+        return fields.count { !$0.hasValues && $0.lines.count > count && $0.blocks().count == count } > 1
+            && 2 * rows.count > 3 * count
+    }
+
     var evidence: Evidence {
         let (fields, key): ([PhraseColumn], PhraseColumn) = (fields, columns[key])
         // A label begins a record, so a text before it is another block.
