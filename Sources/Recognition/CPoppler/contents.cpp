@@ -26,6 +26,7 @@ namespace {
 // Bytes of drawing operators: more are not looked through. Text and scans have far fewer, plans may have more.
 constexpr size_t operator_byte_limit = 16 << 20;
 constexpr int form_limit = 50000;
+constexpr size_t image_limit = 1000;
 constexpr int depth_limit = 32;
 constexpr int annotation_limit = 10000;
 // Units by which an image may fall short of the sheet that it covers.
@@ -110,6 +111,8 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
         if (object.isInlineImage()) {
             findings.run_style.clear();
             findings.has_other = findings.has_graphics = true;
+            if (!is_optional()) findings.overlay_text(false);
+            if (!state.is_annotation) findings.unlisted_area += box_of(state.place, 0, 0, 1, 1).common(findings.sheet).area();
             return;
         }
         if (!object.isOperator()) {
@@ -162,11 +165,9 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     void follow(const std::string &name) {
         if (name == "q") {
             if (stack.size() < 256) stack.push_back(state);
-        } else if (name == "Q") {
-            if (!stack.empty()) {
-                state = stack.back();
-                stack.pop_back();
-            }
+        } else if (name == "Q" && !stack.empty()) {
+            state = stack.back();
+            stack.pop_back();
         } else if (name == "cm") {
             state.place.concat(QPDFMatrix(number(0), number(1), number(2), number(3), number(4), number(5)));
         } else if (name == "re") {
@@ -190,6 +191,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
             findings.run_style.clear();
         } else if (name == "g" || name == "rg" || name == "k" || name == "sc" || name == "scn") {
             state.colour.clear();
+            if (resource("/Pattern").isStream()) findings.has_pattern = true;
             for (auto &operand : operands) state.colour += operand.unparse() + " ";
         } else if (name == "Tf" && !operands.empty()) {
             state.size_sign = number(1) < 0 ? -1 : 1;
@@ -291,15 +293,11 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
             findings.images.clear();
             findings.has_other = false;
             findings.missing_count = 0;
-            findings.missing_area = 0;
+            findings.missing_area = findings.unlisted_area = 0;
         }
-        for (auto text = findings.texts.rbegin(); is_certain && text != findings.texts.rend(); ++text) {
-            if (!is_cover && (text->kind & PDF_TEXT_BEHIND) != 0) break;
-            if (is_cover) text->kind = PDF_TEXT_HIDDEN;
-            if (text->kind == PDF_TEXT_IN_FRONT) text->kind = PDF_TEXT_BEHIND;
-            findings.runs[text->run].kind = text->kind;
-        }
-        if (findings.images.size() < 1000) findings.images.push_back({object, state.place, box});
+        if (is_certain) findings.overlay_text(is_cover);
+        if (findings.images.size() == image_limit) findings.unlisted_area += box.common(findings.sheet).area();
+        if (findings.images.size() < image_limit) findings.images.push_back({object, state.place, box});
         if (state.is_special || !state.clip.contains(box) || !is_certain) findings.is_special = true;
     }
 
@@ -513,7 +511,7 @@ bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
         if (!follow(*contents, index)) return false;
         const Findings &findings = contents->findings;
         if (findings.sheet.area() <= 0) return false;
-        double covered = 0;
+        double covered = findings.unlisted_area / findings.sheet.area();
         for (const Image &image : findings.images) covered += image.box.common(findings.sheet).area() / findings.sheet.area();
         look->dpi = 72 * density_of(findings) / look->user_unit;
         look->image_share = std::min(covered, 1.0);

@@ -70,6 +70,8 @@ struct Drawing {
 struct Findings {
     Box sheet;
     std::vector<Image> images;
+    // Of the images that are inline, or too many to be listed.
+    double unlisted_area = 0;
     std::vector<Text> texts;
     std::vector<Drawing> drawings = {{QPDFObjectHandle::newNull()}};
     std::vector<pdf_run> runs;
@@ -93,7 +95,19 @@ struct Findings {
     // A form or an annotation was beyond the limits.
     bool is_partial = false;
     int form_count = 0;
+    // Something is filled with a tiling pattern.
+    bool has_pattern = false;
     size_t operator_bytes = 0;
+
+    // Notes that an image is drawn over the text so far. A cover is opaque, and fills the sheet.
+    void overlay_text(bool is_cover) {
+        for (auto text = texts.rbegin(); text != texts.rend(); ++text) {
+            if (!is_cover && (text->kind & PDF_TEXT_BEHIND) != 0) break;
+            if (is_cover) text->kind = PDF_TEXT_HIDDEN;
+            if (text->kind == PDF_TEXT_IN_FRONT) text->kind = PDF_TEXT_BEHIND;
+            runs[text->run].kind = text->kind;
+        }
+    }
 };
 
 // Whether an entry stands for nothing out of the ordinary: it is missing, or has the value that it would have then.

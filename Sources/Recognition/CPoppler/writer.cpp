@@ -124,7 +124,8 @@ struct pdf_writer {
         }
         Object page = contents.pages.at(static_cast<size_t>(index)), root = contents.document.getRoot();
         Object resources = QPDFPageObjectHelper(page).getAttribute("/Resources", false);
-        if (resources.isDictionary() && resources.getKey("/XObject").isDictionary()) {
+        // What a pattern draws is not followed.
+        if (resources.isDictionary() && resources.getKey("/XObject").isDictionary() && !contents.findings.has_pattern) {
             for (auto [name, object] : resources.getKey("/XObject").ditems()) {
                 if (contents.findings.drawn.count(object.getObjGen()) == 0) omitted.insert(object.getObjGen());
             }
