@@ -69,6 +69,8 @@ struct FontCheck {
         static let fontSampleCount: Int = 3
         /// Samples among which the best for a glyph is chosen.
         static let choiceCount: Int = 16
+        /// Of the size of the letter before it, at most.
+        static let subscriptSize: Double = 0.9
         static let sampleLength: Int = 24
         /// Readings with less confidence contradict nothing.
         static let confident: Float = 80
@@ -148,7 +150,14 @@ struct FontCheck {
     private func isLegible(_ sample: Int) -> Bool {
         let word: TypesetWord = words[samples[sample].place.word]
         return samples[sample].glyphs.count > 1 && !word.isOverlapped && !word.isVertical && !word.isCurved
-            && word.slant?.isMirrored != true
+            && word.slant?.isMirrored != true && !hasSubscript(samples[sample].place)
+    }
+
+    /// A lowered letter is read as one with a descender.
+    private func hasSubscript(_ sample: Sample) -> Bool {
+        let word: TypesetWord = words[sample.word]
+        let boxes: [PageBox] = word.glyphs[sample.glyphs].map { $0.box.levelled(quarterTurns: word.quarterTurns) }
+        return boxes.contains { $0.height < Rules.subscriptSize * boxes[0].height && $0.bottom > boxes[0].bottom }
     }
 
     /// Few samples that have every letter and digit which is still in question, the rarest first.
