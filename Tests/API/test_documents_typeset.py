@@ -23,7 +23,13 @@ class TypesetTests(DocumentTest):
         form = "/Subtype/Form/BBox[0 -9 200 72]"
         step = f"{math.cos(0.1):f} {-math.sin(0.1):f} {math.sin(0.1):f} {math.cos(0.1):f} 6.7 0 cm "
         curve = step.join(f"BT /F 12 Tf ({letter}) Tj ET " for letter in "dnubp 1841")
+        values = pdf("BT /F 12 Tf 12 50 Td (42) Tj 0 -36 Td (7) Tj ET")
+        cells = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=values))
         cases = {
+            "values-in-a-picture": (
+                pdf(f"q 288 0 0 72 0 0 cm /I Do Q 1 0 0 1 12 150 cm {SHOWN}", cells, resources=PICTURE, size="288 170"),
+                f"{EXACT} 42 7",
+            ),
             "curve": (pdf(f"0.9 0.43 -0.43 0.9 12 30 cm {curve}"), "dnubp 1841"),
             "faint": (pdf("1 1 0.945 rg 0 0 288 72 re f 1 g BT /F 8 Tf 12 40 Td (Millinium) Tj ET"), "Millinium"),
             "upside-down-mirror": (pdf(f"1 0 0 -1 12 40 cm {SHOWN}"), EXACT),
@@ -122,7 +128,39 @@ class TypesetTests(DocumentTest):
         self.assertIn("λιστσ", kept["text"])
         self.assertIn("kept unchecked", kept["remark"])
         self.assertIn("lists", replaced["text"])
-        self.assertIn("less text", replaced["remark"])
+        self.assertIn("OCR layer", replaced["remark"])
+
+    def test_a_layer_survives_however_its_scan_is_drawn(self) -> None:
+        # The scan has only dots where the layer has its second line, and a bar over its last word.
+        shown = "BT /F 14 Tf 12 44 Td (The anchor is here) Tj"
+        marks = pdf(f"{shown} ET 190 12 70 24 re f 0.85 G [1 2] 0 d 12 24 m 170 24 l S")
+        scan = tool("pdftoppm", "-r", "200", "-jpeg", "-", given=marks)
+        layer = f"{shown} 0 -24 Td (buried at Ashford 4) Tj 190 0 Td (secret) Tj ET"
+        drawn = "288 0 0 72 0 0 cm /I Do"
+        tile = f"/PatternType 1/PaintType 1/TilingType 1/BBox[0 0 288 72]/XStep 288/YStep 72/Resources<<{PICTURE}>>"
+        inline = f"BI /W 800 /H 200 /CS /RGB /BPC 8 /F [/AHx /DCT] ID {scan.hex()}> EI"
+        cases = {
+            "inline": (f"{layer} 288 0 0 72 0 0 cm {inline}", "288 72"),
+            "margin": (f"{layer} {drawn}", "300 80"),
+            "pattern": (f"{layer} /Pattern cs /P scn 0 0 288 72 re f", "288 72"),
+            "small": (f"{layer} {drawn}", "288 170"),
+            "turned": (f"0 -1 1 0 0 288 cm {layer} {drawn}", "80 300"),
+            "unpainted": (f"3 Tr {layer} {drawn}", "288 72"),
+        }
+        for name, (drawing, size) in cases.items():
+            resources = f"{PICTURE}/Pattern<</P 6 0 R>>"
+            content = pdf(drawing, jpeg(scan), stream(tile, drawn.encode()), resources=resources, size=size)
+            self.write(f"in/{name}.pdf", content)
+        self.ocr("run", "in", "--to", "out", "--format", "pdf")
+        self.ocr("run", "in", "--to", "kept", "--existing-text", "keep")
+        expected = ["The", "anchor", "is", "here", "buried", "at", "Ashford", "4"]
+        for name, row in zip(cases, self.rows("in"), strict=True):
+            with self.subTest(name):
+                self.assertRegex(row.get("remark") or "", "OCR layer.*: 4;.*covered.*: 1")
+                self.assertIn("'unread_ink': True", repr(row))
+                written = tool("pdftotext", next((self.folder / "out").rglob(f"{name}*")), "-")
+                self.assertEqual(written.decode().split(), expected)
+                self.assertEqual(next((self.folder / "kept").rglob(f"{name}*")).read_text().split()[:8], expected)
 
     def test_text_beyond_the_limits_is_recognised_with_a_remark(self) -> None:
         form = "/Subtype/Form/BBox[0 0 288 72]"
@@ -135,7 +173,7 @@ class TypesetTests(DocumentTest):
     def test_a_lost_layer_has_a_remark_on_any_page(self) -> None:
         for name, visible in {"alone": "", "beside": f"{SHOWN} 1 0 0 1 0 -30 cm", "on-its-words": SHOWN}.items():
             self.write(f"in/{name}.pdf", pdf(f"1 0 0 1 12 50 cm {visible} 3 Tr {SHOWN}"))
-        self.assertEqual(["less text" in (row.get("remark") or "") for row in self.rows("in")], [True, True, False])
+        self.assertEqual(["OCR layer" in (row.get("remark") or "") for row in self.rows("in")], [True, True, False])
 
     def test_a_short_word_without_characters_is_not_certain(self) -> None:
         font = b"<</Type/Font/Subtype/Type1/BaseFont/Helvetica/ToUnicode 6 0 R>>"

@@ -128,6 +128,12 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         #expect(found.count { $0 != .sound } <= 1 && !found.contains(.refuted))
     }
 
+    @Test func `a word with a subscript is no sample`() throws {
+        let glyphs = try typeset("A").glyphs + typeset("V", x: 20, y: 18, size: 28).glyphs
+        var check = FontCheck([try #require(TypesetWord(glyphs))], sorter: GlyphSorter(languages: ["eng"]))
+        #expect(check.nextSamples().isEmpty)
+    }
+
     @Test func `wrong digits are in doubt even if their reading has little confidence`() throws {
         let found = try trusts(claim: { "4870".unicodeScalars.contains($0) ? "5" : $0 }, confidence: 40)
         #expect(found == Self.shown.map { $0 == "4,870" ? .suspect : .sound })
@@ -242,6 +248,21 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         #expect(try #require(Double(space.1)) > 30)
     }
 
+    @Test func `a suspect word does not yield to the reading of a small part`() {
+        #expect(overlaid([word("88889999", 0, .suspect)], on: [("=", 40, 96)]) == ["88889999"])
+    }
+
+    @Test func `a steep line takes no level words`() {
+        let line = PositionedLine(words: [], box: box(0, "Make"), baseline: -9, slope: 1, height: 40)
+        #expect(WordOverlay([word("Make", 0)], on: [line]).lines.map(\.words.count) == [0, 1])
+    }
+
+    @Test func `a short reading that is left out is counted`() {
+        let line = PositionedLine(
+            words: [PositionedWord(text: "4", box: box(0, "4"), confidence: 70)], box: box(0, "4"))
+        #expect(WordOverlay([], on: [], pictures: [line]).omitted.map(\.text) == ["4"])
+    }
+
     @Test func `the box of a missing glyph is not read as letters`() {
         #expect(overlaid([word("。」", 0, .suspect)], on: [("oo", 0, 90)]) == ["。」"])
         #expect(overlaid([word("kk", 0, .suspect)], on: [("II", 0, 90)]) == ["II"])
@@ -255,7 +276,11 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         let overlay = WordOverlay(
             [word("item", 100), word("Wkh", 500, .refuted)], on: [line],
             rest: WordOverlay.Rest(marks: [box(300, "logo")], glyphs: []))
-        #expect(overlay.lines[0].words.map(\.text) == ["item", "logo"] && overlay.hasLoss)
+        #expect(overlay.lines[0].words.map(\.text) == ["item", "logo"])
+        let entries = [word("item", 100), word("Wkh", 500, .refuted)].map {
+            TextAudit.Entry(word: $0, source: .visible)
+        }
+        #expect(TextAudit(entries, against: overlay.lines).missing.map(\.word.placed.text) == ["Wkh"])
     }
 
     @Test func `two columns of prose need no layout analysis, but a list with labels does`() {

@@ -15,6 +15,9 @@ struct PageJob {
     var profile: Profile
     let limits: RecognitionLimits
     let deadline: ProcessorClock.Instant
+
+    /// Whether an output has a text layer.
+    var writesLayer: Bool { profile.outputs.contains { $0 == .pdf || $0 == .pdfLayer } }
 }
 
 /// What a page gave.
@@ -30,6 +33,10 @@ private struct ReadText {
     let reading: PageReading
     var result: PageResult
     var original: OriginalPage?
+    /// The readings of pictures that were left out.
+    var omitted: [PositionedWord] = []
+    /// Those of the text layer, where they differ from the reading's.
+    var layerLines: [PositionedLine]?
 }
 
 extension Recogniser {
@@ -46,10 +53,12 @@ extension Recogniser {
         var layer = PageLayer(isArchival: job.profile.isArchival)
         let extracts: Bool = job.profile.existingText != .ignore
         var existing: ExistingText?
+        var isAudited: Bool = false
         if let document = decoder.document {
             // Text that is ignored is still in the searchable PDF, whose layer must not repeat it.
-            if extracts || job.profile.outputs.contains(where: { $0 == .pdf || $0 == .pdfLayer }) {
+            if extracts || job.writesLayer {
                 existing = try existingText(ofPage: number, in: document, page, job, used: used)
+                isAudited = existing != nil || document.textKinds(ofPage: number).contains(.hidden)
             }
             let isReplaced: Bool =
                 existing.map { $0.hasHiddenWords && ($0.needsRecognition || $0.hasPictures) } ?? false
@@ -74,23 +83,21 @@ extension Recogniser {
         if extracts, let existing, let extracted = try extract(existing, page, job, used: used) {
             read = extracted
         } else {
-            read = try recognise(&page, job, existing: existing, keepsPicture: keepsPicture, used: used)
+            read = try recognise(
+                &page, job, existing: existing, keepsLayout: isAudited, keepsPicture: keepsPicture, used: used)
         }
-        if job.profile.existingText == .replace, let document = decoder.document,
-            let (remark, keepsLayer) = objection(
-                toReplacingLayerOf: number, in: document, by: read.result, beside: existing?.words ?? [], job)
+        if isAudited, let document = decoder.document,
+            let language = try audit(&read, &layer, ofPage: number, in: document, existing, page, job),
+            job.profile.existingText == .replace, !read.result.isBlank
         {
-            if keepsLayer {
-                var keeping: PageJob = given
-                keeping.profile.existingText = .keep
-                var kept: ReadPage = try self.read(file, keeping, keepsPicture: keepsPicture, used: used)
-                kept.result.notes.add(remark: "page \(job.number): \(remark)")
-                return kept
-            }
-            read.result.notes.add(remark: "page \(job.number): \(remark)")
-        }
-        if extracts, let existing, let document = decoder.document {
-            try existing.omitCoveredWords(fromLayerOf: read.reading, ofPage: number, in: document, page, job)
+            var keeping: PageJob = given
+            keeping.profile.existingText = .keep
+            var kept: ReadPage = try self.read(file, keeping, keepsPicture: keepsPicture, used: used)
+            kept.result.notes.add(
+                remark:
+                    "page \(job.number): its OCR layer was kept unchecked, because \(language) does not read its script"
+            )
+            return kept
         }
         read.result.rotationDegrees = (read.result.rotationDegrees + 360 - 90 * ownTurns) % 360
         if extracts, decoder.document?.pageInfo(atPage: number).is_complete == false {
@@ -114,35 +121,75 @@ extension Recogniser {
         return ReadPage(result: read.result, outputs: outputs, original: read.original)
     }
 
+    /// Marks what a reading lacks of the PDF's words, and gives its text layer those that the PDF would lose.
+    ///
+    /// - Returns: the language, if it reads neither the script of the page's OCR layer nor the scan.
+    private func audit(
+        _ read: inout ReadText, _ layer: inout PageLayer, ofPage number: Int, in document: PDFDocument,
+        _ existing: ExistingText?, _ page: borrowing DecodedPage, _ job: PageJob
+    ) throws(Failure) -> String? {
+        let removed: TextKinds =
+            job.writesLayer && layer.replacesHiddenText
+            ? document.removableText(ofPage: number, limits: job.limits).kinds : []
+        var own: (entries: [TextAudit.Entry], unfitLanguage: String?) = ([], nil)
+        do throws(Failure) {
+            own = try auditEntries(ofPage: number, in: document, existing, page, job, removed: removed)
+        } catch {
+            layer.replacesHiddenText = false
+            read.result.notes.add(remark: "page \(job.number): not checked for missing words: \(error.detail)")
+        }
+        let isReadWell: Bool = read.result.reviewConfidence ?? 0 >= TextAudit.foreignConfidence
+        let lines: [PositionedLine] = if let lines = read.layerLines { lines } else { try read.reading.lines() }
+        let audit = TextAudit(own.entries, against: lines)
+        if job.profile.existingText != .ignore {
+            audit.mark(
+                &read.result.notes, ofPage: job.number, omitted: read.omitted + (existing?.omittedSmallPrint ?? []))
+        }
+        if job.writesLayer {
+            let unique: [PositionedLine]? =
+                removed.isDisjoint(with: .painted) ? existing?.omittingCoveredWords(from: lines, on: page) : nil
+            if let changed = audit.restoringLayer(in: unique ?? lines) ?? unique {
+                try read.reading.replace(changed, of: page, job, judgesInk: false, isLayerOnly: true)
+            }
+        }
+        return isReadWell ? nil : own.unfitLanguage
+    }
+
     /// Recognises the whole page, and lays its typeset words over that.
     private func recognise(
-        _ page: inout DecodedPage, _ job: PageJob, existing: ExistingText?, keepsPicture: Bool, used: (Engine) -> Void
+        _ page: inout DecodedPage, _ job: PageJob, existing: ExistingText?, keepsLayout: Bool, keepsPicture: Bool,
+        used: (Engine) -> Void
     ) throws(Failure) -> ReadText {
         let prepared = try prepare(
             &page, language: job.language, in: job.directory, profile: job.profile, deadline: job.deadline)
         let engine: Engine = try self.engine(for: prepared.language, in: job.directory)
         used(engine)
         let original: OriginalPage? = keepsPicture ? OriginalPage(page) : nil
-        let hasWords: Bool = existing?.hasVisibleText ?? false
-        let (reading, enhancement, remark, survey) = try read(&page, with: engine, job, keepsLayout: hasWords)
+        let (reading, enhancement, remark, survey) = try read(&page, with: engine, job, keepsLayout: keepsLayout)
         var origin: PageNotes.TextOrigin?
-        var remarks: [String] = []
-        if hasWords, let existing {
+        var omitted: [PositionedWord] = []
+        var layerLines: [PositionedLine]?
+        if let existing, existing.hasVisibleText {
             let extracts: Bool = job.profile.existingText != .ignore
             let (words, rest) = existing.placed(on: page, isUncovered: extracts)
             let overlay = WordOverlay(words, on: try reading.lines(), rest: rest)
-            let judgesInk: Bool = reading.page.has_ink || existing.isScan && overlay.omittedCount > 0
+            let judgesInk: Bool = reading.page.has_ink || existing.isScan && !overlay.omitted.isEmpty
             try reading.replace(overlay.lines, of: page, job, judgesInk: judgesInk, isLayerOnly: !extracts)
             if extracts, survey != nil || !existing.isScan, engine.seeksColumns(job.profile) {
                 try reading.arrange(by: survey, of: page, number: job.number, profile: job.profile)
             }
-            if extracts { (origin, remarks) = (existing.origin(of: overlay), overlay.remarks) }
+            if extracts {
+                (origin, omitted) = (existing.origin(of: overlay), overlay.omitted)
+            } else {
+                layerLines = overlay.lines
+            }
         }
         var result: PageResult = reading.result(of: page, job.profile.coordinates)
         (result.findings, result.notes.enhancement) = (prepared.findings, enhancement.isNone ? nil : enhancement)
         (result.notes.remark, result.notes.textOrigin) = (remark, origin)
-        for remark in remarks { result.notes.add(remark: "page \(job.number): \(remark)") }
-        return ReadText(reading: reading, result: result, original: origin == nil ? original : nil)
+        return ReadText(
+            reading: reading, result: result, original: origin == nil ? original : nil, omitted: omitted,
+            layerLines: layerLines)
     }
 
     private func read(_ page: inout DecodedPage, with engine: Engine, _ job: PageJob, keepsLayout: Bool) throws(Failure)
@@ -196,13 +243,12 @@ extension Recogniser {
         }
         var result: PageResult = reading.result(of: page, job.profile.coordinates)
         result.notes.textOrigin = existing.origin(of: overlay)
-        for remark in overlay.remarks { result.notes.add(remark: "page \(job.number): \(remark)") }
         if LanguageSpecification.isAutomatic(job.language) {
             let names: [String] = LanguageCandidates.names(job.language, in: job.directory)
             let best = zip(names, FunctionWords.scores(of: result.text, among: names)).max { $0.1 < $1.1 }
             result.findings = PageFindings(language: best.flatMap { $0.1 > 0 ? $0.0 : nil })
         }
-        return ReadText(reading: reading, result: result)
+        return ReadText(reading: reading, result: result, omitted: overlay.omitted)
     }
 
     /// The placeholder for a page that cannot be read, so that later pages keep their numbers: an empty A4 sheet.

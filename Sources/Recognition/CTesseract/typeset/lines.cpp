@@ -65,22 +65,27 @@ PageText lines_of(tesseract::TessBaseAPI &api) {
     return text;
 }
 
-// A line of typeset words only takes its measures from them.
-void fill(Line &line, const ocr_line &given) {
+// A new line, or one of typeset words only, takes its measures from its words.
+void fill(Line &line, const ocr_line &given, bool is_new) {
     std::vector<Word> words;
     for (const ocr_word *word = given.words; word != given.words + given.word_count; word++) {
         words.push_back({word->text, word->confidence, rectangle(word->box), word->spaces, word->is_right_to_left, false, word->is_typeset});
     }
     line.words = std::move(words);
     line.rank = given.rank;
-    if (line.words.empty() || !std::all_of(line.words.begin(), line.words.end(), [](const Word &word) { return word.is_typeset; })) return;
+    const bool is_typeset = std::all_of(line.words.begin(), line.words.end(), [](const Word &word) { return word.is_typeset; });
+    if (line.words.empty() || !(is_new || is_typeset)) return;
     const Rectangle box = box_around(line.words);
     line.degrees = (360 - 90 * given.quarter_turns) % 360;
     line.is_vertical_script = false;
     line.height = std::min(box.height(), given.quarter_turns % 2 == 1 ? box.width() : box.height());
     line.descenders = line.ascenders = descender_share * line.height;
-    line.from = {static_cast<double>(box.left), box.bottom - line.descenders};
-    line.to = {static_cast<double>(box.right), box.bottom - line.descenders};
+    const double left = box.left, top = box.top, right = box.right, bottom = box.bottom, inset = line.descenders;
+    const std::pair<Point, Point> baselines[] = {
+        {{left, bottom - inset}, {right, bottom - inset}}, {{left + inset, top}, {left + inset, bottom}},
+        {{right, top + inset}, {left, top + inset}}, {{right - inset, bottom}, {right - inset, top}}};
+    // A text layer, which has no typeset words, is written along the baseline.
+    std::tie(line.from, line.to) = baselines[is_typeset ? 0 : given.quarter_turns & 3];
 }
 
 // Puts a level line between those of the block in which it lies. False where it lies in none.
@@ -165,13 +170,13 @@ void sort_by_rank(PageText &text) {
 
 PageText with_lines(PageText text, const ocr_line *next, const ocr_line *end) {
     text.each_line([&](Line &line, Block &) {
-        if (next != end) fill(line, *next++);
+        if (next != end) fill(line, *next++, false);
     });
     PageText added;
     for (bool has_joined = false; next != end; next++) {
         Line line;
         line.box = rectangle(next->box);
-        fill(line, *next);
+        fill(line, *next, true);
         const bool begins_block = next->begins_block || has_joined || added.blocks.empty();
         has_joined = next->may_join && line.is_level() && join(text, line);
         if (has_joined) continue;

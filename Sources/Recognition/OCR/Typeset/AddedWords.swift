@@ -1,5 +1,5 @@
 // Which readings of the pictures and drawings on a digital page are text. Recognition reads words into rules, boxes, arrows
-// and hatching too, but not several confident letters in a row.
+// and hatching too, but not several confident letters in a row, and no number or short word with certainty.
 
 import PageLayout
 
@@ -10,6 +10,15 @@ enum AddedWords {
         static let likely: Float = 75
         /// Boxes and ticks are read as single characters with less than this.
         static let certain: Float = 92
+        /// Icons are read as two letters with less than this.
+        static let certainLetters: Float = 95
+        /// Of a digit that stands alone: its height in pixels, and its greatest width in heights.
+        static let digitHeights: ClosedRange<Double> = 16...150
+        static let digitAspect: Double = 0.85
+        /// A reading of one or two characters with less is a speck, which no remark counts.
+        static let speck: Float = 50
+        /// Rules, bars, boxes and circles are read as these.
+        static let shapes: Set<Unicode.Scalar> = Set("0OoIil1".unicodeScalars)
         /// Letters and digits of confident words that make a phrase text.
         static let phraseCount: Int = 3
         /// Those from which a phrase is prose, whose uncertain words are names rather than noise.
@@ -24,6 +33,10 @@ enum AddedWords {
         static let joinedAspect: Double = 1.5
         /// In inches. A larger mark may be a photograph or a scan, whose letters are no marks of their own.
         static let pictureSide: Double = 0.5
+        /// In inches, of characters that stand alone.
+        static let characterHeights: ClosedRange<Double> = 0.05...0.4
+        /// More unread marks of that size are a texture.
+        static let characterLimit: Int = 200
         /// The mean confidence below which the readings of a whole scan, or of pictures on most of a page, are noise.
         static let legible: (scan: Float, pictures: Float) = (40, 60)
     }
@@ -41,15 +54,48 @@ enum AddedWords {
         }
     }
 
+    /// Around each group of up to `phraseCount` unread marks that have the shape of characters, and stand clear of others.
+    static func shortWords(among marks: [PageBox], besides read: [PageBox], resolution: Double) -> [PageBox] {
+        let unread: [PageBox] = marks.filter { mark in
+            Rules.characterHeights.contains(mark.height / resolution) && mark.width < Rules.joinedAspect * mark.height
+                && !read.contains { $0.intersection(mark).area > 0 }
+        }
+        guard unread.count <= Rules.characterLimit else { return [] }
+        func isNear(_ mark: PageBox, to box: PageBox) -> Bool {
+            box.grown(Rules.letterGap * box.height, 0).intersection(mark).area > 0
+        }
+        var groups: [(box: PageBox, count: Int)] = []
+        for mark in unread.sorted(by: { $0.left < $1.left }) {
+            if let index = groups.firstIndex(where: { isNear(mark, to: $0.box) }) {
+                groups[index] = (groups[index].box.union(mark), groups[index].count + 1)
+            } else {
+                groups.append((mark, 1))
+            }
+        }
+        return groups.filter { box, count in
+            count <= Rules.phraseCount && marks.count { $0.height < 2 * box.height && isNear($0, to: box) } <= count + 1
+        }.map(\.box)
+    }
+
     /// Whether the models can read a scan at all, or the pictures that cover most of a page.
     static func isLegible(_ words: [PositionedWord], isWholePage: Bool) -> Bool {
         words.reduce(0) { $0 + $1.confidence } >= Float(words.count)
             * (isWholePage ? Rules.legible.scan : Rules.legible.pictures)
     }
 
-    /// How many readings that might be words are not among the plausible ones.
-    static func omittedCount(_ lines: [[PositionedWord]], _ plausible: [[PositionedWord]]) -> Int {
-        lines.joined().count(where: isWord) - plausible.joined().count(where: isWord)
+    /// The readings that might be words, and are not among the plausible ones.
+    static func omitted(_ lines: [[PositionedWord]], _ plausible: [[PositionedWord]]) -> [PositionedWord] {
+        zip(lines, plausible).flatMap { line, kept in
+            line.filter { word in
+                (isWord(word) || word.confidence >= Rules.speck && !letters(of: word).isEmpty)
+                    && !kept.contains { $0.box == word.box }
+            }
+        }
+    }
+
+    /// Whether a reading is more likely text than a drawing.
+    static func isLikely(_ word: PositionedWord) -> Bool {
+        word.confidence >= Rules.likely && !letters(of: word).allSatisfy(Rules.shapes.contains)
     }
 
     /// Whether the readings of a page's pictures are much text, and little else.
@@ -62,7 +108,9 @@ enum AddedWords {
         let isAllText: Bool = isPictureOfText(Array(lines.joined()))
         return lines.map { line in
             phrases(of: line).flatMap { phrase -> [PositionedWord] in
-                guard isAllText || isText(phrase, from: Rules.phraseCount, share: 0.5) else { return [] }
+                guard isAllText || isText(phrase, from: Rules.phraseCount, share: 0.5) || isValue(phrase) else {
+                    return []
+                }
                 let isProse: Bool = isText(phrase, from: Rules.proseCount, share: 0.5)
                 let likely: [Bool] = phrase.map {
                     // An empty box is read as this letter with any confidence.
@@ -99,6 +147,20 @@ enum AddedWords {
         }
         let count: Int = confident.flatMap(letters).count
         return count >= least && Double(count) >= share * Double(words.flatMap(letters).count)
+    }
+
+    /// Whether a phrase is certainly numbers or short words, as in the cell of a table.
+    private static func isValue(_ phrase: [PositionedWord]) -> Bool {
+        phrase.allSatisfy { $0.confidence >= Rules.certain || letters(of: $0).isEmpty }
+            && phrase.contains { word in
+                let own: [Unicode.Scalar] = letters(of: word)
+                guard own.allSatisfy({ $0.properties.numericType != nil }) else {
+                    return isLikely(word) && Set(own).count > 1 && word.confidence >= Rules.certainLetters
+                }
+                guard own.count == 1 else { return own.contains { $0 != "0" } }
+                return isLikely(word) && Rules.digitHeights.contains(word.box.height)
+                    && (word.text.count > 1 || word.box.width < Rules.digitAspect * word.box.height)
+            }
     }
 
     private static func isWord(_ word: PositionedWord) -> Bool { letters(of: word).count >= Rules.phraseCount }

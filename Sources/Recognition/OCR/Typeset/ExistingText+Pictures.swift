@@ -9,6 +9,8 @@ import PageLayout
 extension ExistingText {
     /// Tesseract's page segmentation mode for as much text as possible, in no order.
     private static let sparseTextMode: Int = 11
+    /// Its mode for one line.
+    private static let lineMode: Int = 7
     /// Pixels around the marks that are read.
     private static let margin: Double = 40
     /// Pixels of the rendering. Lower words are not read reliably at its resolution.
@@ -21,17 +23,34 @@ extension ExistingText {
     /// - Throws: as `Engine.read`.
     func readPictures(with engine: Engine, _ job: PageJob) throws(Failure) -> [PositionedLine] {
         guard hasPictures, let pictureArea, let ink else { return [] }
-        var area: PageBox = pictureArea.grown(Self.margin, Self.margin).intersection(rendering.sheet)
-        var part: DecodedPage = try ink.withoutText(in: &area)
-        try part.turn(quarterTurns: uprightTurns)
-        let turn = Orientation(quarterTurns: uprightTurns, isMirrored: false)
-        area = area.mapped(.turn(turn, width: rendering.sheet.width, height: rendering.sheet.height))
-        var job: PageJob = job
-        // Layout analysis would pass over scattered labels.
-        if engine.mode(of: job.profile) == Profile.standard.pageSegmentationMode {
-            job.profile.pageSegmentationMode = Self.sparseTextMode
+        let turn: PageMap = .turn(
+            Orientation(quarterTurns: uprightTurns, isMirrored: false), width: rendering.sheet.width,
+            height: rendering.sheet.height)
+        func read(_ box: PageBox, margin: Double, mode: Int) throws(Failure) -> [PositionedLine] {
+            var area: PageBox = box.grown(margin, margin).intersection(rendering.sheet)
+            var part: DecodedPage = try ink.withoutText(in: &area)
+            try part.turn(quarterTurns: uprightTurns)
+            area = area.mapped(turn)
+            var own: PageJob = job
+            if engine.mode(of: job.profile) == Profile.standard.pageSegmentationMode {
+                own.profile.pageSegmentationMode = mode
+            }
+            return try Self.read(part, to: .shift(area.left, area.top), with: engine, own)
         }
-        return try Self.read(part, to: .shift(area.left, area.top), with: engine, job)
+        // Layout analysis would pass over scattered labels.
+        var lines: [PositionedLine] = try read(pictureArea, margin: Self.margin, mode: Self.sparseTextMode)
+        // Even that mode passes over one or two characters that stand alone.
+        let found: [PageBox] = lines.flatMap(\.words).map { $0.box.mapped(turn.inverse) }
+        for box in shortWords(besides: found) {
+            lines += try read(box.grown(box.height / 2, 0), margin: box.height / 3, mode: Self.lineMode)
+        }
+        return lines
+    }
+
+    /// Around the characters that may stand alone in images. In drawings, such marks are bullets and symbols.
+    func shortWords(besides read: [PageBox]) -> [PageBox] {
+        guard rest.imageShare > 0, let marks = rest.marks else { return [] }
+        return AddedWords.shortWords(among: marks, besides: read, resolution: rendering.resolution)
     }
 
     /// Finds `smallPrint` in the pictures that are much finer than the rendering, and takes its marks out of `rest`.
@@ -66,28 +85,17 @@ extension ExistingText {
             line.box.height < Self.smallHeight && !typeset.contains { $0.intersection(line.box).area > 0 }
         }
         smallPrint = AddedWords.plausible(among: lines.map(\.words))
-        if case let count = AddedWords.omittedCount(lines.map(\.words), smallPrint), count > 0 {
-            remarks.append("words of small print left out for their low confidence: \(count)")
-        }
+        omittedSmallPrint = AddedWords.omitted(lines.map(\.words), smallPrint)
         let read: [PageBox] = smallPrint.joined().map(\.box)
         rest.marks?.removeAll { mark in read.reduce(0) { $0 + $1.intersection(mark).area } > mark.area / 3 }
     }
 
-    /// Leaves a reading out of the text layer where the picture covers the same word, and the PDF has to keep that word.
-    ///
-    /// - Throws: `outOfMemory`.
-    func omitCoveredWords(
-        fromLayerOf reading: PageReading, ofPage number: Int, in document: PDFDocument, _ page: borrowing DecodedPage,
-        _ job: PageJob
-    ) throws(Failure) {
-        guard hasHiddenWords, hasVisibleText, job.profile.outputs.contains(where: { $0 == .pdf || $0 == .pdfLayer })
-        else { return }
-        var covered = ExistingText(
-            words: words.filter { $0.trust == .hidden }, rendering: rendering, rest: WordOverlay.Rest())
-        for index in covered.words.indices { covered.words[index].trust = .sound }
+    /// The lines of a text layer without the readings of pictures that cover the same word; nil where there are none.
+    func omittingCoveredWords(from given: [PositionedLine], on page: borrowing DecodedPage) -> [PositionedLine]? {
+        guard hasHiddenWords, hasVisibleText else { return nil }
         let locations = Dictionary(
-            grouping: covered.placed(on: page, isUncovered: false).words.map(\.placed), by: \.text)
-        var lines: [PositionedLine] = try reading.lines()
+            grouping: located(words.filter { $0.trust == .hidden }, on: page).map(\.placed), by: \.text)
+        var lines: [PositionedLine] = given
         var hasRepeats: Bool = false
         for line in lines.indices {
             for (index, word) in lines[line].words.enumerated()
@@ -97,9 +105,7 @@ extension ExistingText {
                 (lines[line].words[index].isTypeset, hasRepeats) = (true, true)
             }
         }
-        guard hasRepeats, document.removableText(ofPage: number, limits: job.limits).kinds.isDisjoint(with: .painted)
-        else { return }
-        try reading.replace(lines, of: page, job, judgesInk: false, isLayerOnly: true)
+        return hasRepeats ? lines : nil
     }
 
     /// Column by column.

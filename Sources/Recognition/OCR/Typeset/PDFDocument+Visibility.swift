@@ -10,15 +10,12 @@ import PageLayout
 struct PaintedText {
     var visible: [TypesetWord]
     var hidden: [TypesetWord]
-    /// Hidden words that change pixels, but too little to be seen.
-    var faintCount: Int
     let ink: TextInk
 }
 
 extension PDFDocument {
-    /// Levels by which a pixel must change to be seen, and by which it is more than rounding.
+    /// Levels by which a pixel must change to be seen.
     private static let leastContrast: Int = 12
-    private static let leastChange: Int = 3
     /// Renderings that tell overlapping runs apart. Further runs share the last.
     private static let layerLimit: Int = 8
     /// Of a font's size, by which a word must overlap another to lend it ink.
@@ -50,10 +47,7 @@ extension PDFDocument {
             visible[index].orderLigatures { ink.contrast(in: $0) }
             visible[index].isOverInk = ink.isOverMarks(visible[index].pageBox)
         }
-        let faintCount: Int = hidden.count {
-            (Self.leastChange..<Self.leastContrast).contains(ink.contrast(in: $0.pageBox, upTo: Self.leastContrast))
-        }
-        return PaintedText(visible: visible, hidden: hidden, faintCount: faintCount, ink: ink)
+        return PaintedText(visible: visible, hidden: hidden, ink: ink)
     }
 
     /// Renders a part of a page without its text.

@@ -17,6 +17,8 @@ struct ExistingText {
     var remarks: [String] = []
     /// What was read in pictures at their own resolution, with boxes in the pixels of `rendering`.
     var smallPrint: [[PositionedWord]] = []
+    /// The readings of it that were left out.
+    var omittedSmallPrint: [PositionedWord] = []
     /// Around the marks that may be text, in those pixels; nil where there are none.
     var pictureArea: PageBox?
     fileprivate(set) var ink: TextInk?
@@ -60,27 +62,28 @@ struct ExistingText {
         for word in words where Self.isErased(word) { ink?.erase(word, from: page) }
     }
 
-    /// The words, and what else the page shows, on the page as it lies now.
-    ///
-    /// - Parameter isUncovered: whether `uncover` was called.
-    func placed(on page: borrowing DecodedPage, isUncovered: Bool) -> (
-        words: [WordOverlay.Word], rest: WordOverlay.Rest
-    ) {
+    /// Maps boxes from `rendering` to the page as it lies now.
+    private func mapping(to page: borrowing DecodedPage) -> (PageBox) -> PageBox {
         let pixels = (
             across: rendering.inches.width * rendering.resolution, down: rendering.inches.height * rendering.resolution
         )
         let toFile: PageMap = PageMap.scale(1 / pixels.across, 1 / pixels.down).then(page.shown.inverse)
         let (left, right) = (toFile.then(page.inFile.left.inverse), toFile.then(page.inFile.right.inverse))
-        let (side, turns) = (page.inFile.side, Int((page.inFile.left_degrees / 90).rounded()))
-        let sheet = PageBox(left: 0, top: 0, right: Double(page.width), bottom: Double(page.height))
-        func moved(_ box: PageBox) -> PageBox {
+        let side: PageMap = page.inFile.side
+        return { box in
             let own: PageBox = box.mapped(left)
-            return (side.point(own.left, own.top).x >= 0 ? box.mapped(right) : own).intersection(sheet)
+            return side.point(own.left, own.top).x >= 0 ? box.mapped(right) : own
         }
-        let placed: [WordOverlay.Word] = words.compactMap { word in
+    }
+
+    /// Each of some words on the page as it lies now, or beside it.
+    func located(_ words: [TypesetWord], on page: borrowing DecodedPage, isUncovered: Bool = false) -> [WordOverlay
+        .Word]
+    {
+        let (moved, turns) = (mapping(to: page), Int((page.inFile.left_degrees / 90).rounded()))
+        return words.map { word in
             // A glyph that does not advance has a box without a width.
-            let own: PageBox = word.pageBox.area > 0 ? word.pageBox : word.pageBox.grown(1, 1)
-            guard word.trust != .hidden, case let box = moved(own), box.area > 0 else { return nil }
+            let box: PageBox = moved(word.pageBox.area > 0 ? word.pageBox : word.pageBox.grown(1, 1))
             let runsLeftward: Bool = word.quarterTurns == 0 && word.levelToPage.a < 0
             let isSuspect: Bool = word.trust == .flawed || word.trust == .suspect
             return WordOverlay.Word(
@@ -92,6 +95,20 @@ struct ExistingText {
                 isErased: isUncovered && Self.isErased(word), isSteep: abs(word.slant?.degrees ?? 0) > Self.steepDegrees
             )
         }
+    }
+
+    /// The words, and what else the page shows, on the page as it lies now.
+    ///
+    /// - Parameter isUncovered: whether `uncover` was called.
+    func placed(on page: borrowing DecodedPage, isUncovered: Bool) -> (
+        words: [WordOverlay.Word], rest: WordOverlay.Rest
+    ) {
+        let (toPage, turns) = (mapping(to: page), Int((page.inFile.left_degrees / 90).rounded()))
+        let sheet = PageBox(left: 0, top: 0, right: Double(page.width), bottom: Double(page.height))
+        func moved(_ box: PageBox) -> PageBox { toPage(box).intersection(sheet) }
+        var placed: [WordOverlay.Word] = located(words, on: page, isUncovered: isUncovered)
+        for index in placed.indices { placed[index].placed.box = placed[index].placed.box.intersection(sheet) }
+        placed.removeAll { $0.trust == .hidden || !($0.placed.box.area > 0) }
         let rest = WordOverlay.Rest(
             marks: rest.marks?.map(moved), glyphs: rest.glyphs?.map(moved), imageShare: rest.imageShare)
         let read: [WordOverlay.Word] = smallPrint.enumerated().flatMap { line, words in
@@ -107,11 +124,6 @@ struct ExistingText {
 }
 
 extension Recogniser {
-    /// The confidence from which a reading replaces an OCR layer in another script.
-    private static let layerConfidence: Float = 80
-    /// Of the letters and digits of an OCR layer. A reading with fewer gets a remark.
-    private static let layerShare: Double = 0.95
-
     /// Nil where a page has no text that the profile takes.
     ///
     /// - Parameters:
@@ -172,6 +184,7 @@ extension Recogniser {
             text.pictureArea =
                 text.rest.marks.map { AddedWords.area(ofText: $0, resolution: text.rendering.resolution) }
                 ?? text.rendering.sheet
+            if text.pictureArea == nil { text.pictureArea = text.shortWords(besides: []).first }
         }
         text.needsRecognition =
             text.isScan || text.rest.glyphs?.isEmpty != true
@@ -180,68 +193,66 @@ extension Recogniser {
             text.remarks.append(
                 "words extracted unchecked, because \(language) does not read their script: \(uncheckedCount)")
         }
-        if painted.faintCount > 0 {
-            text.remarks.append("words left out, because they are too faint to be seen: \(painted.faintCount)")
-        }
     }
 
     /// Adds an earlier OCR layer: text that is not painted, or lies under the images of a scan.
     private func keepLayer(in text: inout ExistingText, ofPage number: Int, in document: PDFDocument, _ job: PageJob)
         throws(Failure)
     {
-        var layer: [TypesetWord] = text.isScan ? text.words.filter { $0.trust == .hidden } : []
-        if document.textKinds(ofPage: number).contains(.hidden) {
-            layer += TypesetWord.assembled(
-                try document.pieces(.hidden, ofPage: number, text.rendering, limits: job.limits))
-        }
+        let unseen: [UnseenText.Word] = try UnseenText(ofPage: number, in: document, beside: text, limits: job.limits)
+            .words
+        // A scan may be small, or be drawn as a pattern or through a mask.
+        let isScan: Bool = text.isScan || 2 * unseen.count { $0.isPainted && $0.isOfLayer } > text.words.count
+        func isKept(_ word: UnseenText.Word) -> Bool { !word.isPainted || isScan && word.ground != .blackedOut }
+        var layer: [TypesetWord] = unseen.filter(isKept).map(\.typeset)
         var sorter = GlyphSorter(languages: [])
         let glyphs: [TypesetWord.Glyph] = layer.flatMap(\.glyphs)
         guard 2 * glyphs.count(where: { sorter.facts($0.scalar).kind == .meaningless }) < glyphs.count else {
             text.needsRecognition = text.needsRecognition || text.ink == nil
             return
         }
-        // A layer over visible text would give each word twice.
-        layer = Self.words(layer, beside: text.words.filter { $0.trust == .sound || $0.trust == .flawed })
         for index in layer.indices { layer[index].trust = .kept }
-        text.words = text.words.filter { $0.trust != .hidden } + layer
+        text.words = text.words.filter { $0.trust != .hidden } + layer + unseen.filter { !isKept($0) }.map(\.typeset)
         // Whether the layer accounts for the scan shows when its words are laid on it.
-        if !layer.isEmpty { text.needsRecognition = text.words.contains { $0.trust == .refuted } }
+        text.needsRecognition = text.words.contains { $0.trust == .refuted }
     }
 
-    /// The words of a layer that lie on no visible word.
-    private static func words(_ layer: [TypesetWord], beside visible: [TypesetWord]) -> [TypesetWord] {
-        let boxes: [PageBox] = visible.map(\.pageBox)
-        return layer.filter { word in !boxes.contains { $0.intersection(word.pageBox).area > word.pageBox.area / 2 } }
-    }
-
-    /// Compares the reading of a page with the OCR layer that it is to replace.
+    /// All the words of a page, seen or not, for its audit.
     ///
-    /// - Parameter words: the painted text of the page, which makes up for no other word of the layer.
-    /// - Returns: nil where nothing suggests that the layer is better.
-    func objection(
-        toReplacingLayerOf number: Int, in document: PDFDocument, by result: PageResult, beside words: [TypesetWord],
-        _ job: PageJob
-    ) -> (remark: String, keepsLayer: Bool)? {
-        let pageInfo: pdf_look = document.pageInfo(atPage: number)
-        guard TextKinds(rawValue: pageInfo.text_kinds).contains(.hidden),
-            let rendering = try? document.rendering(ofPage: number, pageInfo, limits: job.limits),
-            let layer = try? document.pieces(.hidden, ofPage: number, rendering, limits: job.limits)
-        else { return nil }
+    /// - Parameter removed: the text that the searchable PDF will lack.
+    /// - Returns: also the language, if it does not read the script of the page's OCR layer.
+    /// - Throws: `undecodable`, `outOfMemory`.
+    func auditEntries(
+        ofPage number: Int, in document: PDFDocument, _ existing: ExistingText?, _ page: borrowing DecodedPage,
+        _ job: PageJob, removed: TextKinds
+    ) throws(Failure) -> (entries: [TextAudit.Entry], unfitLanguage: String?) {
+        let rendering = try document.rendering(ofPage: number, document.pageInfo(atPage: number), limits: job.limits)
+        let text: ExistingText = existing ?? ExistingText(rendering: rendering, rest: WordOverlay.Rest())
+        var entries: [TextAudit.Entry] = text.located(text.words.filter { $0.trust != .hidden }, on: page).map {
+            TextAudit.Entry(word: $0, source: $0.trust == .kept ? .layer : .visible)
+        }
+        let unseen: [UnseenText.Word] = try UnseenText(ofPage: number, in: document, beside: text, limits: job.limits)
+            .words
+        guard !unseen.isEmpty else { return (entries, nil) }
+        let layer: [TypesetWord] = unseen.filter(\.isOfLayer).map(\.typeset)
         let language: String = sampleLanguage(job, for: layer)
         var sorter = GlyphSorter(languages: LanguageSpecification.names(in: language) ?? [])
-        // A layer with a wrong character map looks foreign too, but its scan is read well.
-        if !result.isBlank, result.reviewConfidence ?? 0 < Self.layerConfidence, sorter.areForeign(layer) {
-            return ("its OCR layer was kept unchecked, because \(language) does not read its script", true)
+        let painted: [PageBox] = try document.pieces(
+            removed.intersection(.painted), ofPage: number, rendering, limits: job.limits
+        ).map(\.pageBox)
+        for (own, var word) in zip(unseen, text.located(unseen.map(\.typeset), on: page)) {
+            let isRemoved: Bool =
+                own.isPainted
+                ? painted.contains { $0.intersection(own.typeset.pageBox).area > $0.area / 2 }
+                : removed.contains(.hidden)
+            word.trust = .kept
+            entries.append(
+                TextAudit.Entry(
+                    word: word, source: own.isOfLayer ? .layer : .concealed,
+                    isForeign: sorter.areForeign([own.typeset]),
+                    isRemoved: isRemoved && own.ground != .blackedOut))
         }
-        func letterCount(_ words: [TypesetWord]) -> Int {
-            words.lazy.flatMap(\.glyphs).count(where: \.scalar.isAlphanumeric)
-        }
-        let seen: [TypesetWord] = words.filter { $0.trust == .sound || $0.trust == .flawed }
-        let readCount: Int = max(result.text.unicodeScalars.count(where: \.isAlphanumeric) - letterCount(seen), 0)
-        guard Double(readCount) < Self.layerShare * Double(letterCount(Self.words(layer, beside: seen))) else {
-            return nil
-        }
-        return ("less text was recognised than its OCR layer has; --existing-text keep keeps the layer", false)
+        return (entries, sorter.areForeign(layer) ? language : nil)
     }
 
     /// The models that check typeset text. Of the candidates of `auto`, the first that reads its script.

@@ -27,7 +27,7 @@ enum WordFragments {
             lines[line].words = joined(lines[line].words)
             for (index, word) in lines[line].words.enumerated()
             where word.confidence >= Rules.legible && word.text.count <= Rules.letterLimit
-                && word.text.allSatisfy(\.isCased)
+                && (word.text.allSatisfy(\.isCased) || word.text.contains(where: \.isNumber))
             {
                 lines[line].words[index].isFragment = isContinued(word.box, besides: read, greys: greys)
             }

@@ -51,6 +51,8 @@ struct WordOverlay {
         static let confident: Float = 80
         static let descender: Double = 0.22
         static let baselineDistance: Double = 0.5
+        /// Layout analysis finds steeper lines in a grid of symbols. They cross the lines of the text.
+        static let steepestSlope: Double = 0.2
         static let reach: Double = 0.6
         /// Between the lines of a block, which may be double-spaced.
         static let leading: Double = 1.7
@@ -65,17 +67,9 @@ struct WordOverlay {
 
     /// Those that were given, in their order and perhaps empty, and then the added ones.
     private(set) var lines: [PositionedLine]
-    /// Whether nothing was recognised in the place of a refuted word.
-    private(set) var hasLoss: Bool = false
-    /// Readings with letters that were left out for their low confidence.
-    private(set) var omittedCount: Int = 0
+    /// Readings that may be words, and were left out.
+    private(set) var omitted: [PositionedWord] = []
     private var words: [Word]
-
-    /// What was left out.
-    var remarks: [String] {
-        (hasLoss ? ["text may be missing where the PDF's embedded text is unreliable"] : [])
-            + (omittedCount > 0 ? ["words of pictures left out for their low confidence: \(omittedCount)"] : [])
-    }
 
     /// - Parameters:
     ///   - words: in poppler's order.
@@ -83,10 +77,6 @@ struct WordOverlay {
     init(_ words: [Word], on lines: [PositionedLine], rest: Rest = Rest(), pictures: [PositionedLine] = []) {
         (self.words, self.lines) = (words.filter { $0.trust != .hidden }, lines)
         if lines.contains(where: { !$0.words.isEmpty }) { replaceRecognised(rest) }
-        let recognised: [PageBox] = self.lines.flatMap(\.words).map(\.box)
-        hasLoss = self.words.contains { word in
-            word.trust == .refuted && !recognised.contains { $0.intersection(word.box).area > 0 }
-        }
         self.words.removeAll { !$0.counts }
         let hasLayout: Bool = !lines.isEmpty
         joinInitials()
@@ -133,7 +123,11 @@ struct WordOverlay {
                     replacing[index].append(read)
                     contained += repeated.filter { !Self.letters(words[$0].placed.text).isEmpty }
                 } else if share(counted) < Rules.coveredArea, repeated.isEmpty {
-                    if rest.mayBeText(read.box) { added[index].append(read) }
+                    if rest.mayBeText(read.box) {
+                        added[index].append(read)
+                    } else if own.isEmpty, AddedWords.isLikely(read) {
+                        omitted.append(read)
+                    }
                 }
             }
         }
@@ -146,7 +140,7 @@ struct WordOverlay {
             isScan && addedCount > typesetCount
                 && AddedWords.isLegible(Array(added.joined()), isWholePage: rest.imageShare >= Rules.scanShare)
             ? added : AddedWords.plausible(among: added)
-        omittedCount = AddedWords.omittedCount(added, plausible)
+        omitted += AddedWords.omitted(added, plausible)
         for index in lines.indices {
             let staying: [PageBox] = (replacing[index] + plausible[index]).map(\.box)
             lines[index].words.removeAll { !staying.contains($0.box) }
@@ -157,15 +151,15 @@ struct WordOverlay {
         // A typeset word that lies on a picture of itself counts once.
         let read: [[PositionedWord]] = pictures.map { line in
             line.words.filter { read in
-                rest.mayBeText(read.box)
-                    && !words.contains {
-                        $0.box.intersection(read.box).area > read.box.area / 2
-                            && (!$0.placed.isTypeset || Self.letters($0.placed.text) == Self.letters(read.text))
-                    }
+                !words.contains {
+                    $0.box.intersection(read.box).area > read.box.area / 2
+                        && (!$0.placed.isTypeset || Self.letters($0.placed.text) == Self.letters(read.text))
+                }
             }
         }
-        let plausible: [[PositionedWord]] = AddedWords.plausible(among: read)
-        omittedCount += AddedWords.omittedCount(read, plausible)
+        let plausible: [[PositionedWord]] = AddedWords.plausible(
+            among: read.map { $0.filter { rest.mayBeText($0.box) } })
+        omitted += AddedWords.omitted(read, plausible).filter { rest.mayBeText($0.box) || AddedWords.isLikely($0) }
         for (index, own) in plausible.enumerated() {
             words += own.map {
                 Word(placed: $0, trust: .sound, quarterTurns: pictures[index].quarterTurns, phrase: -1 - index)
@@ -182,6 +176,7 @@ struct WordOverlay {
     /// A word that is in doubt is sound if recognition found it too, and refuted if recognition confidently found another.
     private mutating func verifySuspectWords(_ readings: [(read: PositionedWord, matches: [Int])]) {
         var leads: [Int: Float] = [:]
+        var lengths: [Int: Int] = [:]
         for (read, matches) in readings {
             for index in matches where words[index].trust == .suspect || words[index].trust == .refuted {
                 if words[index].placed.text == read.text {
@@ -191,10 +186,14 @@ struct WordOverlay {
                 {
                     // A larger reading is that of other ink, on which the word lies.
                     leads[index, default: 0] += (read.confidence - Rules.confident) * Float(read.text.count)
+                    lengths[index, default: 0] += read.text.count
                 }
             }
         }
-        for (index, lead) in leads where lead >= 0 && words[index].trust == .suspect { words[index].trust = .refuted }
+        for (index, lead) in leads where lead >= 0 && words[index].trust == .suspect {
+            // The reading of a small part says nothing of the rest.
+            if 2 * lengths[index, default: 0] >= words[index].placed.text.count { words[index].trust = .refuted }
+        }
     }
 
     /// The boxes that a font draws for punctuation that it lacks are read as one letter again and again.
@@ -297,7 +296,8 @@ struct WordOverlay {
             let beside: Double = max(line.box.left - box.right, box.left - line.box.right, 0)
             let below: Double = abs(
                 line.baseline + line.slope * min(max(middle, line.box.left), line.box.right) - baseline)
-            guard line.quarterTurns == 0, beside <= reach, box.height <= Rules.headingHeight * line.height,
+            guard line.quarterTurns == 0, abs(line.slope) <= Rules.steepestSlope, beside <= reach,
+                box.height <= Rules.headingHeight * line.height,
                 below <= Rules.baselineDistance * max(box.height, min(line.height, 2 * box.height))
             else { continue }
             if beside + below < best?.distance ?? .infinity { best = (index, beside + below) }

@@ -1,0 +1,155 @@
+// Compares the finished reading of a page with all the words that its PDF has, however the page was classified and read.
+//
+// Invariant: a word of the PDF is in the reading, has a plausible reading at its location, or is counted in a remark.
+
+import ClusterModel
+import PageLayout
+
+struct TextAudit {
+    /// A word of the PDF, on the page as it was read.
+    struct Entry {
+        let word: WordOverlay.Word
+        let source: Source
+        /// Whether no model reads its script.
+        var isForeign: Bool = false
+        /// Whether the searchable PDF loses it unless the new layer has it.
+        var isRemoved: Bool = false
+    }
+
+    enum Source {
+        case visible
+        /// Not painted, or under a picture that shows something there.
+        case layer
+        /// Redacted, white or clipped away.
+        case concealed
+    }
+
+    /// The mean confidence from which readings replace words in another script. Those have a wrong character map then.
+    static let foreignConfidence: Float = 80
+
+    private enum Rules {
+        /// Of a reading that stands for a different word.
+        static let plausible: Float = 60
+        /// Of that word's letters, how many the reading must have.
+        static let letterShare: Double = 0.6
+        /// A page is reviewed if it lacks this share of its words, and at least so many.
+        static let reviewShare: Double = 0.1
+        static let reviewCount: Int = 3
+    }
+
+    /// The words that nothing in the reading stands for.
+    private(set) var missing: [Entry] = []
+    private let readings: [PositionedWord]
+    /// The words of the PDF. A reading that is among them is no noise.
+    private let vocabulary: Set<String>
+
+    init(_ entries: [Entry], against lines: [PositionedLine]) {
+        let readings: [PositionedWord] = lines.flatMap(\.words)
+        self.readings = readings
+        let (keys, boxes) = (readings.map { Self.key($0.text) }, readings.map(\.box))
+        let byKey: [[Unicode.Scalar]: [Int]] = Dictionary(grouping: readings.indices) { keys[$0] }
+        vocabulary = Set(entries.map(\.word.placed.text))
+        var matched: Set<Int> = []
+        var open: [(entry: Entry, key: [Unicode.Scalar], near: [Int])] = []
+        for entry in entries {
+            let (key, box) = (Self.key(entry.word.placed.text), entry.word.placed.box)
+            guard !key.isEmpty || entry.word.trust == .refuted else { continue }
+            if !key.isEmpty, let equal = byKey[key]?.filter({ boxes[$0].intersection(box).area > 0 }), !equal.isEmpty {
+                matched.formUnion(equal)
+            } else {
+                open.append((entry, key, boxes.indices.filter { boxes[$0].intersection(box).area > 0 }))
+            }
+        }
+        let foreign: [Float] = open.filter(\.entry.isForeign).flatMap(\.near).map { readings[$0].confidence }
+        let readsForeign: Bool = foreign.reduce(0, +) >= Self.foreignConfidence * Float(foreign.count)
+        for (entry, key, near) in open {
+            let letterCount: Double = near.filter {
+                readings[$0].isTypeset
+                    || readings[$0].confidence >= Rules.plausible && (readsForeign || !entry.isForeign)
+            }.reduce(0) {
+                $0 + Double(readings[$1].text.unicodeScalars.count) * Self.share(of: boxes[$1], on: entry.word)
+            }
+            if letterCount >= Rules.letterShare * Double(max(key.count, 1)) { continue }
+            // An OCR layer may lie beside the words of its scan.
+            if entry.source != .visible, let moved = byKey[key]?.first(where: { !matched.contains($0) }) {
+                matched.insert(moved)
+            } else {
+                missing.append(entry)
+            }
+        }
+    }
+
+    /// Counts what the text lacks in remarks, and lists the page for review if that is much.
+    ///
+    /// - Parameter omitted: the readings of pictures that were left out.
+    func mark(_ notes: inout PageNotes, ofPage number: Int, omitted: [PositionedWord]) {
+        func count(_ source: Source) -> Int { missing.count { $0.source == source } }
+        func length(_ words: [PositionedWord]) -> Int { words.reduce(0) { $0 + $1.text.unicodeScalars.count } }
+        let suspects: [PositionedWord] = readings.filter {
+            $0.isTypeset && $0.confidence <= WordOverlay.suspectWordConfidence
+        }
+        let counts: [(String, Int)] = [
+            ("words that may be missing where the PDF's embedded text is unreliable", count(.visible)),
+            ("words of its OCR layer that were not recognised (see --existing-text)", count(.layer)),
+            ("words left out as covered, clipped or too faint", count(.concealed)),
+            ("words of pictures left out for their low confidence", omitted.count),
+            ("words extracted from a font that may be wrong", suspects.count),
+        ]
+        for (what, count) in counts where count > 0 { notes.add(remark: "page \(number): \(what): \(count)") }
+        let lostCount: Int = count(.visible) + count(.layer) + omitted.count(where: AddedWords.isLikely)
+        if lostCount >= max(Rules.reviewCount, Int(Rules.reviewShare * Double(readings.count)))
+            || suspects.count >= Rules.reviewCount && 2 * length(suspects) > length(readings)
+        {
+            notes.hasUnreadInk = true
+        }
+    }
+
+    /// The lines of a text layer with the missing words of the old one, instead of the implausible readings there.
+    /// Nil where no such word is missing.
+    func restoringLayer(in given: [PositionedLine]) -> [PositionedLine]? {
+        let words: [WordOverlay.Word] = missing.filter(\.isRemoved).map(\.word)
+        guard !words.isEmpty else { return nil }
+        let foreign: [WordOverlay.Word] = missing.filter { $0.isRemoved && $0.isForeign }.map(\.word)
+        var lines: [PositionedLine] = given
+        for index in lines.indices {
+            lines[index].words.removeAll { read in
+                let better: [WordOverlay.Word] = read.confidence < Rules.plausible ? words : foreign
+                return !read.isTypeset && better.reduce(0) { $0 + Self.share(of: read.box, on: $1) } > Rules.letterShare
+                    && !vocabulary.contains(read.text)
+            }
+        }
+        for var line in WordOverlay(words, on: []).lines {
+            let own: [PositionedWord] = line.words
+            (line.words, line.rank) = ([], nil)
+            for var word in own {
+                (word.isTypeset, word.spaces) = (false, 1)
+                let host: Int? = lines.firstIndex {
+                    $0.quarterTurns == line.quarterTurns && Self.hasGap($0, for: word.box)
+                }
+                if let host { lines[host].words.append(word) } else { line.words.append(word) }
+            }
+            if !line.words.isEmpty { lines.append(line) }
+        }
+        return lines
+    }
+
+    /// Whether a word lies on a line, and on none of its words.
+    private static func hasGap(_ line: PositionedLine, for box: PageBox) -> Bool {
+        func level(_ box: PageBox) -> PageBox { box.levelled(quarterTurns: line.quarterTurns) }
+        return 2 * line.box.intersection(box).area > box.area && level(line.box).height < 2 * level(box).height
+            && line.words.allSatisfy { level($0.box).intersection(level(box)).width <= 0 }
+    }
+
+    /// The share of a reading's length that lies on a word; 0 for a reading on another line.
+    private static func share(of box: PageBox, on word: WordOverlay.Word) -> Double {
+        let read: PageBox = box.levelled(quarterTurns: word.quarterTurns)
+        let own: PageBox = word.placed.box.levelled(quarterTurns: word.quarterTurns)
+        let shared: PageBox = read.intersection(own)
+        return shared.area > 0 && 2 * shared.height >= min(read.height, own.height) ? shared.width / read.width : 0
+    }
+
+    /// Letters and digits in no order, because the PDF has right-to-left words reversed.
+    private static func key(_ text: String) -> [Unicode.Scalar] {
+        text.unicodeScalars.filter(\.isAlphanumeric).sorted()
+    }
+}
