@@ -94,6 +94,14 @@ class Departures(APITest):
         self.ocr("wait", status=1)
         self.assertEqual(self.words(), ["cargo"])
 
+    def test_the_same_path_on_another_machine_clears_no_failure(self) -> None:
+        first, self.node = self.node, self.start("second", seed=self.node)
+        (self.folder / "list.csv").write_text("source,language\nin/anchor.png,xyz\n")
+        self.ocr("submit", "--manifest", "list.csv", "--batch", "b", status=1)
+        self.node.run("stop")
+        self.node = first
+        self.assertIn("on node second", self.ocr("submit", self.inbox, "--batch", "b", status=1))
+
     def test_an_open_standard_input_keeps_the_fleet_from_being_idle(self) -> None:
         words = [BINARY, "submit", "--watch", "-", "--batch", "b", "--data-dir", str(self.node.data)]
         with subprocess.Popen(words, env=ENVIRONMENT, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as submit:

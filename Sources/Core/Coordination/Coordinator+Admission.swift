@@ -250,7 +250,7 @@ extension Coordinator {
                     }
                     continue
                 }
-                if entry.keepsOtherOrigin, existing.specification.fingerprint != nil,
+                if entry.keepsOtherOrigin, existing.specification.fingerprint != nil || existing.outcome == .failed,
                     existing.specification.origin != entry.specification.origin
                 {
                     admission.known += 1

@@ -93,7 +93,6 @@ final class JobFinder {
             }
             found.jobs[key] = OriginalNeeds.Job(
                 key: key, job, detail.line.part, result: detail.hasResult ? Array(detail.result) : nil)
-            found.jobs[key]?.isOnOlderRelease = isOlder(detail)
         }
     }
 

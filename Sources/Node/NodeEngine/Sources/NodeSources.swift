@@ -7,6 +7,7 @@ import ImageSources
 import Ledger
 import Logging
 import Membership
+import Membership
 import NodeCluster
 import NodeSupport
 import SystemSupport
@@ -118,7 +119,7 @@ package struct NodeSources: Sendable {
     /// What copies files to others before this node goes.
     package var spooling: any DrainSpooling {
         NodeSpooling(
-            reader: reader, node: node, spool: spool, loop: loop, needs: needs,
+            reader: reader, node: node, spool: spool, loop: loop, cluster: peers.cluster, needs: needs,
             sender: SpoolSender(resolver, peers: peers, targets: targets, name: resolver.nodeNameLookup))
     }
 
@@ -204,6 +205,7 @@ private struct NodeSpooling: DrainSpooling {
     let node: NodeID
     let spool: Spool
     let loop: StepLoop
+    let cluster: ClusterReference
     let needs: @Sendable (SourceCancellation) -> OriginalNeeds
     let sender: SpoolSender
 
@@ -214,10 +216,14 @@ private struct NodeSpooling: DrainSpooling {
         let cancellation = SourceCancellation()
         let end = DispatchTime.now() + .nanoseconds(Int(clamping: deadline.nanoseconds))
         DispatchQueue.global().asyncAfter(deadline: end) { cancellation.cancel() }
+        let members: [MemberView] = await cluster.value?.loop.inspect { core, _ in core.members } ?? []
+        let hasOlderPeers: Bool = members.filter(\.status.isPresent).map(\.facts.version).contains {
+            $0 != NodeFacts.version && ["0.1.", "0.2.", "0.3.0"].contains(where: $0.hasPrefix)
+        }
         return await BlockingQueue("spool").run {
             var pages = SpoolCandidates(
                 reader: reader, node: node, spool: spool, needs: needs(cancellation),
-                serving: Set(loop.snapshot?.servingNodes ?? []),
+                serving: Set(loop.snapshot?.servingNodes ?? []), hasOlderPeers: hasOlderPeers,
                 finishedBatches: { BlockingCall.wait(cancellation, finishedBatches) })
             do {
                 let report = try sender.run(

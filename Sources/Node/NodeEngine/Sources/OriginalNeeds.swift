@@ -18,8 +18,6 @@ struct OriginalNeeds {
         var part: FilePart
         /// Whether a sink is known to have its result, and its PDF unless the job says otherwise.
         var isDelivered: Bool = false
-        /// Whether its replica keeps a copy only for as long as the job of that very key is pending.
-        var isOnOlderRelease: Bool = false
 
         init(key: JobKey, _ specification: JobSpecification, _ part: FilePart, result body: [UInt8]? = nil) {
             (self.key, self.specification, self.part) = (key, specification, part)

@@ -3,6 +3,7 @@
 import ClusterModel
 import ImageSources
 import Ledger
+import Glibc
 import Wire
 
 /// One pass over this node's paths, first those whose records are here and then the others, and over its spool. A record
@@ -25,6 +26,8 @@ struct SpoolCandidates {
     private let needs: OriginalNeeds
     private let staying: Set<NodeID>
     private let finishedBatches: () -> Set<BatchID>
+    /// Whether a peer keeps a copy only while the job of that very key is pending, as releases up to 0.3.0 do.
+    private let hasOlderPeers: Bool
     private var finished: Set<BatchID> = []
     private var stage: Stage = .records(after: 0)
     private var pagesRead: Int = 0
@@ -34,9 +37,10 @@ struct SpoolCandidates {
     /// - Parameter serving: the nodes that stay.
     init(
         reader: LedgerReader, node: NodeID, spool: Spool, needs: OriginalNeeds, serving: Set<NodeID>,
-        finishedBatches: @escaping () -> Set<BatchID>
+        hasOlderPeers: Bool, finishedBatches: @escaping () -> Set<BatchID>
     ) {
         (self.reader, self.node, self.spool, self.needs) = (reader, node, spool, needs)
+        self.hasOlderPeers = hasOlderPeers
         (staying, self.finishedBatches) = (serving.subtracting([node]), finishedBatches)
     }
 
@@ -92,9 +96,19 @@ struct SpoolCandidates {
 
     /// The jobs under whose keys a path is offered.
     private mutating func jobs(toOffer original: OriginalNeeds.Original) -> [OriginalNeeds.Job] {
-        guard original.job.isOnOlderRelease else { return [original.job] }
+        guard hasOlderPeers else { return [original.job] }
         if original.hasOtherUse { uncounted = "nodes of an older release do not keep files for their PDFs" }
+        if original.pending.contains(where: { $0.specification.pages == .all }), Self.mayBeSplit(original.file.source) {
+            uncounted = "nodes of an older release do not keep files that have yet to be split"
+        }
         return original.pending
+    }
+
+    private static func mayBeSplit(_ source: SourceReference) -> Bool {
+        guard let file = try? FileSource.openFile(source, maximumBytes: .max).get() else { return true }
+        var head = [UInt8](repeating: 0, count: ImageFormat.sniffByteCount)
+        let count: Int = withExtendedLifetime(file) { pread(file.descriptor, &head, head.count, 0) }
+        return count < 0 || ![.png, .jpeg].contains(head.withUnsafeBytes(ImageFormat.sniff))
     }
 
     private mutating func copies(_ copies: [SpooledCopy]) throws -> [SpoolCandidate] {

@@ -40,8 +40,8 @@ extension Admissions {
         let ownID: String = facts.id.description
         var clashes: [SourceReference: PathClash] = [:]
         for file in files {
-            guard let job = jobs[file.key], job.originID != ownID, let known = job.fingerprint,
-                known != file.fingerprint
+            guard let job = jobs[file.key], job.originID != ownID, job.fingerprint != file.fingerprint,
+                job.fingerprint != nil || job.line.hasFailure
             else { continue }
             clashes[file.source] = .newVersion
             if let origin = members.first(where: { $0.identity.id.description == job.originID && $0.status != .left }),
@@ -67,7 +67,10 @@ extension Admissions {
         }
         guard let own = digest?.bytes else { return false }
         let theirs: [UInt8]? = origin.status.isPresent ? await self.digest(of: file, at: origin) : nil
-        if theirs == own { return true }
+        // A rejected input has no fingerprint, and its origin may never have had the file.
+        if theirs == own || job.fingerprint == nil && (theirs == [] || job.line.part.failure?.code == .sourceMissing) {
+            return true
+        }
         guard let done = try await questions.answered([file.key], withResult: true).first, done.hasResult else {
             return false
         }

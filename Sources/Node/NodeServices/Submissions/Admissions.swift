@@ -140,7 +140,7 @@ package struct Admissions: ClusterUser {
         for index in submissions.indices where !header.isFromRemoteCaller {
             let job: JobSpecification = submissions[index].specification
             submissions[index].keepsOtherOrigin =
-                job.source.isPath && job.fingerprint?.tag == nil && clashes[job.source] == nil
+                job.source.isPath && job.fingerprint != nil && job.fingerprint?.tag == nil && clashes[job.source] == nil
         }
         // A source that is gone now may have been recognised before.
         rejections = try await sinks.adopt(rejections, of: batch, isDryRun: header.dryRun).entries
