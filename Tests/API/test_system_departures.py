@@ -64,6 +64,16 @@ class Departures(APITest):
         self.add("barrel")
         self.assertIn("KEEP THE DISKS", self.ocr("drain", "--cluster", status=2))
 
+    def test_older_text_does_not_stand_in_for_a_lost_segment_of_a_watch(self) -> None:
+        sink = scratch(self.addCleanup)
+        self.watch("--sink", sink)
+        older = set(sink.glob("*/*.jsonl.zst"))
+        self.add("barrel", name="anchor")
+        self.submit()
+        for segment in set(sink.glob("*/*.jsonl.zst")) - older:
+            segment.unlink()
+        self.ocr("export", "--batch", "b", status=2)
+
     def test_a_node_refuses_to_drain_while_a_scan_is_being_written(self) -> None:
         self.start("second", seed=self.node)
         self.watch()

@@ -186,7 +186,11 @@ extension SinkLifecycle {
         _ lost: [Record], isAll: Bool, _ state: SinkBatchState, _ check: SinkCheck, token: String, _ ask: SinkSteps
     ) throws -> Finding {
         let loss: String = "\(location) has lost results (\(lost.count)\(isAll ? "" : " or more"))"
-        guard check.repairs else { return .refuted("\(loss); `node wait` has them recognised again") }
+        guard check.repairs else {
+            // An export relies on this, because the inventory of a watch may lag behind.
+            return .refuted(
+                "\(loss); `node wait` has them recognised again", isFinal: check == .inspect && state.isWatched)
+        }
         // A sink that keeps losing results, or lists them late, must not keep the cluster busy for ever.
         guard state.memory.repeatedToken != token else {
             return .refuted(

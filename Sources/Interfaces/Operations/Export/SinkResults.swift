@@ -59,7 +59,8 @@ struct SinkResults {
             var counted = expected.map {
                 SinkInventory(token: "", generation: 0, jobs: $0, checksum: nil, submissions: [])
             }
-            if let closed = found?.inventory, closed.token == found?.token { counted?.epochs = closed.epochs }
+            // Epochs only rise, so the inventory of a watch or of an earlier closing gives a lower bound.
+            counted?.epochs = found?.inventory?.epochs
             let proof = recorded ?? counted.map { SinkProof(opening: nil, inventory: $0) }
             self.label = label
             self.merge = merge
@@ -77,7 +78,9 @@ struct SinkResults {
                 }
             }
             // Only the epochs show that no older line stands in for one of a damaged segment.
-            if problem == nil, let name = damaged.first, proof?.inventory?.epochs == nil {
+            if problem == nil, let name = damaged.first,
+                proof?.inventory?.epochs == nil || found?.inventory?.token != found?.token
+            {
                 problem = (
                     "\(storage.text)/\(name) is damaged, and the other segments are not known to replace it",
                     "restore the segment, or delete it and submit again; use --partial to export what is there"

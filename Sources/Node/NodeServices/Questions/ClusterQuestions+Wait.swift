@@ -47,6 +47,11 @@ extension ClusterQuestions {
             let checksSinks: Bool = isFinished && (wasFinished || !isShared)
             wasFinished = isFinished
             if checksSinks { claim.sink = await checkSinks(batches, survey) }
+            if claim.sink.state == .proved, batches.contains(where: { $0.sink != nil }) {
+                // The proof may cover jobs that another node has restored from the sink since they were counted.
+                let latest: ClusterSurvey = try await self.survey()
+                guard batches.allSatisfy({ latest.counts[$0.id] == survey.counts[$0.id] }) else { continue }
+            }
             let verdict = Verdict(claim)
             progress.finished = verdict.isProved
             var timeout = progress.completeness.missing > 0 ? Self.lossTimeout : Self.localPollInterval
