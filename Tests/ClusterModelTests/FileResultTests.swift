@@ -24,7 +24,7 @@ import Testing
         if outcome == .done {
             part.filePageCount = count
             part.damage = [nil, nil, nil, nil, "torn", PageNotes.noPDFMark + "gone", PageNotes.unreadMark + "no"]
-                .randomElement(using: &random)!
+                .randomElement(using: &random)!.map(JobDamage.init(stored:))
         }
         return Job(part: part, pages: range(pages, of: count))
     }
@@ -54,10 +54,10 @@ import Testing
                 if covering.contains(where: { $0?.outcome ?? .pending == .pending }) {
                     .unfinished
                 } else if covering.contains(where: {
-                    $0?.outcome != .done || $0?.damage?.hasPrefix(PageNotes.unreadMark) == true
+                    $0?.outcome != .done || $0?.damage?.text.hasPrefix(PageNotes.unreadMark) == true
                 }) {
                     .lacksPages
-                } else if covering.contains(where: { $0?.damage?.hasPrefix(PageNotes.noPDFMark) == true }) {
+                } else if covering.contains(where: { $0?.damage?.text.hasPrefix(PageNotes.noPDFMark) == true }) {
                     .lacksOutput
                 } else {
                     covering.contains { $0?.damage != nil } ? .damaged : .whole

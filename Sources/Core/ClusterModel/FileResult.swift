@@ -34,8 +34,7 @@ package struct FilePart: Hashable, Sendable {
     package fileprivate(set) var outcome: Outcome
     /// `Record.reason`.
     package var failure: Failure?
-    /// `Record.damage`.
-    package var damage: String?
+    package var damage: JobDamage?
     /// Pages of the whole file, where the job's result is at hand.
     package var filePageCount: Int?
     /// `SourceFingerprint.version`; nil without a fingerprint, and from nodes and sinks before 0.3.
@@ -56,13 +55,13 @@ package struct FilePart: Hashable, Sendable {
     }
 
     /// Whether the job is done without some of its pages.
-    package var hasUnreadPages: Bool { damage.map(PageNotes.marksUnreadPages) ?? false }
+    package var hasUnreadPages: Bool { damage?.hasUnreadPages == true }
 
     /// Whether the job is done, and its sink could not be given the PDF.
-    package var lacksPDF: Bool { damage?.hasPrefix(PageNotes.noPDFMark) ?? false }
+    package var lacksPDF: Bool { damage?.lacksPDF == true }
 
     /// Whether the job has kept its earlier text, because it has failed in the language that `relabel` gave it.
-    package var isNotRelabelled: Bool { damage?.contains(PageNotes.notRelabelledMark) ?? false }
+    package var isNotRelabelled: Bool { damage?.isNotRelabelled == true }
 
     /// Whether the cluster has cancelled it, because its file has become shorter.
     package var isBeyondEnd: Bool { pages != .all && outcome == .cancelled && failure?.code == .sourceChanged }
@@ -106,7 +105,7 @@ package struct FileResult: Hashable, Sendable {
         guard hasOtherContent(part), missingParts.contains(part.pages) else { return part }
         var checked: FilePart = part
         if part.mayBeStamped, part.filePageCount == pageCount {
-            checked.damage = part.damage ?? "the file had other bytes when its first page was read"
+            checked.damage = part.damage ?? JobDamage(stored: "the file had other bytes when its first page was read")
         } else {
             (checked.outcome, checked.damage) = (.failed, nil)
             checked.failure = Failure(.sourceChanged, "the file changed while its pages were recognised")
@@ -167,14 +166,15 @@ package struct FileResult: Hashable, Sendable {
     }
 
     /// That of the first damaged part.
-    package var damage: String? { parts.lazy.compactMap(\.damage).first }
+    package var damage: String? { parts.lazy.compactMap(\.damage).first?.text }
 }
 
 extension Record {
     /// The job as a part of its file.
     package var part: FilePart {
         var part = FilePart(pages: specification.pages, outcome: outcome)
-        (part.failure, part.damage, part.version) = (reason, damage, specification.fingerprint?.version)
+        (part.failure, part.version) = (reason, specification.fingerprint?.version)
+        part.damage = damage.map(JobDamage.init(stored:))
         (part.epoch, part.language) = (epoch, specification.language)
         return part
     }

@@ -3,7 +3,7 @@
 /// Remarks on a page. They are no part of a result's digest, so that nodes which know fewer of them agree on it.
 package struct PageNotes: Hashable, Sendable {
     package static let none = PageNotes()
-    /// Begins the `damage` of a page that could not be read. Records keep these words, and no other mark of such pages.
+    /// Begins the `damage` of a page that could not be read. See `JobDamage`.
     package static let unreadMark = "not read: "
     /// Begins the `remark` of a job's first page, and the damage of its record, if the sink could not be given its PDF.
     package static let noPDFMark: String = "no PDF: "
@@ -125,14 +125,13 @@ package struct PageEnhancement: Hashable, Sendable {
 }
 
 extension PageNotes {
-    /// Adds to `remark`.
-    package mutating func add(remark text: String) { remark = remark.map { "\($0); \(text)" } ?? text }
+    /// Adds to `remark`. The text may contain file names, so it is escaped.
+    package mutating func add(remark text: String) {
+        remark = (remark.map { "\($0); " } ?? "") + JobDamage.escaped(text)
+    }
 
     /// Whether a person should check the reading order.
     package var hasAmbiguousLayout: Bool { remark?.contains(Self.ambiguousLayoutMark) == true }
-
-    /// Whether the damage of a job has the mark of a page that was not read.
-    package static func marksUnreadPages(_ damage: String) -> Bool { damage.contains(unreadMark) }
 }
 
 extension Failure.Code {

@@ -165,9 +165,6 @@ package struct Record: Hashable, Sendable {
         return failure.detail
     }
 
-    /// Whether the job is done without some of its pages.
-    package var hasUnreadPages: Bool { damage.map(PageNotes.marksUnreadPages) ?? false }
-
     /// Makes the job done with a result, of whose pages something is damaged or, with nil, nothing.
     package mutating func end(with result: StoredResult, damage: String?) {
         outcome = .done

@@ -10,7 +10,7 @@ extension ExportRecord {
     /// The job as a part of its file.
     package var part: FilePart {
         var part = FilePart(pages: pageRange, outcome: outcome)
-        (part.failure, part.damage) = (failure, result?.recordedDamage(firstPage: page ?? 1))
+        (part.failure, part.damage) = (failure, result?.jobDamage(firstPage: page ?? 1))
         (part.version, part.epoch, part.language) = (version, epoch, language)
         part.filePageCount = result.flatMap { $0.filePageCount ?? (page == nil ? $0.pages.count : nil) }
         (part.content, part.mayBeStamped) = (result?.sourceSHA256, source.mayBeStamped)
@@ -49,7 +49,7 @@ package struct StalePageFilter: Sendable {
         if part.outcome != stored.outcome, let failure = part.failure {
             record.end(as: part.outcome, failure)
         } else if part.damage != stored.damage {
-            record.result?.pages[0].notes.damage = part.damage
+            record.result?.pages[0].notes.damage = part.damage?.text
         }
         guard !file.add(part), !part.isBeyondEnd else { return record }
         var superseded: ExportRecord = record

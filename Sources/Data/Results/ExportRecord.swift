@@ -118,7 +118,8 @@ package struct ExportRecord: Hashable, Sendable {
             enhancement: result.pages.count == 1 ? result.pages[0].notes.enhancement : nil,
             fallbackReading: result.pages.count == 1 ? result.pages[0].notes.fallbackReading : nil,
             otherReadings: result.pages.count == 1 ? result.pages[0].notes.otherReadings : [])
-        for remark in result.pages.compactMap(\.notes.remark) { notes.add(remark: remark) }
+        let remarks: [String] = result.pages.compactMap(\.notes.remark)
+        if !remarks.isEmpty { notes.remark = remarks.joined(separator: "; ") }
         if result.pages.count == 1 {
             (notes.textOrigin, notes.member) = (result.pages[0].notes.textOrigin, result.pages[0].notes.member)
         }

@@ -1,5 +1,5 @@
 // Records of earlier releases have no fields for unread pages and rejected inputs, and those releases replicate ours. So both
-// are marks inside a record's reason (`PageNotes.unreadMark`, `RejectedInput`), and commands get them decoded here.
+// are marks inside a record's reason (`JobDamage`, `RejectedInput`), and commands get them decoded here.
 
 import ClusterModel
 internal import FoundationEssentials
@@ -7,9 +7,6 @@ internal import FoundationEssentials
 extension Ocr_V1_JobLine {
     /// Why pages of a done job were not read; empty if all were.
     package var unreadCodes: [Failure.Code] { Failure.Code.ofUnreadPages(in: damage) }
-
-    /// Whether the job is done without some of its pages.
-    package var hasUnreadPages: Bool { PageNotes.marksUnreadPages(damage) }
 
     /// Whether the job stands for an input that could not be submitted.
     package var isRejected: Bool { RejectedInput.label(in: failure.detail) != nil }
@@ -20,7 +17,7 @@ extension Ocr_V1_JobLine {
     /// The job as a part of its file. An outcome of a later version counts as pending.
     package var part: FilePart {
         var part = FilePart(pages: pageRange, outcome: Outcome(name: outcome) ?? .pending)
-        (part.failure, part.damage) = (hasFailure ? Failure(failure) : nil, hasDamage ? damage : nil)
+        (part.failure, part.damage) = (hasFailure ? Failure(failure) : nil, hasDamage ? JobDamage(stored: damage) : nil)
         (part.version, part.epoch, part.language) = (hasVersion ? version : nil, epoch, language)
         part.filePageCount = hasFilePages ? Int(filePages) : nil
         part.isWithdrawn = RejectedInput.isWithdrawn(outcome: part.outcome, failure: part.failure)
@@ -42,7 +39,7 @@ extension Ocr_V1_JobLine {
     /// Shows what `FileResult.checked` has found. The job stays done, as the ledger has it, so a failure becomes unread pages.
     package mutating func note(_ checked: FilePart) {
         guard outcome == Outcome.done.name,
-            let text = checked.failure.map({ PageNotes.unreadMark + $0.text }) ?? checked.damage
+            let text = checked.failure.map({ PageNotes.unreadMark + $0.text }) ?? checked.damage?.text
         else { return }
         damage = text
     }
