@@ -101,9 +101,10 @@ let skipValidation: LinkerSetting = .unsafeFlags(["-Xlinker", "--wrap=\(validate
 let keepValidation: LinkerSetting = .unsafeFlags(
     ["-Xlinker", "--defsym=__wrap_\(validate)=__real_\(validate)"], .when(configuration: .debug))
 
-func program(_ path: String, uses: String) -> Target {
+func program(_ path: String, uses: String, linking: [LinkerSetting] = []) -> Target {
     .executableTarget(
-        name: name(of: path), dependencies: dependencies(uses), path: path, swiftSettings: strict, linkerSettings: [lld]
+        name: name(of: path), dependencies: dependencies(uses), path: path, swiftSettings: strict,
+        linkerSettings: [lld] + linking
     )
 }
 
@@ -121,6 +122,7 @@ func tests(_ path: String, uses: String, exclude: [String] = [], linking: [Linke
 
 let package = Package(
     name: "ocr-cluster",
+    products: [.library(name: "OCRClient", targets: ["OCRClient"])],
     // Without their default traits, swift-protobuf and Hummingbird need no more of Foundation than FoundationEssentials: no ICU.
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser.git", exact: "1.8.2"),
@@ -164,7 +166,7 @@ let package = Package(
         library("Sources/Core/NodeCore", uses: "ClusterModel Coordination Membership", settings: hot + optimised),
 
         // Platform
-        .target(name: "CShims", path: "Sources/Platform/CShims", linkerSettings: [skipValidation]),
+        .target(name: "CShims", path: "Sources/Platform/CShims"),
         .target(
             name: "CCompression", path: "Sources/Platform/CCompression",
             linkerSettings: [.linkedLibrary("z"), .linkedLibrary("zstd")]),
@@ -254,10 +256,11 @@ let package = Package(
             "Sources/Data/ImageSources", uses: "CShims ClusterModel Crypto SystemPackage SystemSupport"),
         library(
             "Sources/Data/Results",
-            uses:
-                """
-                CCompression CShims ClusterModel Crypto SQLite SearchWords SystemPackage SystemSupport Wire
-                """, settings: hot),
+            uses: "CCompression CShims ClusterModel Crypto SystemPackage SystemSupport Wire", settings: hot),
+        library(
+            "Sources/Data/ResultDatabases",
+            uses: "CCompression ClusterModel Results SQLite SearchWords SystemPackage SystemSupport Wire", settings: hot
+        ),
         library("Sources/Data/Reports", uses: "ClusterModel Results Wire"),
 
         // Node
@@ -288,8 +291,8 @@ let package = Package(
             uses:
                 """
                 CloudMetadata ClusterModel Coordination GRPCCore ImageSources Ledger Logging Membership NodeCluster
-                NodeCore NodeEngine NodeSupport ObjectStorage Reports Results SearchWords ServiceLifecycle Submission
-                SystemPackage SystemSupport Transport Wire WorkerMain WorkerPool
+                NodeCore NodeEngine NodeSupport ObjectStorage Reports ResultDatabases Results SearchWords
+                ServiceLifecycle Submission SystemPackage SystemSupport Transport Wire WorkerMain WorkerPool
                 """),
         library(
             "Sources/Node/NodeRuntime",
@@ -302,6 +305,13 @@ let package = Package(
 
         // Interfaces
         library(
+            "Sources/Interfaces/OCRClient",
+            uses:
+                """
+                AsyncHTTPClient ClusterConfiguration ClusterModel GRPCCore GRPCNIOTransportHTTP2 ImageSources NIOCore
+                NIOHTTP1 ObjectStorage Reports Results Submission SystemPackage SystemSupport Wire
+                """),
+        library(
             "Sources/Interfaces/Dashboard",
             uses:
                 """
@@ -313,9 +323,10 @@ let package = Package(
             "Sources/Interfaces/Operations",
             uses:
                 """
-                AsyncHTTPClient CloudMetadata ClusterConfiguration ClusterModel Dashboard GRPCCore GRPCNIOTransportHTTP2
-                ImageSources NIOCore NIOHTTP1 NIOSSL NodeCluster NodeEngine NodeServices NodeSupport OCR ObjectStorage
-                Readers Reports Results SearchWords Submission SystemPackage SystemSupport Transport Wire WorkerPool
+                CloudMetadata ClusterConfiguration ClusterModel Dashboard GRPCCore GRPCNIOTransportHTTP2
+                ImageSources NodeCluster NodeEngine NodeServices NodeSupport OCR OCRClient
+                ObjectStorage Readers Reports ResultDatabases Results Submission SystemPackage SystemSupport Transport
+                Wire WorkerPool
                 """),
         library(
             "Sources/Interfaces/NodeWeb",
@@ -323,17 +334,17 @@ let package = Package(
                 """
                 ClusterConfiguration ClusterModel Crypto Dashboard GRPCCore GRPCNIOTransportHTTP2 HTTPTypes Hummingbird
                 HummingbirdCore ImageSources Logging NIOCore NodeCluster NodeCore NodeEngine NodeRuntime NodeServices
-                NodeSupport ObjectStorage Operations Reports Results Submission SwiftProtobuf SystemPackage SystemSupport
-                Wire WorkerPool
+                NodeSupport OCRClient ObjectStorage Operations Reports Results Submission SwiftProtobuf SystemPackage
+                SystemSupport Wire WorkerPool
                 """),
         program(
             "Sources/Interfaces/node",
             uses:
                 """
                 ArgumentParser CloudMetadata ClusterConfiguration ClusterModel Dashboard GRPCCore Logging
-                NodeRuntime NodeServices NodeSupport NodeWeb OCR Operations Readers Reports Results Submission
+                NodeRuntime NodeServices NodeSupport NodeWeb OCR OCRClient Operations Readers Reports Results Submission
                 SystemPackage SystemSupport Terminal Wire WorkerMain WorkerPool
-                """),
+                """, linking: [skipValidation]),
 
         // Simulation and measurements
         library("Tools/MemoryLedger", uses: "ClusterModel", settings: hot + optimised),
@@ -398,10 +409,10 @@ let package = Package(
                 """
                 ArgumentParser CloudMetadata ClusterConfiguration ClusterModel Coordination Dashboard HTTPTypes
                 HummingbirdTesting ImageSources Logging Membership MetadataFixture NIOCore NodeCluster NodeCore
-                NodeEngine NodeObservation NodeServices NodeSupport NodeWeb ObjectStorage Operations PageFiles
-                Readers Results ServiceLifecycle Submission SystemSupport Terminal Transport Wire WorkerPool
-                bare-loop bench-cluster node
-                """, linking: [keepValidation]),
+                NodeEngine NodeObservation NodeServices NodeSupport NodeWeb OCRClient ObjectStorage Operations PageFiles
+                Readers ResultDatabases Results ServiceLifecycle Submission SystemSupport Terminal Transport Wire
+                WorkerPool bare-loop bench-cluster node
+                """, linking: [skipValidation, keepValidation]),
         tests(
             "Tests/OCRTests",
             uses:
@@ -413,7 +424,7 @@ let package = Package(
         tests("Tests/ObjectStorageTests", uses: "ClusterModel Crypto MetadataFixture NIOHTTP1 ObjectStorage"),
         tests("Tests/PageLayoutTests", uses: "ClusterModel PageLayout"),
         tests("Tests/ReadersTests", uses: "ClusterModel MetadataFixture ObjectStorage Readers"),
-        tests("Tests/ResultsTests", uses: "ClusterModel Reports Results SQLite Terminal Wire"),
+        tests("Tests/ResultsTests", uses: "ClusterModel Reports ResultDatabases Results SQLite Terminal Wire"),
         tests("Tests/SearchWordsTests", uses: "CSQLite ClusterModel SearchWords"),
         tests(
             "Tests/SimulatorTests", uses: "ClusterModel Coordination Membership NodeCore Simulator simulate",

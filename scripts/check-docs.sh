@@ -69,6 +69,7 @@ while IFS= read -r line; do
 done < <(grep -noE '(^|[^A-Za-z0-9])[A-Z][A-Za-z]+ §' "${others[@]}" | grep -vE '(SWIM|Lifeguard) §' || true)
 
 json_sources=$(cat Sources/Interfaces/node/{,Commands/}*.swift Sources/Interfaces/Operations/{Submit,Wait,Run}/*.swift \
+    Sources/Interfaces/OCRClient/Submit/*.swift \
     Sources/Data/Reports/{StatusReport,StatusProblems}.swift Sources/Data/Results/ExportRecord.swift) ||
     complain "scripts/check-docs.sh: a source of JSON keys has moved: correct its path"
 while IFS= read -r key; do

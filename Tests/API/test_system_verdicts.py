@@ -172,12 +172,16 @@ class Verdicts(DocumentTest, APITest):
         second.run("wait")
         self.assertEqual([words_of(file) for file in sink.glob("b/pdf/**/*.pdf")], [["anchor"]])
 
-    def test_a_corrupt_replacement_has_no_text_of_the_previous_version(self) -> None:
-        source = self.replace_book(b"%PDF-1.7\nand no more")
-        self.assert_verdict(source, Verdict([], has_all_text=False))
-        self.assert_found([])
+    def test_the_name_of_a_member_changes_no_verdict(self) -> None:
+        self.write("1.png", image("anchor"))
+        unterminated = tool("tar", "-b", "1", "-cC", self.folder, "1.png")[:-1024]
+        members = {"not read: box 1.tar": unterminated, "a\nnot relabelled from eng: b.txt": b"text"}
+        source = self.write("a.zip", archive(members))
+        self.ocr("submit", source, *self.batch)
+        self.assert_verdict(source, Verdict(["anchor"]))
+        self.assertIn("box 1.tar", self.ocr("jobs", "--damaged", *self.batch).stdout)
 
-    def test_a_corrupt_replacement_has_no_old_text_in_a_sink_either(self) -> None:
+    def test_a_corrupt_replacement_has_no_old_text_in_a_sink(self) -> None:
         (self.folder / "sink").mkdir()
         source = self.replace_book(b"%PDF-1.7\nand no more", "--sink", self.folder / "sink")
         self.assert_verdict(source, Verdict([], has_all_text=False))

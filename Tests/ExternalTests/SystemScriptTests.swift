@@ -22,6 +22,11 @@ import Testing
 
     @Test func `the commands in the manual`() throws { try ExternalSuite.run("scripts/test-docs.py", Checkout.node) }
 
+    @Test(.runsAlone, .enabled(if: Tier.isLong, "runs in make test-long"))
+    func `another package uses the client library`() throws {
+        try ExternalSuite.run("scripts/test-client-example.sh", Checkout.node)
+    }
+
     @Test func `the benchmark harness`() throws { try ExternalSuite.unittest("python3", in: "Benchmarks/tests") }
 
     @Test(.computes) func `the kernels with each compiler, and on arm64`() throws {

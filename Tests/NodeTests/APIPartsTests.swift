@@ -2,6 +2,7 @@
 
 import ClusterModel
 import NIOCore
+import OCRClient
 import Operations
 import TestHarness
 import Testing

@@ -6,6 +6,7 @@ import Coordination
 @testable import NodeEngine
 @testable import NodeServices
 @testable import NodeSupport
+import SystemSupport
 import TestHarness
 import Testing
 import Wire

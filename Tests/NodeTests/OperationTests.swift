@@ -2,6 +2,7 @@
 
 import ClusterModel
 import Foundation
+import OCRClient
 import Results
 import Submission
 import Synchronization
@@ -41,7 +42,7 @@ struct OperationTests {
         #expect(details.withLock { $0.contains { $0.contains("missing.png") } })
         #expect(throws: OperationError.self) { try submitted.shortfall(isDryRun: false) }
 
-        let waited = try await context.wait(batch: "b")
+        let waited = try await context.cluster().wait(batch: "b")
         #expect(waited.progress.done == 1 && waited.verdict == .lacksPages)
 
         let output = BufferedOutput()

@@ -3,6 +3,7 @@
 import ClusterModel
 import Glibc
 @testable import Operations
+import OCRClient
 import TestHarness
 import Testing
 

@@ -2,6 +2,7 @@
 
 import ClusterModel
 import Foundation
+import ResultDatabases
 import Results
 import Testing
 

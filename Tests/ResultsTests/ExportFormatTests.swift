@@ -2,6 +2,7 @@ import ClusterModel
 import Foundation
 import Glibc
 @testable import Reports
+import ResultDatabases
 import Results
 @testable import SQLite
 import TestHarness

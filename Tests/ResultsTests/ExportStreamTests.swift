@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import ResultDatabases
 import Results
 import TestHarness
 import Testing

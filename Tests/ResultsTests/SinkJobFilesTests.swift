@@ -1,6 +1,7 @@
 // Which objects of a listing belong to a batch, and how a stub leads to its line.
 
 import ClusterModel
+import ResultDatabases
 import Results
 import TestHarness
 import Testing

@@ -1,6 +1,7 @@
 // Whether a sink alone proves that it is complete (docs/guides/sinks.md#exporting-without-a-cluster).
 
 import ClusterModel
+import ResultDatabases
 import Results
 import TestHarness
 import Testing

@@ -29,7 +29,7 @@ import Testing
     /// Packages that are the business of a few targets only.
     private static let reserved: [String: Set<String>] = [
         "CToml": ["ClusterConfiguration"],
-        "AsyncHTTPClient": ["CloudMetadata", "ObjectStorage", "Operations", "Readers"],
+        "AsyncHTTPClient": ["CloudMetadata", "ObjectStorage", "OCRClient", "Readers"],
         "ArgumentParser": ["node", "simulate"],
         "Hummingbird": ["Dashboard", "NodeWeb"],
         "CSQLite": ["SQLite", "Ledger", "SearchWords"],
@@ -63,6 +63,32 @@ import Testing
         }
     }
 
+    @Test func `the client library links no recognition, database or server`() throws {
+        // What is declared is linked, even if nothing imports it.
+        let declaration = #/"Sources/\w+/(\w+)",\s+uses:\s+"+([^"]+)"/#
+        let uses = Dictionary(
+            uniqueKeysWithValues: try SourceTree.text("Package.swift").matches(of: declaration).map {
+                (String($0.1), $0.2.split(whereSeparator: \.isWhitespace).map(String.init))
+            })
+        var (linked, next): (Set<String>, [String]) = ([], ["OCRClient"])
+        while let target = next.popLast() {
+            if linked.insert(target).inserted { next += uses[target] ?? [] }
+        }
+        #expect(linked.isSuperset(of: ["Wire", "CCompression"]))
+        let forbidden = try Self.folders(in: "Sources/Recognition") + Self.folders(in: "Sources/Storage")
+        #expect(linked.intersection(forbidden + ["Coordination", "Hummingbird"]) == [])
+    }
+
+    @Test func `only the client library and its two model types are public`() throws {
+        let files = try SourceTree.swift().filter { file in
+            file.target != "OCRClient" && file.mentions("public ")
+                && file.code.contains { $0.drop(while: \.isWhitespace).hasPrefix("public ") }
+        }
+        #expect(
+            files.map { URL(filePath: $0.path).lastPathComponent }
+                == ["FileResult.swift", "OperationError.swift", "OperationError+RPC.swift"])
+    }
+
     @Test func `the diagram of ARCHITECTURE.md has each layer with its Swift targets`() throws {
         let diagram = try #require(
             try SourceTree.text("ARCHITECTURE.md").components(separatedBy: "```").dropFirst().first)
@@ -78,7 +104,7 @@ import Testing
     @Test func `operations neither print, exit nor read the environment`() throws {
         let words =
             #/\b(?:print|exit|_exit|getenv|isatty)\(|\b(?:Output|CommandLine|ExitCode)\b|processInfo\.environment|STDOUT_|STDERR_|kind\.exitStatus/#
-        let files = try SourceTree.swift().filter { $0.target == "Operations" }
+        let files = try SourceTree.swift().filter { ["Operations", "OCRClient"].contains($0.target) }
         #expect(files.count > 20)
         for file in files {
             // A person who types on standard input writes a list, not an image.

@@ -3,7 +3,8 @@
 // from these verdicts.
 
 /// How a file stands, from best to worst. The verdict on several files is the worst of theirs.
-package enum FileVerdict: Int, Hashable, Comparable, CaseIterable, Codable, Sendable {
+public enum FileVerdict: Int, Hashable, Comparable, CaseIterable, Codable, Sendable {
+    /// Every page has its text.
     case whole
     /// Every page was read, but some are damaged and may lack text.
     case damaged
@@ -11,12 +12,13 @@ package enum FileVerdict: Int, Hashable, Comparable, CaseIterable, Codable, Send
     case lacksOutput
     /// It has ended, and some pages have no text.
     case lacksPages
+    /// Some pages are still to be recognised.
     case unfinished
 
-    package static func < (left: FileVerdict, right: FileVerdict) -> Bool { left.rawValue < right.rawValue }
+    public static func < (left: FileVerdict, right: FileVerdict) -> Bool { left.rawValue < right.rawValue }
 
     /// Whether every page has its text.
-    package var hasAllText: Bool { self < .lacksPages }
+    public var hasAllText: Bool { self < .lacksPages }
 
     /// The kind of failure that an operation on such files ends with; nil for success.
     package var shortfall: OperationError.Kind? {

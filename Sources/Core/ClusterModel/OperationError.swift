@@ -1,9 +1,9 @@
 // The one error type that reaches users, whether through a command, the admin socket or HTTP.
 
 /// Why an operation, or a node, did not do what it was asked to.
-package struct OperationError: Error, Hashable, Sendable, Codable, CustomStringConvertible {
+public struct OperationError: Error, Hashable, Sendable, Codable, CustomStringConvertible {
     /// What a front end decides by.
-    package enum Kind: String, Hashable, CaseIterable, Sendable, Codable {
+    public enum Kind: String, Hashable, CaseIterable, Sendable, Codable {
         /// Some or all of the work failed.
         case failed
         /// What was asked for does not exist.
@@ -22,13 +22,13 @@ package struct OperationError: Error, Hashable, Sendable, Codable, CustomStringC
         case harmless
     }
 
-    package let kind: Kind
+    public let kind: Kind
     /// A stable word for programs, such as "language-not-installed".
-    package let code: String
+    public let code: String
     /// What is wrong, and where. One sentence without a full stop.
-    package let message: String
+    public let message: String
     /// What to do next; empty if there is nothing to say.
-    package let hint: String
+    public let hint: String
 
     package init(_ message: String, hint: String = "", kind: Kind = .failed, code: String? = nil) {
         self.kind = kind
@@ -42,7 +42,7 @@ package struct OperationError: Error, Hashable, Sendable, Codable, CustomStringC
         self.init(error.message, hint: error.hint, kind: error.kind == .locked ? .refused : .failed)
     }
 
-    package var description: String { hint.isEmpty ? message : "\(message); \(hint)" }
+    public var description: String { hint.isEmpty ? message : "\(message); \(hint)" }
 
     /// Refused by a check before anything was changed.
     package static func refused(_ code: String, _ message: String, hint: String = "") -> OperationError {

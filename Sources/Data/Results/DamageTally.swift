@@ -33,9 +33,6 @@ package struct DamageTally: Sendable {
 
     package init() {}
 
-    /// Pages that could not be read at all.
-    package var unreadCount: Int { unread.count }
-
     package mutating func add(_ record: ExportRecord) {
         for (index, page) in (record.result?.pages ?? []).enumerated() {
             if page.notes.textOrigin == .extracted { extractedCount += 1 }

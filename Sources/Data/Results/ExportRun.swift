@@ -7,7 +7,7 @@ import SystemSupport
 
 /// Writes an export. Call `write` for each row, then `finish` once; or `abandon`, or `suspend`, if it failed.
 package final class ExportRun {
-    private let plan: ExportPlan
+    package let plan: ExportPlan
     private let facts: ExportFacts
     private let writer: any ExportWriter
     private let failures: FailureList
@@ -20,8 +20,10 @@ package final class ExportRun {
     /// - Parameters:
     ///   - output: where the bytes go of an export without a path; standard output where it is nil.
     ///   - resuming: what `ExportState.load` gave, if it is of the same plan and facts.
+    ///   - database: opens the writer of the format `sqlite`, which this target does not link.
     package init(
-        _ plan: ExportPlan, _ facts: ExportFacts, output: (any ByteOutput)? = nil, resuming: ExportState? = nil
+        _ plan: ExportPlan, _ facts: ExportFacts, output: (any ByteOutput)?, resuming: ExportState?,
+        database: ([UInt8], ExportState?) throws(ExportError) -> any ExportWriter
     ) throws(ExportError) {
         self.plan = plan
         self.facts = facts
@@ -35,7 +37,11 @@ package final class ExportRun {
             failures = try FailureList(path: scratch.path + Array("/failures.jsonl".utf8), keeping: 0)
         }
         do throws(ExportError) {
-            writer = try Self.writer(plan, facts, output, resuming)
+            if plan.format == .sqlite, let path = plan.path {
+                writer = try database(path, resuming)
+            } else {
+                writer = try Self.writer(plan, facts, output, resuming)
+            }
         } catch {
             if resuming == nil { failures.abandon() } else { failures.suspend() }
             throw error
@@ -68,8 +74,6 @@ package final class ExportRun {
                     path: path, kind: kind, style: style, overwrites: plan.overwrites,
                     isBare: plan.stripsExtension, resuming: resuming)
             }
-        } else if let path = plan.path {
-            return try SQLiteWriter(path: path, resuming: resuming)
         }
         throw ExportError(
             "the format \(plan.format.rawValue) cannot be written to standard output", hint: "add -o PATH")
@@ -128,16 +132,10 @@ package final class ExportRun {
         ExportState.remove(plan)
     }
 
-    /// Leaves what was begun where the export can go on; else removes it. Returns whether it can.
-    package func suspend() -> Bool {
-        // A database tells its state only when it is closed.
+    /// Closes the files, and leaves them.
+    package func close() {
         writer.suspend()
         failures.suspend()
-        guard ExportState.load(plan) != nil else {
-            abandon()
-            return false
-        }
-        return true
     }
 }
 

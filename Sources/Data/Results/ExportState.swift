@@ -49,7 +49,7 @@ package struct ExportPlan: Sendable {
         }
     }
 
-    func beside(_ ending: String) -> [UInt8]? { path.map { $0 + Array(ending.utf8) } }
+    package func beside(_ ending: String) -> [UInt8]? { path.map { $0 + Array(ending.utf8) } }
 }
 
 /// What decides the bytes of an export besides the results.
@@ -108,7 +108,7 @@ package struct ExportState: Codable, Hashable, Sendable {
         return (try? encoder.encode(self)).map(Array.init) ?? []
     }
 
-    init?(json: [UInt8]) {
+    package init?(json: [UInt8]) {
         guard let state = try? JSONDecoder().decode(ExportState.self, from: Data(json)) else { return nil }
         self = state
     }
@@ -117,19 +117,14 @@ package struct ExportState: Codable, Hashable, Sendable {
 
     // MARK: The file
 
-    /// The state that an export to this path left, if it can go on. Takes nothing, removes nothing.
-    package static func load(_ plan: ExportPlan) -> ExportState? {
+    /// The state in the file beside an interrupted export, if it can resume.
+    package static func saved(_ plan: ExportPlan) -> ExportState? {
         guard plan.isResumable, !plan.isPacked, let path = plan.beside(".partial.state"),
             let bytes = CPath.contents(of: path, limit: byteLimit), let end = bytes.firstIndex(of: 0x0A)
         else { return nil }
         // What is not synced at each step is whole only while the machine runs.
         guard Array(bytes[..<end]) == boot else { return nil }
-        guard let state = ExportState(json: Array(bytes[(end + 1)...])) else { return nil }
-        guard plan.format == .sqlite else { return state }
-        // The database may be ahead of the file.
-        return plan.beside(".partial").flatMap(SQLiteWriter.state(in:)).flatMap {
-            $0.identity == state.identity ? $0 : nil
-        }
+        return ExportState(json: Array(bytes[(end + 1)...]))
     }
 
     func save(_ plan: ExportPlan) throws(ExportError) {

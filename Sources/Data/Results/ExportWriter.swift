@@ -11,7 +11,7 @@ package typealias ExportError = HintedError<ExportFormat>
 
 extension ExportError {
     /// "cannot write PATH: no space left on device".
-    static func system(_ what: String, _ code: CInt = errno) -> ExportError {
+    package static func system(_ what: String, _ code: CInt = errno) -> ExportError {
         ExportError("\(what): \(Errno(rawValue: code).reason)")
     }
 }
@@ -31,6 +31,11 @@ package protocol ExportWriter: AnyObject {
     func abandon()
     /// Leaves what was begun, for an export that goes on.
     func suspend()
+}
+
+extension ExportWriter {
+    /// Frames and checkpoints end behind this much.
+    package static var checkpointByteCount: Int { 8 << 20 }
 }
 
 /// What an export wrote.

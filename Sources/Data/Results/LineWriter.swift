@@ -25,8 +25,6 @@ final class LineWriter: ExportWriter {
     private var hasHead: Bool
     /// Since the last checkpoint, uncompressed.
     private var byteCount = 0
-    /// Frames and checkpoints end behind this much.
-    static let checkpointByteCount = 8 << 20
 
     /// - Parameter isResumed: whether rows were written before, whose head is there.
     init(_ output: any ByteOutput, format: any LineFormat, isResumed: Bool) {

@@ -49,7 +49,7 @@ package final class OutputFile: ByteOutput {
     }
 
     /// PATH.partial
-    static func partialName(for path: [UInt8]) -> [UInt8] { path + Array(".partial".utf8) }
+    package static func partialName(for path: [UInt8]) -> [UInt8] { path + Array(".partial".utf8) }
 
     private func readKept(_ count: Int, _ name: String) throws(ExportError) {
         while digest.byteCount < count {

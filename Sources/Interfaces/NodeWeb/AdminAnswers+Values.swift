@@ -3,6 +3,7 @@
 import ClusterModel
 import Dashboard
 import FoundationEssentials
+import OCRClient
 import Reports
 import Results
 import Wire
@@ -182,11 +183,11 @@ extension JobRow {
 }
 
 extension FoundPage {
-    init(_ hit: Ocr_V1_SearchHit) {
+    init(_ hit: SearchHit) {
         self.init(
-            job: hit.job, source: SourceText.text(hit.source), batch: hit.batch, page: max(1, Int(hit.page)),
-            pages: max(1, Int(hit.pages)), snippet: SnippetPart.parts(of: hit.snippet))
-        exact = hit.distance == 0
+            job: hit.job, source: hit.source, batch: hit.batch, page: max(1, hit.page ?? 1),
+            pages: max(1, hit.pageCount ?? 1), snippet: SnippetPart.parts(of: hit.markedSnippet))
+        exact = hit.isExact
     }
 }
 

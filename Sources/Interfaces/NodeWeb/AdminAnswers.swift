@@ -8,6 +8,7 @@ import GRPCNIOTransportHTTP2
 import NodeEngine
 import NodeServices
 import NodeSupport
+import OCRClient
 import Operations
 import Reports
 import Synchronization

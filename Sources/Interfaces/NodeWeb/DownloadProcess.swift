@@ -6,6 +6,7 @@ import ClusterModel
 import Dashboard
 import FoundationEssentials
 import Glibc
+import OCRClient
 import Operations
 import Results
 import Synchronization

@@ -8,6 +8,7 @@ import Logging
 import NodeEngine
 import NodeServices
 import NodeSupport
+import OCRClient
 import ObjectStorage
 import Operations
 import Wire

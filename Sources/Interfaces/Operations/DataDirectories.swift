@@ -5,6 +5,7 @@ import ClusterModel
 import FoundationEssentials
 import Glibc
 import NodeCluster
+import OCRClient
 import SystemPackage
 import SystemSupport
 
@@ -13,7 +14,7 @@ package enum DataDirectories {
     /// Where a node keeps its data unless told otherwise.
     package static let defaultDataDirectory: String = "./node-data"
     /// That of the packaged service.
-    package static let serviceDirectory: String = "/var/lib/ocr"
+    package static let serviceDirectory: String = NodeClient.serviceDirectory
 
     /// The data directory that a command means: the one rule of docs/reference/cli.md#which-node.
     ///

@@ -4,6 +4,7 @@ import ClusterModel
 import FoundationEssentials
 import Glibc
 import NodeSupport
+import OCRClient
 import SystemPackage
 import SystemSupport
 

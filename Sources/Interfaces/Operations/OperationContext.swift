@@ -3,32 +3,11 @@
 
 import ClusterConfiguration
 import ClusterModel
+import OCRClient
 import Results
 import Submission
 import SystemSupport
 import Wire
-
-/// What an operation reports while it runs.
-package enum OperationEvent: Sendable {
-    case note(String)
-    case warning(String)
-    /// Why nothing moves.
-    case waiting(String)
-    /// A line that needs no label, such as a skipped source.
-    case detail(String)
-    /// Running totals of a submission.
-    case submitting(accepted: UInt64, skipped: UInt64)
-    /// Watches that were started, after their first scan.
-    case watching([Ocr_V1_WatchDetail])
-    /// The state of the jobs that are waited for.
-    case progress(Ocr_V1_WaitProgress)
-    case exporting(rows: UInt64, total: UInt64)
-    /// Images that a plan has found so far.
-    case listing(found: Int)
-    case sampling(models: String, ended: Int, total: Int)
-    /// No more running totals of the current phase follow.
-    case phaseEnded
-}
 
 /// The environment in which operations run.
 package struct OperationContext: Sendable {
@@ -67,11 +46,15 @@ package struct OperationContext: Sendable {
         return try .found(flag: configurationFile, environment: environment)
     }
 
+    /// The client for the node.
+    package func cluster() throws -> OCRCluster {
+        OCRCluster(try server.map { .server(try $0.get()) } ?? .dataDirectory(dataDirectory.get()), report: report)
+    }
+
     /// Runs `body` with a connection to the node.
     package func withNode<Value: Sendable>(_ body: @Sendable (AdminClient) async throws -> Value) async throws -> Value
     {
-        if let server { return try await NodeClient.with(.http(try server.get()), body) }
-        return try await NodeClient.with(dataDirectory: try dataDirectory.get(), body)
+        try await cluster().withNode(body)
     }
 
     /// The data directory as an absolute path.

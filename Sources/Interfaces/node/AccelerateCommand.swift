@@ -4,6 +4,7 @@ import ArgumentParser
 import ClusterModel
 import Glibc
 import NodeSupport
+import OCRClient
 import Operations
 import Results
 import SystemPackage

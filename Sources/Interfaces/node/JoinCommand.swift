@@ -6,6 +6,7 @@ import ClusterConfiguration
 import GRPCCore
 import Glibc
 import NodeSupport
+import OCRClient
 import Operations
 import Results
 import SystemSupport

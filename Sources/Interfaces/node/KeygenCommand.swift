@@ -4,6 +4,7 @@ import ArgumentParser
 import ClusterConfiguration
 import ClusterModel
 import Glibc
+import OCRClient
 import Operations
 import SystemPackage
 import SystemSupport

@@ -2,6 +2,7 @@
 
 import ArgumentParser
 import ClusterModel
+import OCRClient
 import Operations
 
 /// The name by which this process was started.

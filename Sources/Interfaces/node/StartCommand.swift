@@ -10,6 +10,7 @@ import Logging
 import NodeRuntime
 import NodeServices
 import NodeSupport
+import OCRClient
 import Operations
 import Readers
 import Results

@@ -2,11 +2,11 @@
 // (docs/reference/cli.md#exit-codes).
 
 import ClusterModel
-package import GRPCCore
+public import GRPCCore
 
 // A handler throws the error as it is: it becomes a gRPC status with metadata.
 extension OperationError: RPCErrorConvertible {
-    package var rpcErrorCode: RPCError.Code {
+    public var rpcErrorCode: RPCError.Code {
         switch kind {
         case .refused: .failedPrecondition
         case .badUsage: .invalidArgument
@@ -20,9 +20,9 @@ extension OperationError: RPCErrorConvertible {
         }
     }
 
-    package var rpcErrorMessage: String { message }
+    public var rpcErrorMessage: String { message }
 
-    package var rpcErrorMetadata: Metadata {
+    public var rpcErrorMetadata: Metadata {
         var metadata: Metadata = [:]
         metadata.addString(code, forKey: "error-code")
         metadata.addString(String(kind.exitStatus), forKey: "error-exit")
@@ -30,7 +30,7 @@ extension OperationError: RPCErrorConvertible {
         return metadata
     }
 
-    package var rpcErrorCause: (any Error)? { nil }
+    public var rpcErrorCause: (any Error)? { nil }
 
     /// Reads what a node sent; nil when the error did not come from a handler (the connection failed, …).
     package init?(sent error: RPCError) {

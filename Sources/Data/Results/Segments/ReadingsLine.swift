@@ -42,9 +42,9 @@ extension PageNotes {
 }
 
 /// A line without a text.
-struct ReadingsLine: Decodable {
+package struct ReadingsLine: Decodable {
     /// That of the record that has them: a line with the text of a later one has them, too.
-    let epoch: UInt32
+    package let epoch: UInt32
     private let pages: [ReadingFields]
 
     enum CodingKeys: String, CodingKey {
@@ -68,8 +68,12 @@ struct ReadingsLine: Decodable {
     }
 
     /// Adds to what the line with the text says.
-    func add(to record: inout SegmentRecord) {
+    package func add(to record: inout SegmentRecord) {
         guard epoch > record.epoch, record.record.result?.pages.count == pages.count else { return }
         for (index, page) in pages.enumerated() { record.record.result?.pages[index].notes.take(page.readings) }
     }
+}
+
+extension ReadingsLine {
+    package init(_ line: [UInt8]) throws(ExportError) { self = try SegmentFields.decode(line) }
 }

@@ -73,18 +73,18 @@ package struct SegmentRecord: Hashable, Sendable {
 
 /// The fields of a segment line that decide where it sorts and whether it supersedes another line. Decoding them skips
 /// the text.
-struct SegmentSortKey: Decodable {
-    let job: String
-    let source: String
-    let outcome: String
-    let epoch: UInt32
+package struct SegmentSortKey: Decodable {
+    package let job: String
+    package let source: String
+    package let outcome: String
+    package let epoch: UInt32
     let digest: String?
-    let firstPage: Int?
-    let lastPage: Int?
+    package let firstPage: Int?
+    package let lastPage: Int?
     /// Of the whole file, where the job is done.
-    let pages: Int?
+    package let pages: Int?
     /// Only of a `ReadingsLine`.
-    let readingsEpoch: UInt32?
+    package let readingsEpoch: UInt32?
 
     enum CodingKeys: String, CodingKey {
         case job, source, outcome, epoch, digest, pages
@@ -93,11 +93,11 @@ struct SegmentSortKey: Decodable {
         case readingsEpoch = "readings_epoch"
     }
 
-    init(_ line: [UInt8]) throws(ExportError) { self = try SegmentFields.decode(line) }
+    package init(_ line: [UInt8]) throws(ExportError) { self = try SegmentFields.decode(line) }
 
     /// Of two lines of a job the one with the greater rank counts, as `Record.merge` has it: by epoch, outcome, digest.
     /// Nil for what no line has.
-    var rank: [UInt8]? {
+    package var rank: [UInt8]? {
         guard let outcome = Outcome(name: outcome), digest.map({ Bits128(hex: $0) != nil }) ?? true else { return nil }
         let digest = digest.flatMap(Bits128.init(hex:))?.bytes ?? []
         return withUnsafeBytes(of: epoch.bigEndian) { Array($0) } + [outcome.rawValue] + digest

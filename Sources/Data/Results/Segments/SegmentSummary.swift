@@ -23,7 +23,7 @@ extension SinkEntry {
     }
 
     /// Reads what `bytes` wrote.
-    init(bytes: ArraySlice<UInt8>) throws(ExportError) {
+    package init(bytes: ArraySlice<UInt8>) throws(ExportError) {
         guard let kind = bytes.first.flatMap(Kind.init(rawValue:)) else { throw ExportError("an entry is damaged") }
         do throws(PacketError) {
             let copy = try CoordinationCodec.copy(from: Array(bytes.dropFirst()))
@@ -37,7 +37,7 @@ extension SinkEntry {
     ///
     /// - Parameter mayOwePDF: whether a lost summary may have said that the job's PDF is pending. A job with a text layer
     ///   then counts as absent.
-    init?(line: [UInt8], mayOwePDF: Bool) throws(ExportError) {
+    package init?(line: [UInt8], mayOwePDF: Bool) throws(ExportError) {
         guard try SegmentSortKey(line).readingsEpoch == nil else { return nil }
         let read = try SegmentRecord(line: line)
         let job = read.record
@@ -104,7 +104,7 @@ package struct SegmentSummary: Sendable {
     }
 
     /// The jobs of a file, each with the bytes of its entry. Throws for a damaged file.
-    static func read(_ packed: [UInt8]) throws(ExportError) -> [(job: SinkEntry, bytes: ArraySlice<UInt8>)] {
+    package static func read(_ packed: [UInt8]) throws(ExportError) -> [(job: SinkEntry, bytes: ArraySlice<UInt8>)] {
         let size = Int(zstandard_declared_size(packed, packed.count))
         guard (1...byteLimit).contains(size) else { throw ExportError("it is damaged") }
         let entries = [UInt8](unsafeUninitializedCapacity: size) { buffer, count in

@@ -40,7 +40,7 @@ package final class SegmentReader {
     /// Whether the bytes so far end with a whole frame.
     private var isComplete = false
 
-    init() throws(ExportError) {
+    package init() throws(ExportError) {
         guard let stream = ZSTD_createDCtx() else { throw ExportError("not enough memory to decompress") }
         self.stream = stream
         room = .allocate(byteCount: ZSTD_DStreamOutSize(), alignment: 1)
@@ -64,7 +64,7 @@ package final class SegmentReader {
         }
     }
 
-    func read(_ bytes: [UInt8], _ body: ([UInt8]) throws(ExportError) -> Void) throws(ExportError) {
+    package func read(_ bytes: [UInt8], _ body: ([UInt8]) throws(ExportError) -> Void) throws(ExportError) {
         try scan(bytes) { line throws(ExportError) in try body(Array(line)) }
     }
 
@@ -112,7 +112,7 @@ package final class SegmentReader {
     }
 
     /// Throws when the segment was cut.
-    func finish() throws(ExportError) {
+    package func finish() throws(ExportError) {
         guard isComplete, line.isEmpty else { throw ExportError("it is truncated") }
     }
 }

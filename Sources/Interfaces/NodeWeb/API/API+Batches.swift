@@ -5,6 +5,7 @@ import Dashboard
 import GRPCCore
 import Hummingbird
 import NodeServices
+import OCRClient
 import Operations
 import Reports
 import Results
@@ -129,14 +130,14 @@ extension API {
             return result
         }
         // Hits are grouped by file, so a longer list has the hits of a shorter one, but at other positions.
-        let earlier = Set(offset == 0 ? [] : try await best(offset).hits.map { "\($0.job) \($0.page)" })
+        let earlier = Set(offset == 0 ? [] : try await best(offset).hits.map { "\($0.job) \($0.page ?? 1)" })
         let result: SearchResult = try await best(end)
-        let items: [JSONValue] = result.hits.filter { !earlier.contains("\($0.job) \($0.page)") }.map { hit in
+        let items: [JSONValue] = result.hits.filter { !earlier.contains("\($0.job) \($0.page ?? 1)") }.map { hit in
             .object([
-                ("job", .text(hit.job)), ("batch", .text(hit.batch)), ("source", .text(SourceText.text(hit.source))),
-                ("page", hit.hasPage ? .unsigned(UInt64(hit.page)) : .null),
-                ("snippet", .text(hit.snippet.replacing("\u{2}", with: "[").replacing("\u{3}", with: "]"))),
-                ("exact", .bool(hit.distance == 0)),
+                ("job", .text(hit.job)), ("batch", .text(hit.batch)), ("source", .text(hit.source)),
+                ("page", JSONValue(hit.page)),
+                ("snippet", .text(hit.snippet)),
+                ("exact", .bool(hit.isExact)),
             ])
         }
         return paging.response(

@@ -4,6 +4,7 @@ import ClusterModel
 import Dashboard
 import HTTPTypes
 import Hummingbird
+import OCRClient
 import Operations
 import Results
 

@@ -9,6 +9,7 @@ import ImageSources
 import NodeEngine
 import NodeServices
 import NodeSupport
+import OCRClient
 import Operations
 import Results
 import Submission

@@ -12,6 +12,7 @@ import NIOCore
 import NodeEngine
 import NodeServices
 import NodeSupport
+import OCRClient
 import Operations
 import SwiftProtobuf
 import Synchronization

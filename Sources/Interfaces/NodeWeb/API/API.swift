@@ -10,6 +10,7 @@ import NodeCluster
 import NodeEngine
 import NodeServices
 import NodeSupport
+import OCRClient
 import Operations
 import Results
 import SystemSupport

@@ -2,6 +2,7 @@
 
 import ClusterModel
 import GRPCCore
+import OCRClient
 import Reports
 import Results
 import SystemSupport

@@ -3,6 +3,7 @@
 import ClusterModel
 import FoundationEssentials
 import GRPCCore
+import OCRClient
 import Reports
 import Results
 import Submission

@@ -5,6 +5,7 @@ import ClusterConfiguration
 import FoundationEssentials
 import Glibc
 import NodeCluster
+import OCRClient
 import Reports
 import Results
 import SystemPackage

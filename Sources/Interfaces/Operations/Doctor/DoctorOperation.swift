@@ -11,6 +11,7 @@ import NodeCluster
 import NodeEngine
 import NodeSupport
 import OCR
+import OCRClient
 import Results
 import SystemSupport
 import Wire

@@ -3,6 +3,7 @@
 import ClusterConfiguration
 import ClusterModel
 import NodeCluster
+import OCRClient
 
 enum RegistryChecks {
     /// Registered nodes that are probed, of each registry.

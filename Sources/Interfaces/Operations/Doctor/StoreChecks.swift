@@ -3,6 +3,7 @@
 
 import ClusterConfiguration
 import ClusterModel
+import OCRClient
 import ObjectStorage
 
 enum StoreChecks {

@@ -6,6 +6,7 @@
 
 import ClusterModel
 import NodeServices
+import OCRClient
 import Results
 import Submission
 import SystemSupport

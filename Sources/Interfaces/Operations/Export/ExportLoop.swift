@@ -3,18 +3,17 @@
 import ClusterModel
 import FoundationEssentials
 import GRPCCore
+import OCRClient
+import ResultDatabases
 import Results
 import Wire
 
-/// Takes the records of a batch in source order. Used by one task at a time.
-protocol RecordConsumer: AnyObject, Sendable {
-    /// Takes the cluster's account of the batch, first of all. Throws to refuse it.
-    func begin(_ header: Ocr_V1_ExportHeader) throws
+/// Takes the records of a batch from its nodes or its sink.
+protocol RecordConsumer: NodeRecordConsumer {
     /// Takes the label of a sink before its segments are read. Throws to refuse it.
     func check(_ label: SinkLabel) throws
     /// Takes what the sink has, before its first record.
     func begin(_ results: SinkResults) throws
-    func take(_ record: ExportRecord) async throws
 }
 
 extension OperationContext {
@@ -22,39 +21,7 @@ extension OperationContext {
     func readRecords(_ request: Ocr_V1_ExportRequest, from admin: AdminClient, into consumer: some RecordConsumer)
         async throws
     {
-        let first: ExportRecord? =
-            request.after.firstPage > 0 || !request.after.job.isEmpty
-            ? try await admin.firstPart(of: request.after.source, in: request.batch) : nil
-        let sinkHeader: Ocr_V1_ExportHeader? = try await admin.export(request) { response in
-            var staleFilter = StalePageFilter()
-            // A stream that resumes within a file does not repeat the part that tells its version.
-            if let first { _ = staleFilter.pass(first) }
-            var rows: UInt64 = 0
-            var (hasBegun, isComplete) = (false, false)
-            for try await message in response.messages {
-                switch message.kind {
-                case .header(let header):
-                    try consumer.begin(header)
-                    if header.hasSink { return header }
-                    hasBegun = true
-                case .row(let row):
-                    guard hasBegun, !isComplete else { throw OperationError("the node's export is out of order") }
-                    try await consumer.take(staleFilter.pass(try ExportRecord(checking: row)))
-                    rows += 1
-                case .summary(let summary):
-                    guard summary.rows == rows else {
-                        throw OperationError("the export was interrupted: received \(rows) of \(summary.rows) jobs")
-                    }
-                    isComplete = true
-                case nil: break
-                }
-            }
-            guard hasBegun, isComplete else {
-                throw OperationError("the export was interrupted after \(rows) jobs", hint: "rerun the command")
-            }
-            return nil
-        }
-        guard let sinkHeader else { return }
+        guard let sinkHeader = try await admin.readRecords(request, into: consumer) else { return }
         try await readRecords(
             fromSink: sinkHeader.sink, batch: sinkHeader.counts.name, expected: Int(clamping: sinkHeader.counts.total),
             isNatural: request.natural, into: consumer)
@@ -115,14 +82,5 @@ private final class FileSelection: RecordConsumer, @unchecked Sendable {
     func take(_ record: ExportRecord) async throws {
         if record.source > source { throw Passed() }
         if record.source == source, !record.part.isBeyondEnd { try await forward(record) }
-    }
-}
-
-extension ExportRecord {
-    /// Throws an error for the user if the result is damaged.
-    init(checking row: Ocr_V1_ExportRow) throws {
-        do { try self.init(row) } catch {
-            throw OperationError("the result of job \(row.job) is damaged: \(error)")
-        }
     }
 }

@@ -2,7 +2,9 @@
 
 import ClusterModel
 import GRPCCore
+import OCRClient
 import Reports
+import ResultDatabases
 import Results
 import Wire
 

@@ -2,6 +2,7 @@
 
 import ClusterConfiguration
 import ClusterModel
+import OCRClient
 import ObjectStorage
 import Results
 import Submission

@@ -6,6 +6,7 @@ import GRPCCore
 import Glibc
 import ImageSources
 import NodeServices
+import OCRClient
 import ObjectStorage
 import Results
 import SystemPackage

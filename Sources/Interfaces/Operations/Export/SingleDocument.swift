@@ -1,6 +1,7 @@
 // The document of one file, for the HTTP API.
 
 import ClusterModel
+import OCRClient
 import Results
 import Wire
 

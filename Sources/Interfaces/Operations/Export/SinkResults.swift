@@ -3,7 +3,9 @@
 import ClusterConfiguration
 import ClusterModel
 import NodeServices
+import OCRClient
 import Reports
+import ResultDatabases
 import Results
 import Submission
 import Wire

@@ -3,6 +3,7 @@
 import ClusterModel
 import FoundationEssentials
 import GRPCCore
+import OCRClient
 import Results
 import Wire
 

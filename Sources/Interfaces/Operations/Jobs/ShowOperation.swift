@@ -3,17 +3,10 @@
 import ClusterModel
 import FoundationEssentials
 import GRPCCore
+import OCRClient
 import Reports
 import Results
 import Wire
-
-/// A job by its id, or a file by its source. With both, the source is tried if there is no such job.
-package struct JobTarget: Sendable {
-    package let id: String?
-    package let source: [UInt8]?
-
-    package init(id: String? = nil, source: [UInt8]? = nil) { (self.id, self.source) = (id, source) }
-}
 
 /// What one batch has of a target.
 package struct ShownFile: Sendable {
@@ -35,34 +28,6 @@ package struct ShownFile: Sendable {
     }
 }
 
-extension AdminClient {
-    /// The jobs of a target, by batch and in page order. Throws if there is none.
-    package func jobs(
-        of target: JobTarget, in batch: String? = nil, withResults: Bool, options: CallOptions = .defaults
-    ) async throws -> [Ocr_V1_JobDetail] {
-        var request = Ocr_V1_ShowRequest()
-        if let id = target.id { request.job = id }
-        if let source = target.source { request.source = Data(source) }
-        if let batch { request.batch = batch }
-        request.withResult = withResults
-        let jobs: [Ocr_V1_JobDetail] = try await show(request, options: options).jobs
-        guard !jobs.isEmpty else { throw OperationError.notFound("there is no such job", hint: "see `node jobs`") }
-        return jobs
-    }
-
-    /// The job that was submitted for a source, with the result that the cluster has; nil if there is none.
-    func firstPart(of source: Data, in batch: String) async throws -> ExportRecord? {
-        do {
-            let parts = try await jobs(of: JobTarget(source: Array(source)), in: batch, withResults: false)
-            guard let first = parts.first(where: { !$0.line.hasFirstPage }) else { return nil }
-            let job = try await jobs(of: JobTarget(id: first.line.job), withResults: true)[0]
-            return try ExportRecord(checking: Ocr_V1_ExportRow(job))
-        } catch  where OperationError(from: error).kind == .notFound {
-            return nil
-        }
-    }
-}
-
 extension OperationContext {
     /// What each batch has of a target. Throws if none has it.
     ///
@@ -80,9 +45,8 @@ extension OperationContext {
                     staleFilter = StalePageFilter()
                 }
                 files[files.count - 1].jobs.append((detail, record))
-                if record.job == target.id, record.page != nil, record.result != nil, files.last?.isSecondPass == false,
-                    let first = try await admin.firstPart(of: detail.line.source, in: batch ?? record.batch),
-                    FileResult([first.part, record.part]).parts.count == 1
+                if record.job == target.id, record.result != nil, files.last?.isSecondPass == false,
+                    try await admin.isSuperseded(record.part, of: detail.line.source, in: batch ?? record.batch)
                 {
                     continue
                 }

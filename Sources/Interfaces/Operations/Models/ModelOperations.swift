@@ -4,6 +4,7 @@ import ClusterConfiguration
 import ClusterModel
 import NodeEngine
 import OCR
+import OCRClient
 import ObjectStorage
 import SystemPackage
 import SystemSupport

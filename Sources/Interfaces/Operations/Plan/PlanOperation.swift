@@ -6,6 +6,7 @@ import NodeEngine
 import NodeServices
 import NodeSupport
 import OCR
+import OCRClient
 import ObjectStorage
 import Readers
 import Submission

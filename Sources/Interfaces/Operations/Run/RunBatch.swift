@@ -3,6 +3,7 @@
 import ClusterModel
 import GRPCCore
 import NodeEngine
+import OCRClient
 import Reports
 import Results
 import Wire

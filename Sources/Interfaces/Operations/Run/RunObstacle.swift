@@ -4,6 +4,7 @@
 
 import ClusterModel
 import GRPCCore
+import OCRClient
 import Reports
 import Results
 import Wire

@@ -5,6 +5,7 @@ import ClusterModel
 import FoundationEssentials
 import GRPCCore
 import Glibc
+import OCRClient
 import Reports
 import Results
 import Submission

@@ -1,6 +1,7 @@
 // What a run is asked for, and what it came to.
 
 import ClusterModel
+import OCRClient
 import Reports
 import Results
 import Submission

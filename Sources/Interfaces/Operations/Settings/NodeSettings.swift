@@ -5,6 +5,7 @@ import ClusterConfiguration
 import ClusterModel
 import NodeSupport
 import OCR
+import OCRClient
 import Readers
 import WorkerPool
 

@@ -6,6 +6,7 @@ import ClusterModel
 import Glibc
 import NodeServices
 import NodeSupport
+import OCRClient
 import ObjectStorage
 import Submission
 import SystemPackage

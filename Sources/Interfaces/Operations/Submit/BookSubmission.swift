@@ -4,6 +4,7 @@ import ClusterModel
 import GRPCCore
 import ImageSources
 import NodeServices
+import OCRClient
 import ObjectStorage
 import Results
 import Submission

@@ -3,6 +3,7 @@
 import ClusterModel
 import FoundationEssentials
 import NodeServices
+import OCRClient
 import Reports
 import Results
 import Submission
@@ -124,23 +125,5 @@ extension OperationContext {
                 else { return inspect(item) }
                 return inspect(.skipped(source: entry.source, reason: SkipReason.sinkOutput))
             }, report: report)
-    }
-}
-
-extension SubmissionTally {
-    /// Whether the sources named nothing at all.
-    package var isEmpty: Bool { accepted == 0 && skippedTotal == 0 && brokenOff == nil }
-
-    /// Nil if there were inputs and all are jobs. Throws where there is more to say than the counts do.
-    package func shortfall(isDryRun: Bool) throws -> OperationError.Kind? {
-        let name: String = ShellWord.quoted(batch)
-        try requireFinished(advice: "repeat the complete command, or accept the gap: node batch accept \(name)")
-        if failed > 0, !isDryRun {
-            throw OperationError(
-                "\(HumanText.count(failed)) input\(failed == 1 ? "" : "s") could not be submitted",
-                hint:
-                    "correct the input and submit again; node jobs --batch \(name) --outcome failed lists the failures")
-        }
-        return accepted > 0 && failed == 0 ? nil : .failed
     }
 }

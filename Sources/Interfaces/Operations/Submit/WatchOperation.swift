@@ -2,6 +2,7 @@
 
 import ClusterModel
 import FoundationEssentials
+import OCRClient
 import Submission
 import Wire
 

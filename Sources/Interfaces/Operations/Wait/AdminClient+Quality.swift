@@ -1,6 +1,7 @@
 // The quality level on which the advice for low-confidence pages depends.
 
 import GRPCCore
+import OCRClient
 import Reports
 import Wire
 

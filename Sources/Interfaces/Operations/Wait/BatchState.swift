@@ -1,6 +1,7 @@
 // The verdict of `wait` as a value, for callers that poll and for webhooks.
 
 import ClusterModel
+import OCRClient
 import Reports
 import Results
 import Synchronization
@@ -38,7 +39,7 @@ package struct BatchState: Sendable {
             opening =
                 "\(HumanText.count(fileCount)) file\(fileCount == 1 ? "" : "s") in \(HumanText.count(parts)) parts: "
         }
-        return opening + progress.summary + (result?.damaged.counts.map { "; \($0)" } ?? "")
+        return opening + progress.summary + (result?.files.counts.map { "; \($0)" } ?? "")
     }
 
     /// The body of `GET /v1/batches/NAME` and of a webhook.
@@ -59,8 +60,8 @@ package struct BatchState: Sendable {
         ])
     }
 
-    private func count(_ jobs: KeyPath<DamagedJobs, UInt64>) -> JSONValue {
-        result.map { .unsigned($0.damaged[keyPath: jobs]) } ?? .null
+    private func count(_ jobs: KeyPath<BatchVerdict, UInt64>) -> JSONValue {
+        result.map { .unsigned($0.files[keyPath: jobs]) } ?? .null
     }
 }
 
@@ -93,7 +94,7 @@ extension OperationContext {
         return try await withThrowingTaskGroup(of: BatchState?.self) { group in
             group.addTask { [context] in
                 do {
-                    let result: WaitResult = try await context.wait(batch: name)
+                    let result: WaitResult = try await context.cluster().wait(batch: name)
                     return BatchState(
                         name: name, verdict: result.verdict.shortfall == nil ? .succeeded : .failed,
                         progress: result.progress,

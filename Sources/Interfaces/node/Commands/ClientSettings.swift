@@ -5,6 +5,7 @@ import ClusterConfiguration
 import ClusterModel
 import FoundationEssentials
 import Glibc
+import OCRClient
 import Operations
 import Submission
 import Synchronization
@@ -75,7 +76,10 @@ extension ClientOptions {
             configurationFile: config,
             environment: ProcessInfo.processInfo.environment, program: CommandLine.arguments[0], report: report)
         context.server = remote.map { url in
-            Result { () throws(OperationError) in try RemoteServer(url, environment: context.environment) }
+            Result { () throws(OperationError) in
+                try RemoteServer(
+                    url, token: context.environment["NODE_TOKEN"], caFile: context.environment["SSL_CERT_FILE"])
+            }
         }
         return context
     }

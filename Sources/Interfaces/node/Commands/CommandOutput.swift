@@ -4,6 +4,7 @@ import ArgumentParser
 import ClusterModel
 import GRPCCore
 import Glibc
+import OCRClient
 import Operations
 import Submission
 import Synchronization

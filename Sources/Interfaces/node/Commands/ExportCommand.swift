@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterModel
 import GRPCCore
 import Glibc
+import OCRClient
 import Operations
 import Reports
 import Results
@@ -187,7 +188,7 @@ package struct ExportCommand: AsyncParsableCommand {
         if Terminal.isInteractive(STDERR_FILENO) { Output.draw("") }
         Output.message(tally.summary)
         if let counts = tally.damageCounts {
-            Output.message(counts + (batch.map { ": \(DamagedJobs.command(batch: $0))" } ?? ""))
+            Output.message(counts + (batch.map { ": \(BatchVerdict.command(batch: $0))" } ?? ""))
         }
         if tally.remarkPageCount > 0 {
             let count: String = HumanText.count(UInt64(tally.remarkPageCount))

@@ -61,7 +61,7 @@ package struct JobsCommand: AsyncParsableCommand {
                 var request = Ocr_V1_JobsRequest()
                 if let batch { request.batch = batch }
                 if let outcome { request.outcome = outcome }
-                if damaged { request.outcome = DamagedJobs.outcome }
+                if damaged { request.outcome = BatchVerdict.damagedOutcome }
                 request.limit = limit ?? 0
                 if let below { request.belowConfidence = below }
                 request.form = json ? .json : .text

@@ -4,6 +4,7 @@ import ArgumentParser
 import ClusterModel
 import FoundationEssentials
 import Glibc
+import OCRClient
 import Operations
 import Results
 

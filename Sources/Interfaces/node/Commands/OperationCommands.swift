@@ -1,6 +1,7 @@
 import ArgumentParser
 import FoundationEssentials
 import ClusterModel
+import OCRClient
 import Operations
 import Results
 import Submission

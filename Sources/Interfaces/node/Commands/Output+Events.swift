@@ -2,6 +2,7 @@
 
 import ClusterModel
 import Glibc
+import OCRClient
 import Operations
 import Reports
 import Results

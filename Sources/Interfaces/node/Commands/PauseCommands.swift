@@ -1,4 +1,5 @@
 import ArgumentParser
+import OCRClient
 import Operations
 import Results
 import Wire

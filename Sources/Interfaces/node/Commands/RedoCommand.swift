@@ -2,6 +2,7 @@ import ArgumentParser
 import GRPCCore
 import Glibc
 import ClusterModel
+import OCRClient
 import Operations
 import Results
 import Wire

@@ -3,6 +3,7 @@ import ClusterModel
 import GRPCCore
 import Glibc
 import NodeSupport
+import OCRClient
 import Operations
 import Reports
 import Results

@@ -2,6 +2,7 @@
 
 import ArgumentParser
 import ClusterModel
+import OCRClient
 import Operations
 import Results
 import Submission

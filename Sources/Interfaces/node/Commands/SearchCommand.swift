@@ -1,12 +1,10 @@
 import ArgumentParser
 import ClusterModel
-import GRPCCore
 import Glibc
+import OCRClient
 import Operations
-import Reports
 import Results
 import Synchronization
-import Wire
 
 /// `node search`.
 package struct SearchCommand: AsyncParsableCommand {
@@ -66,10 +64,10 @@ package struct SearchCommand: AsyncParsableCommand {
         }
     }
 
-    private func line(_ hit: Ocr_V1_SearchHit, isColored: Bool) -> String {
-        let source = HumanText.printable(SourceText.text(hit.source)) + (hit.pages > 1 ? " page \(hit.page)" : "")
+    private func line(_ hit: SearchHit, isColored: Bool) -> String {
+        let source = HumanText.printable(hit.source) + (hit.pageCount ?? 1 > 1 ? " page \(hit.page ?? 1)" : "")
         let (begin, end): (String, String) = isColored ? ("\u{1B}[1m", "\u{1B}[0m") : ("[", "]")
-        return "\(source): \(marked(hit.snippet, begin: begin, end: end, cell: " | ", row: " ‖ "))"
+        return "\(source): \(marked(hit.markedSnippet, begin: begin, end: end, cell: " | ", row: " ‖ "))"
     }
 
     /// The snippet with its matches marked. Only rows of tables have tabs; other snippets become one line.
@@ -90,12 +88,12 @@ package struct SearchCommand: AsyncParsableCommand {
         }.joined()
     }
 
-    private func document(_ hit: Ocr_V1_SearchHit) -> JSONValue {
+    private func document(_ hit: SearchHit) -> JSONValue {
         .object([
-            ("job", .text(hit.job)), ("source", .text(SourceText.text(hit.source))), ("batch", .text(hit.batch)),
-            ("page", .known(hit.hasPage, UInt64(hit.page))), ("pages", .known(hit.hasPages, UInt64(hit.pages))),
-            ("snippet", .text(marked(hit.snippet, begin: "[", end: "]", cell: "\t", row: "\n"))),
-            ("exact", .bool(hit.distance == 0)),
+            ("job", .text(hit.job)), ("source", .text(hit.source)), ("batch", .text(hit.batch)),
+            ("page", JSONValue(hit.page)), ("pages", JSONValue(hit.pageCount)),
+            ("snippet", .text(marked(hit.markedSnippet, begin: "[", end: "]", cell: "\t", row: "\n"))),
+            ("exact", .bool(hit.isExact)),
         ])
     }
 }

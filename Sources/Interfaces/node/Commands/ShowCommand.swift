@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterModel
 import Glibc
+import OCRClient
 import Operations
 import Reports
 import Results

@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterModel
 import GRPCCore
 import Glibc
+import OCRClient
 import Operations
 import Reports
 import Results

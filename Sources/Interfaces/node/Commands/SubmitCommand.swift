@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterModel
 import FoundationEssentials
+import OCRClient
 import Operations
 import Results
 import Submission

@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterModel
 import GRPCCore
 import Glibc
+import OCRClient
 import Operations
 import Reports
 import Results
@@ -50,7 +51,7 @@ package struct WaitCommand: AsyncParsableCommand {
             }
             let result: WaitResult
             do {
-                result = try await context.wait(batch: batch, timeout: timeout?.duration)
+                result = try await context.cluster().wait(batch: batch, timeout: timeout?.duration)
             } catch  where json {
                 // With the counts, which scripts read from the last line.
                 let counts = latest.progress.withLock { $0 }.map { Self.members($0, nil) } ?? []
@@ -62,12 +63,12 @@ package struct WaitCommand: AsyncParsableCommand {
                 Output.message(
                     "note: \(HumanText.count(last.watches)) watches are running: more jobs may arrive (node watch ls)")
             }
-            Output.resultLine(json ? JSONValue.object(Self.members(last, result.damaged)).line : last.summary)
+            Output.resultLine(json ? JSONValue.object(Self.members(last, result.files)).line : last.summary)
             let quality: String? =
                 json || last.poorPages == 0
                 ? nil : try? await client.withNode { await $0.qualityOfLowConfidencePages(in: batch) }
             let notes = [
-                result.damaged.note(batch: batch),
+                result.files.note(batch: batch),
                 LowConfidencePages.note(
                     last.poorPages, quality: quality, isComplete: last.poorPagesComplete, batch: batch),
             ]
@@ -79,7 +80,7 @@ package struct WaitCommand: AsyncParsableCommand {
     private final class Latest: Sendable { let progress = Mutex<Ocr_V1_WaitProgress?>(nil) }
 
     /// - Parameter damaged: nil before the end.
-    private static func members(_ progress: Ocr_V1_WaitProgress, _ damaged: DamagedJobs?) -> [(String, JSONValue)] {
+    private static func members(_ progress: Ocr_V1_WaitProgress, _ damaged: BatchVerdict?) -> [(String, JSONValue)] {
         [
             ("pending", .unsigned(progress.pending)), ("running", .unsigned(progress.running)),
             ("done", .unsigned(progress.done)), ("failed", .unsigned(progress.failed)),

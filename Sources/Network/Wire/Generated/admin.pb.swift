@@ -2601,6 +2601,9 @@ package nonisolated struct Ocr_V1_WaitRequest: Sendable {
   /// Clears the value of `batch`. Subsequent reads from it will return its default value.
   package mutating func clearBatch() {self._batch = nil}
 
+  /// Follow the `finished` message with one that has only `files`. Nodes up to 0.3 send none.
+  package var wantsFiles: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2757,11 +2760,54 @@ package nonisolated struct Ocr_V1_WaitProgress: @unchecked Sendable {
   /// Clears the value of `unproved`. Subsequent reads from it will return its default value.
   package mutating func clearUnproved() {_uniqueStorage()._unproved = nil}
 
+  /// See WaitRequest.wants_files.
+  package var files: Ocr_V1_BatchVerdictMessage {
+    get {_storage._files ?? Ocr_V1_BatchVerdictMessage()}
+    set {_uniqueStorage()._files = newValue}
+  }
+  /// Returns true if `files` has been explicitly set.
+  package var hasFiles: Bool {_storage._files != nil}
+  /// Clears the value of `files`. Subsequent reads from it will return its default value.
+  package mutating func clearFiles() {_uniqueStorage()._files = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// BatchVerdict.
+package nonisolated struct Ocr_V1_BatchVerdictMessage: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The raw value of a FileVerdict.
+  package var verdict: UInt32 {
+    get {_verdict ?? 0}
+    set {_verdict = newValue}
+  }
+  /// Returns true if `verdict` has been explicitly set.
+  package var hasVerdict: Bool {self._verdict != nil}
+  /// Clears the value of `verdict`. Subsequent reads from it will return its default value.
+  package mutating func clearVerdict() {self._verdict = nil}
+
+  package var damaged: UInt64 = 0
+
+  package var incomplete: UInt64 = 0
+
+  package var withoutPdf: UInt64 = 0
+
+  package var notRelabelled: UInt64 = 0
+
+  package var readInPart: UInt64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _verdict: UInt32? = nil
 }
 
 package nonisolated struct Ocr_V1_JobsRequest: Sendable {
@@ -3855,6 +3901,9 @@ package nonisolated struct Ocr_V1_ExportRequest: Sendable {
   package var hasFile: Bool {self._file != nil}
   /// Clears the value of `file`. Subsequent reads from it will return its default value.
   package mutating func clearFile() {self._file = nil}
+
+  /// The node reads the batch's sink and sends rows, instead of naming it in the header. Nodes up to 0.3 ignore it.
+  package var readsSink: Bool = false
 
   /// Sources in the order of the numbers in their names (SourceOrder.natural), not of their bytes.
   package var natural: Bool = false
@@ -8282,7 +8331,7 @@ nonisolated extension Ocr_V1_WatchProgress: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_WaitRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".WaitRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{3}wants_files\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8291,6 +8340,7 @@ nonisolated extension Ocr_V1_WaitRequest: SwiftProtobuf.Message, SwiftProtobuf._
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self._batch) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.wantsFiles) }()
       default: break
       }
     }
@@ -8304,11 +8354,15 @@ nonisolated extension Ocr_V1_WaitRequest: SwiftProtobuf.Message, SwiftProtobuf._
     try { if let v = self._batch {
       try visitor.visitSingularStringField(value: v, fieldNumber: 1)
     } }()
+    if self.wantsFiles != false {
+      try visitor.visitSingularBoolField(value: self.wantsFiles, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_WaitRequest, rhs: Ocr_V1_WaitRequest) -> Bool {
     if lhs._batch != rhs._batch {return false}
+    if lhs.wantsFiles != rhs.wantsFiles {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -8316,7 +8370,7 @@ nonisolated extension Ocr_V1_WaitRequest: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_WaitProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".WaitProgress"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}outbox\0\u{3}jobs_per_second\0\u{3}eta_seconds\0\u{1}finished\0\u{1}paused\0\u{3}unknown_shards\0\u{1}unreachable\0\u{1}watches\0\u{2}\u{7}unsunk\0\u{3}sink_trouble\0\u{4}\u{13}poor_pages\0\u{3}poor_pages_complete\0\u{1}obstacle\0\u{2}\u{8}completeness\0\u{1}stalled\0\u{4}\u{9}node_problems\0\u{1}unproved\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}outbox\0\u{3}jobs_per_second\0\u{3}eta_seconds\0\u{1}finished\0\u{1}paused\0\u{3}unknown_shards\0\u{1}unreachable\0\u{1}watches\0\u{2}\u{7}unsunk\0\u{3}sink_trouble\0\u{4}\u{13}poor_pages\0\u{3}poor_pages_complete\0\u{1}obstacle\0\u{2}\u{8}completeness\0\u{1}stalled\0\u{4}\u{9}node_problems\0\u{1}unproved\0\u{1}files\0")
 
   fileprivate class _StorageClass {
     var _pending: UInt64 = 0
@@ -8341,6 +8395,7 @@ nonisolated extension Ocr_V1_WaitProgress: SwiftProtobuf.Message, SwiftProtobuf.
     var _stalled: Bool = false
     var _nodeProblems: [String] = []
     var _unproved: Ocr_V1_FindingMessage? = nil
+    var _files: Ocr_V1_BatchVerdictMessage? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -8373,6 +8428,7 @@ nonisolated extension Ocr_V1_WaitProgress: SwiftProtobuf.Message, SwiftProtobuf.
       _stalled = source._stalled
       _nodeProblems = source._nodeProblems
       _unproved = source._unproved
+      _files = source._files
     }
   }
 
@@ -8413,6 +8469,7 @@ nonisolated extension Ocr_V1_WaitProgress: SwiftProtobuf.Message, SwiftProtobuf.
         case 51: try { try decoder.decodeSingularBoolField(value: &_storage._stalled) }()
         case 60: try { try decoder.decodeRepeatedStringField(value: &_storage._nodeProblems) }()
         case 61: try { try decoder.decodeSingularMessageField(value: &_storage._unproved) }()
+        case 62: try { try decoder.decodeSingularMessageField(value: &_storage._files) }()
         default: break
         }
       }
@@ -8491,6 +8548,9 @@ nonisolated extension Ocr_V1_WaitProgress: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._unproved {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 61)
       } }()
+      try { if let v = _storage._files {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 62)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -8522,10 +8582,70 @@ nonisolated extension Ocr_V1_WaitProgress: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._stalled != rhs_storage._stalled {return false}
         if _storage._nodeProblems != rhs_storage._nodeProblems {return false}
         if _storage._unproved != rhs_storage._unproved {return false}
+        if _storage._files != rhs_storage._files {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_BatchVerdictMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".BatchVerdictMessage"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}verdict\0\u{1}damaged\0\u{1}incomplete\0\u{3}without_pdf\0\u{3}not_relabelled\0\u{3}read_in_part\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self._verdict) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.damaged) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.incomplete) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.withoutPdf) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.notRelabelled) }()
+      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.readInPart) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._verdict {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 1)
+    } }()
+    if self.damaged != 0 {
+      try visitor.visitSingularUInt64Field(value: self.damaged, fieldNumber: 2)
+    }
+    if self.incomplete != 0 {
+      try visitor.visitSingularUInt64Field(value: self.incomplete, fieldNumber: 3)
+    }
+    if self.withoutPdf != 0 {
+      try visitor.visitSingularUInt64Field(value: self.withoutPdf, fieldNumber: 4)
+    }
+    if self.notRelabelled != 0 {
+      try visitor.visitSingularUInt64Field(value: self.notRelabelled, fieldNumber: 5)
+    }
+    if self.readInPart != 0 {
+      try visitor.visitSingularUInt64Field(value: self.readInPart, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_BatchVerdictMessage, rhs: Ocr_V1_BatchVerdictMessage) -> Bool {
+    if lhs._verdict != rhs._verdict {return false}
+    if lhs.damaged != rhs.damaged {return false}
+    if lhs.incomplete != rhs.incomplete {return false}
+    if lhs.withoutPdf != rhs.withoutPdf {return false}
+    if lhs.notRelabelled != rhs.notRelabelled {return false}
+    if lhs.readInPart != rhs.readInPart {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10033,7 +10153,7 @@ nonisolated extension Ocr_V1_RemoveBatchRequest: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Ocr_V1_ExportRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ExportRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}outcomes\0\u{1}partial\0\u{1}after\0\u{1}file\0\u{2}#natural\0\u{2}D\u{4}records\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}outcomes\0\u{1}partial\0\u{1}after\0\u{1}file\0\u{3}reads_sink\0\u{2}\"natural\0\u{2}D\u{4}records\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10046,6 +10166,7 @@ nonisolated extension Ocr_V1_ExportRequest: SwiftProtobuf.Message, SwiftProtobuf
       case 3: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._after) }()
       case 5: try { try decoder.decodeSingularBytesField(value: &self._file) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.readsSink) }()
       case 40: try { try decoder.decodeSingularBoolField(value: &self.natural) }()
       case 300: try { try decoder.decodeSingularBoolField(value: &self.records) }()
       default: break
@@ -10073,6 +10194,9 @@ nonisolated extension Ocr_V1_ExportRequest: SwiftProtobuf.Message, SwiftProtobuf
     try { if let v = self._file {
       try visitor.visitSingularBytesField(value: v, fieldNumber: 5)
     } }()
+    if self.readsSink != false {
+      try visitor.visitSingularBoolField(value: self.readsSink, fieldNumber: 6)
+    }
     if self.natural != false {
       try visitor.visitSingularBoolField(value: self.natural, fieldNumber: 40)
     }
@@ -10088,6 +10212,7 @@ nonisolated extension Ocr_V1_ExportRequest: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.partial != rhs.partial {return false}
     if lhs._after != rhs._after {return false}
     if lhs._file != rhs._file {return false}
+    if lhs.readsSink != rhs.readsSink {return false}
     if lhs.natural != rhs.natural {return false}
     if lhs.records != rhs.records {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}

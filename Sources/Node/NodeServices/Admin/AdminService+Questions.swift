@@ -31,7 +31,7 @@ extension AdminService {
     package func jobs(
         request: Ocr_V1_JobsRequest, response: GRPCCore.RPCWriter<Ocr_V1_JobLine>, context: GRPCCore.ServerContext
     ) async throws {
-        try await whileCallerWaits { try await questions.jobs(request, to: response) }
+        try await whileCallerWaits { try await questions.list(request) { try await response.write($0) } }
         if !request.hasBatch { try await own.requireMembership("other jobs are not listed") }
     }
 

@@ -14,6 +14,7 @@ import NodeCore
 import NodeEngine
 import NodeSupport
 import Reports
+import ResultDatabases
 import Results
 import SystemSupport
 import enum Submission.FolderFacts

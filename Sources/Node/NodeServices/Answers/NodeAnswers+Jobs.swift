@@ -56,7 +56,7 @@ extension NodeAnswers {
     private var failingOrigins: FailingOrigins { FailingOrigins(loop.snapshot?.waits ?? [], at: facts.id) }
 
     /// What a request names as the outcome to get the done jobs that have a damaged page.
-    static let damagedOutcome = "damaged"
+    static let damagedOutcome: String = BatchVerdict.damagedOutcome
 
     /// Those of a second pass only where it is named.
     private func listDamagedHere(

@@ -8,6 +8,7 @@ import GRPCCore
 import Ledger
 import NodeEngine
 import NodeSupport
+import SystemSupport
 import Transport
 import Wire
 
@@ -16,7 +17,7 @@ extension ClusterQuestions {
     ///
     /// - Parameters:
     ///   - inspect: checks the sink of a batch without changing it.
-    ///   - whole: gives the results of done jobs with their texts, for a request that names one file.
+    ///   - whole: gives the results of done jobs with their texts, from the sink if necessary.
     package func export(
         _ request: Ocr_V1_ExportRequest, to response: GRPCCore.RPCWriter<Ocr_V1_ExportMessage>,
         inspect: (BatchID, ClusterSurvey) async -> Finding,
@@ -39,7 +40,7 @@ extension ClusterQuestions {
         header.header.generation = batch.id.generation
         header.header.createdSeconds = batch.createdSeconds
         header.header.outputs = batch.profile.outputs.map(\.rawValue)
-        if let sink = batch.sink, !request.hasFile { header.header.sink = sink }
+        if let sink = batch.sink, !request.hasFile, !request.readsSink { header.header.sink = sink }
         header.header.unsunk = UInt64(survey.undelivered[batch.id] ?? 0)
         if header.header.hasSink, !request.records, case let finding = await inspect(batch.id, survey),
             finding.state == .refuted, finding.isFinal
@@ -50,17 +51,54 @@ extension ClusterQuestions {
             header.header.backup = BackupCodec.message(of: batch, watches: own.loop.snapshot?.watches ?? [])
         }
         try await response.write(header)
-        if request.hasFile {
-            return try await export(SourceReference(bytes: Array(request.file)), of: batch, to: response, whole: whole)
-        }
-        if batch.sink != nil, !request.records {
-            // What is here has no texts.
-            var summary = Ocr_V1_ExportMessage()
-            summary.summary.rows = 0
-            return try await response.write(summary)
-        }
+        var summary = Ocr_V1_ExportMessage()
+        summary.summary.rows = 0
+        // The client reads the sink.
+        if header.header.hasSink, !request.records { return try await response.write(summary) }
 
-        let rows = Tally()
+        let needsTexts: Bool = batch.sink != nil && !request.records
+        let pacer = LocalServer.makePacer()
+        var held: [Ocr_V1_ExportRow] = []
+        func send(_ row: Ocr_V1_ExportRow) async throws {
+            var message = Ocr_V1_ExportMessage()
+            message.row = row
+            try await response.write(message)
+            try await pacer.pass(weight: row.weight)
+            summary.summary.rows += 1
+        }
+        func sendHeld() async throws {
+            let done: [Int] = held.indices.filter { held[$0].hasResult }
+            for (index, result) in zip(done, try await whole(done.map { Ocr_V1_JobDetail(held[$0]) }, batch)) {
+                held[index].result = Data(try ResultCodec.encode(result).body)
+            }
+            for row in exchange(&held, with: []) { try await send(row) }
+        }
+        try await rows(request, of: batch, survey) { row in
+            guard needsTexts else { return try await send(row) }
+            held.append(row)
+            if held.count == Self.sinkReadCount { try await sendHeld() }
+        }
+        try await sendHeld()
+        try await response.write(summary)
+    }
+
+    /// Jobs whose results are read from a sink together.
+    private static let sinkReadCount: Int = 32
+
+    /// The rows that a request selects, with the results that the cluster has.
+    private func rows(
+        _ request: Ocr_V1_ExportRequest, of batch: Batch, _ survey: ClusterSurvey,
+        _ take: (Ocr_V1_ExportRow) async throws -> Void
+    ) async throws {
+        if request.hasFile {
+            let source = SourceReference(bytes: Array(request.file))
+            let jobs: [Ocr_V1_JobDetail] = try await file(source, in: batch, whilePending: true)?.jobs ?? []
+            // One at a time, because a result may fill a message.
+            for key in jobs.compactMap({ Bits128(hex: $0.line.job).map(JobKey.init) }) {
+                for part in try await answered([key], withResult: true) { try await take(Ocr_V1_ExportRow(part)) }
+            }
+            return
+        }
         var part = Ocr_V1_PeerExportRequest()
         part.batch = batch.id.name
         part.generation = batch.id.generation
@@ -68,49 +106,7 @@ extension ClusterQuestions {
         if request.hasAfter { part.after = request.after }
         part.natural = request.natural
         part.records = request.records
-        let pacer = LocalServer.makePacer()
-        try await merged(part, chosenNodes(survey)) { row in
-            var message = Ocr_V1_ExportMessage()
-            message.row = row
-            try await response.write(message)
-            try await pacer.pass(weight: row.weight)
-            rows.add(1)
-        }
-        var summary = Ocr_V1_ExportMessage()
-        summary.summary.rows = rows.value
-        try await response.write(summary)
-    }
-
-    /// Parts of one file whose results are in memory at once.
-    private static let filePartCount: Int = 32
-
-    /// The rows of one file's current parts, and the summary.
-    private func export(
-        _ source: SourceReference, of batch: Batch, to response: GRPCCore.RPCWriter<Ocr_V1_ExportMessage>,
-        whole: ([Ocr_V1_JobDetail], Batch) async throws -> [JobResult]
-    ) async throws {
-        let jobs: [Ocr_V1_JobDetail] = try await file(source, in: batch, whilePending: true)?.jobs ?? []
-        let keys: [JobKey] = jobs.compactMap { Bits128(hex: $0.line.job).map(JobKey.init) }
-        var summary = Ocr_V1_ExportMessage()
-        summary.summary.rows = 0
-        for start in stride(from: 0, to: keys.count, by: Self.filePartCount) {
-            var parts: [Ocr_V1_JobDetail] = []
-            // One at a time, because a result may fill a message.
-            for key in keys[start...].prefix(Self.filePartCount) {
-                parts += try await answered([key], withResult: true)
-            }
-            var results: ArraySlice<JobResult> = try await whole(parts.filter(\.hasResult), batch)[...]
-            for part in parts {
-                var message = Ocr_V1_ExportMessage()
-                message.row = Ocr_V1_ExportRow(part)
-                if part.hasResult, let result = results.popFirst() {
-                    message.row.result = Data(try ResultCodec.encode(result).body)
-                }
-                try await response.write(message)
-                summary.summary.rows += 1
-            }
-        }
-        try await response.write(summary)
+        try await merged(part, chosenNodes(survey), take)
     }
 
     /// Rows of another node, with their results, that are in memory at once.
@@ -162,5 +158,15 @@ extension ClusterQuestions {
                 try await merge.advance(stream)
             }
         }
+    }
+}
+
+extension Ocr_V1_JobDetail {
+    /// What finds the result of a row in a sink.
+    fileprivate init(_ row: Ocr_V1_ExportRow) {
+        self.init()
+        line.source = row.source
+        result = row.result
+        if row.hasFirstPage { (line.firstPage, line.lastPage) = (row.firstPage, row.lastPage) }
     }
 }

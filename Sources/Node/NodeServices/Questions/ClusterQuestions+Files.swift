@@ -3,7 +3,6 @@
 
 import ClusterModel
 import FoundationEssentials
-import GRPCCore
 import Synchronization
 import Wire
 
@@ -17,7 +16,7 @@ extension ClusterQuestions {
     /// An outcome selects the files that have such a job; `done` those that have no other.
     func files(
         _ request: Ocr_V1_JobsRequest, of batch: BatchID?, _ survey: ClusterSurvey,
-        to response: GRPCCore.RPCWriter<Ocr_V1_JobLine>
+        to send: @escaping @Sendable (Ocr_V1_JobLine) async throws -> Void
     ) async throws {
         let outcome = request.hasOutcome ? try NodeAnswers.outcome(named: request.outcome) : nil
         var part = Ocr_V1_PeerListRequest()
@@ -67,12 +66,12 @@ extension ClusterQuestions {
             let hasOutcome: Bool = file.parts.contains { $0.outcome == outcome ?? $0.outcome }
             guard let line = tally.line, hasOutcome, outcome != .done || line.file.jobs.done == line.file.jobs.total
             else { continue }
-            try await response.write(line)
+            try await send(line)
         }
         if found.count > limit, let last = positions.last {
             var line = Ocr_V1_JobLine()
             line.nextFiles = Data(mark + last)
-            try await response.write(line)
+            try await send(line)
         }
         try survey.requireComplete(batch, "files may be missing from the list")
     }

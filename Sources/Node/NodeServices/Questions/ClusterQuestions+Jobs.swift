@@ -7,17 +7,24 @@ import GRPCCore
 import Ledger
 import NodeEngine
 import NodeSupport
+import Reports
 import Synchronization
 import Transport
 import Wire
 
-extension ClusterQuestions {
+extension ClusterQuestions: JobQueries {
+    package func allBatches() async throws -> Ocr_V1_BatchesResponse { try await batches(Ocr_V1_BatchesRequest()) }
+
+    package func isSuperseded(_ line: Ocr_V1_JobLine, in batch: String) async throws -> Bool {
+        try await current([line]).isEmpty
+    }
+
     /// The jobs that are asked for, those of one node after the other.
-    package func jobs(
-        _ request: Ocr_V1_JobsRequest, to response: GRPCCore.RPCWriter<Ocr_V1_JobLine>
+    package func list(
+        _ request: Ocr_V1_JobsRequest, to send: @escaping @Sendable (Ocr_V1_JobLine) async throws -> Void
     ) async throws {
         let batch = request.hasBatch ? try await own.batch(named: request.batch).id : nil
-        let wantsDamaged = request.outcome == NodeAnswers.damagedOutcome
+        let wantsDamaged = request.outcome == BatchVerdict.damagedOutcome
         if request.hasOutcome, request.outcome != "running", !wantsDamaged {
             _ = try NodeAnswers.outcome(named: request.outcome)
         }
@@ -25,8 +32,8 @@ extension ClusterQuestions {
             throw OperationError.badUsage("only jobs that are done have a confidence")
         }
         let survey = try await survey()
-        if request.distribution { return try await response.write(try await distribution(of: batch, survey)) }
-        if request.hasFiles { return try await files(request, of: batch, survey, to: response) }
+        if request.distribution { return try await send(try await distribution(of: batch, survey)) }
+        if request.hasFiles { return try await files(request, of: batch, survey, to: send) }
         let running = survey.runningKeys
         let limit = request.limit == 0 ? UInt64.max : request.limit
         if request.hasOutcome, request.outcome == "running" {
@@ -37,7 +44,7 @@ extension ClusterQuestions {
                 guard sent < limit else { return }
                 var line = detail.line
                 line.running = true
-                try await response.write(line)
+                try await send(line)
                 sent += 1
             }
             guard missing.isEmpty, survey.coversAllShards else { throw incomplete(survey, "their jobs are not listed") }
@@ -57,7 +64,7 @@ extension ClusterQuestions {
             if request.hasBelowConfidence {
                 part.belowConfidence = request.belowConfidence
                 try await listLowConfidence(part, on: node) { line in
-                    try await response.write(line)
+                    try await send(line)
                     try await pacer.pass(weight: Self.lineByteCount)
                     sent.add(1)
                 }
@@ -71,14 +78,14 @@ extension ClusterQuestions {
             let write: @Sendable (Ocr_V1_JobLine) async throws -> Void = { line in
                 guard sent.value < limit else { return }
                 if line.hasPrinted {
-                    try await response.write(line)
+                    try await send(line)
                     try await pacer.pass(weight: line.printed.text.count)
                     return sent.add(line.printed.count)
                 }
                 var line = line
                 line.running = Bits128(hex: line.job).map { running.contains(JobKey($0)) } ?? false
                 line.running = line.running && line.outcome == Outcome.pending.name
-                try await response.write(line)
+                try await send(line)
                 try await pacer.pass(weight: Self.lineByteCount)
                 sent.add(1)
             }
@@ -97,7 +104,7 @@ extension ClusterQuestions {
             for batch in try await own.batches(named: request.hasBatch ? request.batch : nil) {
                 try await mismatchedParts(of: batch, survey) { line in
                     guard sent.value < limit else { return }
-                    try await response.write(line)
+                    try await send(line)
                     sent.add(1)
                 }
             }

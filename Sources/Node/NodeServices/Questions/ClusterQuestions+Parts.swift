@@ -1,6 +1,7 @@
 // Compares the parts of split files with each other. No node can do that alone, because they are in different shards.
 
 import ClusterModel
+import Reports
 import Results
 import Wire
 
@@ -27,9 +28,4 @@ extension ClusterQuestions {
             try await take(line)
         }
     }
-}
-
-extension Ocr_V1_BatchStatus {
-    /// False only if the batch is known to have as many files as jobs.
-    package var mayHaveSplitFiles: Bool { !hasFiles || files < total }
 }

@@ -71,6 +71,12 @@ extension ClusterQuestions {
                 last = progress
                 lastWrite = .now
             }
+            if progress.finished, request.wantsFiles {
+                // A message of its own: this may take long, and a poll must not report the batch as running meanwhile.
+                var closing = Ocr_V1_WaitProgress()
+                closing.files = try await BatchVerdict.of(name, after: progress, asking: self).message
+                try await response.write(closing)
+            }
             if hasEnded { return }
             // A check costs requests to the store, so it is repeated less often than a survey.
             if checksSinks { try await Task.sleep(for: Self.longestPollInterval) }

@@ -2,6 +2,7 @@
 
 import ClusterModel
 import NodeSupport
+import SystemSupport
 import Wire
 
 /// The rows of one node on their way.

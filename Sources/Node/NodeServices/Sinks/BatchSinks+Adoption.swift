@@ -8,6 +8,7 @@ import ClusterModel
 import Coordination
 import Ledger
 import NodeCore
+import ResultDatabases
 import Results
 import SystemSupport
 import Wire

@@ -8,6 +8,7 @@ import Logging
 import NodeCore
 import NodeEngine
 import NodeSupport
+import ResultDatabases
 import Results
 import SystemSupport
 import Wire

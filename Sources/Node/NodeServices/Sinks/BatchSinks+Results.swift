@@ -6,6 +6,7 @@ import Coordination
 import NodeCore
 import NodeEngine
 import NodeSupport
+import ResultDatabases
 import Results
 import Synchronization
 import SystemSupport

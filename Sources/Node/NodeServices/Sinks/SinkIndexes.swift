@@ -4,6 +4,7 @@
 import ClusterModel
 import FoundationEssentials
 import Logging
+import ResultDatabases
 import Results
 import SystemSupport
 

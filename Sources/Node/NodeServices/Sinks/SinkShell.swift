@@ -9,6 +9,7 @@ import NodeCore
 import NodeEngine
 import NodeSupport
 import ObjectStorage
+import ResultDatabases
 import Results
 import SystemSupport
 import Transport

@@ -5,7 +5,7 @@ import Results
 import Submission
 
 /// Gathers skipped sources and words what people are told. Memory does not grow with their number.
-struct SkippedSources: Sendable {
+package struct SkippedSources: Sendable {
     /// Of a reason that is counted, so many are named one by one if there are no more.
     private static let namedCount = 3
     /// Endings that are told apart; those beyond are "other".
@@ -21,6 +21,8 @@ struct SkippedSources: Sendable {
 
     private var groups: [Group] = []
 
+    package init() {}
+
     static func line(_ source: SourceReference, _ reason: String) -> String {
         "skipped \(HumanText.printable(source.withoutSecrets.text)): \(HumanText.printable(reason))"
     }
@@ -28,7 +30,7 @@ struct SkippedSources: Sendable {
     /// Takes a source.
     ///
     /// - Returns: what to say at once; nil for what `summary` says at the end.
-    mutating func add(_ source: SourceReference, _ reason: String) -> String? {
+    package mutating func add(_ source: SourceReference, _ reason: String) -> String? {
         guard let ending = SkipReason.ending(of: source.bytes, reason: reason) else { return Self.line(source, reason) }
         let index = groups.firstIndex { $0.reason == reason } ?? groups.count
         if index == groups.count { groups.append(Group(reason: reason)) }
@@ -39,7 +41,7 @@ struct SkippedSources: Sendable {
     }
 
     /// The lines for all that was counted.
-    var summary: [String] {
+    package var summary: [String] {
         groups.flatMap { group in
             if group.first.count <= Self.namedCount { return group.first }
             let sorted = group.counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }

@@ -7,7 +7,6 @@ import ClusterModel
 import Dispatch
 import FoundationEssentials
 import GRPCCore
-import NodeServices
 import Results
 import Submission
 import Synchronization
@@ -22,7 +21,7 @@ package struct SubmissionTally: Sendable {
     /// How many of the known jobs have already been delivered to the batch's sink.
     package var delivered: UInt64 = 0
     /// Of the known ones, those whose jobs keep another language than the submitted one.
-    var otherLanguage: UInt64 = 0
+    package var otherLanguage: UInt64 = 0
     /// Says that a language was asked for and not applied; nil if it was.
     package var languageWarning: String?
     package var changed: UInt64 = 0
@@ -55,7 +54,7 @@ package struct SubmissionTally: Sendable {
     /// Jobs that this submission added or raised.
     package var submitted: UInt64 { new + changed }
     /// Jobs that the cluster has now, whoever submitted them.
-    var accepted: UInt64 { new + changed + known }
+    package var accepted: UInt64 { new + changed + known }
 
     mutating func skip(_ source: SourceReference, _ reason: String) {
         skippedTotal += 1
@@ -123,7 +122,7 @@ package struct SubmissionTally: Sendable {
 }
 
 /// Carries a feed to a node.
-final class SubmissionSession: Sendable {
+package final class SubmissionSession: Sendable {
     /// A chunk is full at this many bytes of names: far below the message limit of the node.
     private static let chunkByteLimit = 1 << 20
 
@@ -148,7 +147,7 @@ final class SubmissionSession: Sendable {
     /// - Parameters:
     ///   - isLive: standard input has no planned end, so nobody waits for it.
     ///   - inspect: sees each item of the feed, on the feed's thread, and returns what is submitted for it.
-    init(
+    package init(
         header: Ocr_V1_SubmitHeader, feed: SourceFeed, isLive: Bool = false,
         filter: (any SubmissionFilter)?,
         inspect: @escaping @Sendable (FeedItem) -> [FeedItem],
@@ -165,7 +164,7 @@ final class SubmissionSession: Sendable {
     }
 
     /// Sources that a header carries at most. A longer command line is treated like a list on standard input.
-    static let namedByteLimit = 512 << 10
+    package static let namedByteLimit = 512 << 10
 
     /// What the cluster records of a feed, to recognise the same command and to list its sources again.
     private static func recipe(of feed: SourceFeed, isLive: Bool) throws -> Ocr_V1_SubmitRecipe {
@@ -185,7 +184,7 @@ final class SubmissionSession: Sendable {
     }
 
     /// Submits everything. Throws what the node refused; nothing was changed if that was the header.
-    func run(_ admin: AdminClient) async throws -> SubmissionTally {
+    package func run(_ admin: AdminClient) async throws -> SubmissionTally {
         // gRPC reports the error of a request's producer as one of its own.
         do { return try await exchange(admin) } catch { throw filterError.withLock { $0 } ?? error }
     }
@@ -288,10 +287,11 @@ final class SubmissionSession: Sendable {
                         skip(source, failure.detail)
                         // An older node would take the entry for a file to read.
                         guard terms.recordsSubmissions else { return true }
-                        filling.add(Ocr_V1_SubmitEntry(source, failure), byteLimit: Self.chunkByteLimit)
+                        filling.add(Ocr_V1_SubmitEntry(rejecting: source, failure), byteLimit: Self.chunkByteLimit)
                     case .entry(let entry):
                         filling.add(
-                            Ocr_V1_SubmitEntry(entry), weight: weight(of: entry), byteLimit: Self.chunkByteLimit)
+                            Ocr_V1_SubmitEntry(submitting: entry), weight: weight(of: entry),
+                            byteLimit: Self.chunkByteLimit)
                     }
                     if isFirst { filling.send() }
                     isFirst = false
@@ -349,7 +349,7 @@ final class SubmissionSession: Sendable {
         let now = tally.withLock { tally in
             let isFirst = tally.accepted == 0
             tally.batch = progress.batch
-            tally.failed += UInt64(progress.rejected.count { !$0.isSinkOutput })
+            tally.failed += UInt64(progress.rejected.count { $0.reason != SkipReason.sinkOutput })
             tally.new += progress.newCount
             tally.known += progress.knownCount
             tally.delivered += progress.sunkCount
@@ -414,5 +414,27 @@ private final class ChunkBuffer: Sendable {
             deliver(state.chunk)
             state = State()
         }
+    }
+}
+
+extension Ocr_V1_SubmitEntry {
+    /// An input to process.
+    init(submitting entry: SourceEntry) {
+        self.init()
+        source = Data(entry.source.bytes)
+        if let language = entry.language { self.language = language }
+        if let priority = entry.priority { self.priority = Int32(clamping: priority) }
+        guard let fingerprint = entry.fingerprint else { return }
+        byteCount = fingerprint.byteCount
+        modifiedNanoseconds = fingerprint.modifiedNanoseconds
+        if let tag = fingerprint.tag { self.tag = Data(tag) }
+    }
+
+    /// An input to record as a failed job.
+    init(rejecting name: SourceReference, _ failure: Failure) {
+        self.init()
+        source = Data(RejectedInput.source(for: name.withoutSecrets).bytes)
+        self.failure.code = failure.code.name
+        self.failure.detail = failure.detail
     }
 }

@@ -6,31 +6,37 @@ import FoundationEssentials
 import ImageSources
 import NIOCore
 import NIOHTTP1
-import NodeServices
 import ObjectStorage
 import SystemSupport
 import Wire
 
 /// Jobs keep the paths that the files have here. Files that the batch has already recognised are not sent again.
-struct FileUploader: SubmissionFilter {
+package struct FileUploader: SubmissionFilter {
     let server: RemoteServer
     let isDryRun: Bool
     /// Tells this client from others with the same host name and paths.
-    var clientID: String?
+    let clientID: String?
     /// Is told of each file that the batch now has.
-    var uploaded: @Sendable (SourceReference, SourceFingerprint) -> Void = { _, _ in }
+    let uploaded: @Sendable (SourceReference, SourceFingerprint) -> Void
 
     /// Files that are sent at the same time.
     static let concurrency: Int = 8
     private static let attemptLimit: Int = 8
 
-    func adjust(_ header: inout Ocr_V1_SubmitHeader) {
+    package init(
+        server: RemoteServer, isDryRun: Bool, clientID: String? = nil,
+        uploaded: @escaping @Sendable (SourceReference, SourceFingerprint) -> Void = { _, _ in }
+    ) {
+        (self.server, self.isDryRun, self.clientID, self.uploaded) = (server, isDryRun, clientID, uploaded)
+    }
+
+    package func adjust(_ header: inout Ocr_V1_SubmitHeader) {
         // They only name the batch, which must depend on this machine and not on the node that happens to answer.
         let machine = Data("client://\(ProcessInfo.processInfo.hostName)\(clientID.map { "#\($0)" } ?? "")".utf8)
         header.sources = header.sources.map { SourceReference(bytes: Array($0)).isPath ? machine + $0 : $0 }
     }
 
-    func prepare(_ entries: [Ocr_V1_SubmitEntry], batch: String) async throws -> [Ocr_V1_SubmitEntry] {
+    package func prepare(_ entries: [Ocr_V1_SubmitEntry], batch: String) async throws -> [Ocr_V1_SubmitEntry] {
         try await entries.concurrentMap(limit: Self.concurrency) { try await prepare($0, batch: batch) }
     }
 
@@ -59,10 +65,10 @@ struct FileUploader: SubmissionFilter {
             uploaded(source, fingerprint)
             return upload
         } catch let failure as Failure {
-            return Ocr_V1_SubmitEntry(source, failure)
+            return Ocr_V1_SubmitEntry(rejecting: source, failure)
         } catch let error as OperationError where error.code == "too-large" || error.code == "source-changed" {
             let code: Failure.Code = error.code == "too-large" ? .tooManyBytes : .sourceChanged
-            return Ocr_V1_SubmitEntry(source, Failure(code, error.message))
+            return Ocr_V1_SubmitEntry(rejecting: source, Failure(code, error.message))
         }
     }
 

@@ -7,6 +7,7 @@
 internal import CCompression
 import ClusterModel
 internal import Glibc
+import Results
 import SQLite
 internal import Wire
 
@@ -167,8 +168,7 @@ package final class SegmentMerge {
         guard let next = page.popLast() else { return nil }
         var record = try SegmentRecord(line: try Self.unpack(next.line))
         if let readings = next.readings {
-            let line: ReadingsLine = try SegmentFields.decode(try Self.unpack(readings))
-            line.add(to: &record)
+            try ReadingsLine(try Self.unpack(readings)).add(to: &record)
         }
         return record.record
     }

@@ -4,7 +4,6 @@ import ClusterModel
 import GRPCCore
 import GRPCNIOTransportHTTP2
 import Glibc
-import NodeSupport
 import SystemPackage
 import SystemSupport
 import Wire
@@ -16,6 +15,8 @@ package typealias AdminClient = Ocr_V1_Admin.Client<NodeTransport>
 /// The path of a Unix socket has at most 107 bytes, those of data directories have more: the socket is named through a
 /// descriptor of its directory.
 package enum NodeClient {
+    /// The data directory of the packaged service.
+    package static let serviceDirectory: String = "/var/lib/ocr"
     private static let socketName = "node.sock"
     /// Above the largest result with all that surrounds it.
     package static let messageByteLimit = Limits.resultByteCount + (4 << 20)
@@ -67,7 +68,7 @@ package enum NodeClient {
     }
 
     /// Why a data directory has no node to speak to.
-    static func unreachable(_ name: String, _ code: CInt) -> OperationError {
+    package static func unreachable(_ name: String, _ code: CInt) -> OperationError {
         switch code {
         case EACCES, EPERM:
             OperationError(
@@ -78,7 +79,7 @@ package enum NodeClient {
         case ENOENT, ENOTDIR, ECONNREFUSED:
             OperationError(
                 "no node is responding in the data directory \(name)",
-                hint: name == DataDirectories.serviceDirectory
+                hint: name == serviceDirectory
                     ? "check the service: systemctl status ocr-node"
                     : "if a node is running in another data directory, select it with --data-dir DIR or NODE_DATA_DIR; otherwise start one with `node start`"
                         + " (`node run` stops its own node when it ends)",

@@ -5,6 +5,7 @@
 
 import ClusterModel
 internal import Glibc
+import Results
 import SQLite
 internal import Synchronization
 internal import Wire

@@ -1,6 +1,6 @@
 // A connection for as long as some calls take.
 
-import GRPCCore
+package import GRPCCore
 
 extension GRPCClient {
     /// Connects, runs `body`, and drops the connection. Throws what `body` throws.

@@ -23,20 +23,20 @@ package final class RemoteServer: Sendable {
     private static let problemByteLimit: Int = 64 << 10
     private static let proxyGuide: String = "docs/guides/dashboard.md#reverse-proxy-and-tls"
 
-    /// - Parameter environment: NODE_TOKEN is the bearer token, and SSL_CERT_FILE has custom CA certificates.
-    package init(_ text: String, environment: [String: String]) throws(OperationError) {
+    /// - Parameter caFile: a PEM file of custom CA certificates.
+    package init(_ text: String, token: String?, caFile: String?) throws(OperationError) {
         guard let url = StoreURL(text) else {
             throw .badUsage(
                 "the server '\(HumanText.printable(text))' is not a URL", hint: "expected http(s)://HOST:PORT")
         }
         address = url.origin + url.path
-        token = environment["NODE_TOKEN"].map { $0.filter { !$0.isWhitespace } }.flatMap { $0.isEmpty ? nil : $0 }
+        self.token = token.map { $0.filter { !$0.isWhitespace } }.flatMap { $0.isEmpty ? nil : $0 }
         var configuration = HTTPClient.Configuration(
             redirectConfiguration: .disallow, timeout: .init(connect: .seconds(10), read: Self.silenceLimit))
         configuration.httpVersion = .http1Only
         configuration.connectionPool.retryConnectionEstablishment = false
         configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 2 * FileUploader.concurrency
-        configuration.trustAuthorities(and: environment["SSL_CERT_FILE"].flatMap { $0.isEmpty ? nil : $0 })
+        configuration.trustAuthorities(and: caFile.flatMap { $0.isEmpty ? nil : $0 })
         http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
     }
 

@@ -7,6 +7,7 @@
 
 import ClusterModel
 internal import Glibc
+import Results
 import SQLite
 internal import SearchWords
 import SystemPackage
@@ -87,7 +88,7 @@ final class SQLiteWriter: ExportWriter {
         """
 
     var isCheckpointDue: Bool {
-        rowCount >= Self.checkpointRowCount || byteCount >= LineWriter.checkpointByteCount
+        rowCount >= Self.checkpointRowCount || byteCount >= Self.checkpointByteCount
     }
 
     func checkpoint(_ state: inout ExportState) throws(ExportError) {
@@ -181,6 +182,38 @@ extension JSONValue: SQLValue {
         case .text(let text): statement.bind(index, text)
         case .bool(let flag): flag.bind(to: statement, at: index)
         case .null, .array, .object: statement.bindNull(index)
+        }
+    }
+}
+
+extension ExportRun {
+    /// An export in any format.
+    package convenience init(
+        _ plan: ExportPlan, _ facts: ExportFacts, output: (any ByteOutput)? = nil, resuming: ExportState? = nil
+    ) throws(ExportError) {
+        try self.init(plan, facts, output: output, resuming: resuming, database: SQLiteWriter.init)
+    }
+
+    /// Leaves what was begun where the export can go on; else removes it. Returns whether it can.
+    package func suspend() -> Bool {
+        // A database tells its state only when it is closed.
+        close()
+        guard ExportState.load(plan) != nil else {
+            abandon()
+            return false
+        }
+        return true
+    }
+}
+
+extension ExportState {
+    /// The state that an export to this path left, if it can resume. Changes nothing.
+    package static func load(_ plan: ExportPlan) -> ExportState? {
+        guard let state = saved(plan) else { return nil }
+        guard plan.format == .sqlite else { return state }
+        // The database may be ahead of the file.
+        return plan.beside(".partial").flatMap(SQLiteWriter.state(in:)).flatMap {
+            $0.identity == state.identity ? $0 : nil
         }
     }
 }

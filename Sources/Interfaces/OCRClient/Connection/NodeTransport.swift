@@ -6,8 +6,8 @@ import GRPCCore
 import GRPCNIOTransportHTTP2
 import NIOCore
 import NIOHTTP1
-import NodeSupport
 import Synchronization
+import SystemSupport
 import Wire
 
 /// The transport of `AdminClient`.
