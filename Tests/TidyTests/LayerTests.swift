@@ -89,6 +89,17 @@ import Testing
                 == ["FileResult.swift", "OperationError.swift", "OperationError+RPC.swift"])
     }
 
+    @Test func `protobuf types spread to no further target`() throws {
+        let adapters: Set<String> = [
+            "NodeCluster", "NodeEngine", "NodeServices", "NodeSupport", "NodeWeb", "OCRClient", "Operations", "Results",
+            "Transport", "Wire",
+        ]
+        // These should use typed values instead.
+        let remaining: Set<String> = ["Reports", "Terminal", "node"]
+        let naming = Set(try SourceTree.swift().filter { $0.mentions("Ocr_V1_") }.map(\.target))
+        #expect(naming == adapters.union(remaining))
+    }
+
     @Test func `the diagram of ARCHITECTURE.md has each layer with its Swift targets`() throws {
         let diagram = try #require(
             try SourceTree.text("ARCHITECTURE.md").components(separatedBy: "```").dropFirst().first)

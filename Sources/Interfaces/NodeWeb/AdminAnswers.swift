@@ -16,9 +16,7 @@ import Wire
 
 /// Asks this node as a command does.
 struct AdminAnswers: Answers {
-    typealias Client = AdminClient
-
-    let client: Client
+    let client: AdminClient
     let machine: MachineGauges
     let pictures: PictureSource
     let service: AdminService
@@ -34,18 +32,6 @@ struct AdminAnswers: Answers {
     private static let reviewedCount = 10_000
     /// The timeout of calls to the node. Nobody waits longer than this for an empty page.
     private static let timeout = Duration.seconds(60)
-
-    init(
-        client: Client, machine: MachineGauges, pictures: PictureSource, service: AdminService,
-        context: OperationContext, own: @escaping @Sendable () async throws -> Ocr_V1_NodeStatus
-    ) {
-        self.client = client
-        self.machine = machine
-        self.pictures = pictures
-        self.service = service
-        self.context = context
-        self.own = own
-    }
 
     static var options: CallOptions {
         var options = CallOptions.defaults

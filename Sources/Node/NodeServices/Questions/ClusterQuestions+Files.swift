@@ -19,11 +19,7 @@ extension ClusterQuestions {
         to send: @escaping @Sendable (Ocr_V1_JobLine) async throws -> Void
     ) async throws {
         let outcome = request.hasOutcome ? try NodeAnswers.outcome(named: request.outcome) : nil
-        var part = Ocr_V1_PeerListRequest()
-        if let batch {
-            part.batch = batch.name
-            part.generation = batch.generation
-        }
+        var part = Ocr_V1_PeerListRequest(batch)
         if let outcome { part.outcome = outcome.name }
         part.files = request.files
         part.files.positions = []
@@ -107,11 +103,7 @@ extension ClusterQuestions {
                 var part = request
                 part.shards = shards.words
                 group.addTask { [part] in
-                    if let node {
-                        try await node.follow(PeerMethod.ListJobs.self, part, receive: receive)
-                    } else {
-                        try await own.listHere(part, receive)
-                    }
+                    try await list(part, on: node, receive)
                 }
             }
             try await group.waitForAll()

@@ -53,11 +53,7 @@ extension ClusterQuestions: JobQueries {
         let sent = Tally()
         let pacer = LocalServer.makePacer()
         for (node, shards) in chosenNodes(survey) where sent.value < limit {
-            var part = Ocr_V1_PeerListRequest()
-            if let batch {
-                part.batch = batch.name
-                part.generation = batch.generation
-            }
+            var part = Ocr_V1_PeerListRequest(batch)
             if request.hasOutcome { part.outcome = request.outcome }
             part.limit = limit == .max ? 0 : limit - sent.value
             part.shards = shards.words
@@ -89,15 +85,11 @@ extension ClusterQuestions: JobQueries {
                 try await pacer.pass(weight: Self.lineByteCount)
                 sent.add(1)
             }
-            if let node {
-                do {
-                    try await node.follow(PeerMethod.ListJobs.self, part, receive: write)
-                } catch let error as OperationError where wantsDamaged && error.code == "bad-usage" {
-                    // An older node does not know the question. It marks no damage either: such files fail there.
-                    continue
-                }
-            } else {
-                try await own.listHere(part, write)
+            do {
+                try await list(part, on: node, write)
+            } catch let error as OperationError where node != nil && wantsDamaged && error.code == "bad-usage" {
+                // An older node does not know the question. It marks no damage either: such files fail there.
+                continue
             }
         }
         if wantsDamaged, sent.value < limit {
@@ -112,6 +104,15 @@ extension ClusterQuestions: JobQueries {
         guard survey.coversAllShards || sent.value >= limit else {
             throw incomplete(survey, "their jobs are not listed")
         }
+    }
+
+    /// Gives the jobs of another node, or of this one (nil).
+    func list(
+        _ request: Ocr_V1_PeerListRequest, on node: RemoteNode?,
+        _ take: @escaping @Sendable (Ocr_V1_JobLine) async throws -> Void
+    ) async throws {
+        guard let node else { return try await own.listHere(request, take) }
+        try await node.follow(PeerMethod.ListJobs.self, request, receive: take)
     }
 
     /// Gives the low-confidence jobs of one node. Superseded ones are left out, and do not count towards the limit.
@@ -141,11 +142,7 @@ extension ClusterQuestions: JobQueries {
         var unlimited: Ocr_V1_PeerListRequest = request
         unlimited.limit = 0
         do {
-            if let node {
-                try await node.follow(PeerMethod.ListJobs.self, unlimited, receive: receive)
-            } else {
-                try await own.listHere(unlimited, receive)
-            }
+            try await list(unlimited, on: node, receive)
             try await flush()
         } catch {
             guard sent.value == limit else { throw error }
@@ -158,14 +155,9 @@ extension ClusterQuestions: JobQueries {
     {
         let survey = try await survey()
         for (node, shards) in chosenNodes(survey) {
-            var request = Ocr_V1_PeerListRequest()
-            (request.batch, request.generation) = (batch.name, batch.generation)
+            var request = Ocr_V1_PeerListRequest(batch)
             (request.outcome, request.shards) = (outcome, shards.words)
-            if let node {
-                try await node.follow(PeerMethod.ListJobs.self, request, receive: take)
-            } else {
-                try await own.listHere(request, take)
-            }
+            try await list(request, on: node, take)
         }
         return survey.choice.unknown.isEmpty
     }
@@ -180,20 +172,12 @@ extension ClusterQuestions: JobQueries {
             }
         }
         for (node, shards) in chosenNodes(survey) {
-            var part = Ocr_V1_PeerListRequest()
-            if let batch {
-                part.batch = batch.name
-                part.generation = batch.generation
-            }
+            var part = Ocr_V1_PeerListRequest(batch)
             part.shards = shards.words
             part.distribution = true
             // An older node lists jobs instead: one is enough.
             part.limit = 1
-            if let node {
-                try await node.follow(PeerMethod.ListJobs.self, part, receive: add)
-            } else {
-                try await own.listHere(part, add)
-            }
+            try await list(part, on: node, add)
         }
         var line = Ocr_V1_JobLine()
         line.distribution = sums.withLock { $0 }
@@ -304,5 +288,13 @@ extension ClusterQuestions: JobQueries {
             let giver = passes.keys.sorted().first { found[$0]?.resultDigest == details[index].resultDigest }
             if let giver, let name = passes[giver] { details[index].secondBatch = name }
         }
+    }
+}
+
+extension Ocr_V1_PeerListRequest {
+    /// For one batch, or all (nil).
+    init(_ batch: BatchID?) {
+        self.init()
+        if let batch { (self.batch, generation) = (batch.name, batch.generation) }
     }
 }
