@@ -20,4 +20,4 @@ trap '"$node" stop --data-dir "$data"; rm -rf "$data"' EXIT
 NODE_CLOUD_PROVIDER=none "$node" start --detach --data-dir "$data" --workers 1
 output=$("$example" "$data" Samples/eng_two_pages.tif)
 echo "$output"
-[[ $output == "all pages were read"*"eng_two_pages.tif whole"*$'\n2 '* ]]
+[[ $output == "all pages were read"*"eng_two_pages.tif whole"*$'\n2 '*"[Rainfall]"* ]]

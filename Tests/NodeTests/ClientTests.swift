@@ -33,8 +33,9 @@ extension OCRCluster {
     @Test func `a split file is one result, and only its current version counts`() async throws {
         let node = try RunningNode()
         let cluster = OCRCluster(dataDirectory: node.dataDirectory)
-        for count in [14, 2, 10, 0] {
-            let bytes = count > 0 ? PDFBuilder.text(pageCount: count) : Array("%PDF-1.7\nand no more".utf8)
+        for count in [10, 2, 9, 0] {
+            let bytes =
+                count > 0 ? PDFBuilder.text(pageCount: count, lineCount: 0) : Array("%PDF-1.7\nand no more".utf8)
             let path = try write(bytes, "book.pdf", for: node)
             #expect(try await cluster.submit([path], batch: "b").submittedCount == 1)
             let verdict: FileVerdict = count > 0 ? .whole : .lacksPages
@@ -53,9 +54,9 @@ extension OCRCluster {
     }
 
     @Test func `a remote caller needs its token, and gets errors instead of partial answers`() async throws {
-        let (port, token) = (try LoopbackPort.free(), UUID().uuidString + UUID().uuidString)
+        let (port, token) = (try LoopbackPort.free(), "\(UUID())".filter(\.isHexDigit))
         let tokens = URL.temporaryDirectory.appending(path: "tokens-\(UUID())")
-        try Data("operator \(token)\n".utf8).write(to: tokens)
+        try Data("read r\(token)\noperator \(token)\n".utf8).write(to: tokens)
         defer { try? FileManager.default.removeItem(at: tokens) }
         let node = try RunningNode(
             configuration: "[http]\ntoken_file = \"\(tokens.path)\"\n", flags: ["--http", "\(port)"])
@@ -89,13 +90,15 @@ extension OCRCluster {
         let sink = node.directory + "/sink"
         try FileManager.default.createDirectory(atPath: sink, withIntermediateDirectories: true)
         // More jobs than the node reads from a sink at once.
-        let paths = try (1...12).map { try write(PDFBuilder.text(pageCount: 9), "\($0).pdf", for: node) }
+        let paths = try (1...31).map {
+            try write(PDFBuilder.text(pageCount: $0 == 1 ? 9 : 1, lineCount: 0), "\($0).pdf", for: node)
+        }
         #expect(node.command("submit", paths[0], "--batch", "b", "--sink", sink).exitCode == 0)
         let cluster = OCRCluster(dataDirectory: node.dataDirectory)
         try await cluster.submit(paths, batch: "b")
         #expect(try await cluster.wait(batch: "b").verdict == .whole)
         let pages = try await cluster.files().flatMap(\.pages)
-        #expect(pages.count == 108 && pages.allSatisfy { $0.text.contains(PDFBuilder.line($0.number)) })
+        #expect(pages.count == 39 && pages.allSatisfy { $0.text.contains(PDFBuilder.line($0.number)) })
         try FileManager.default.removeItem(atPath: sink)
         await #expect(throws: OperationError.self) { try await cluster.files() }
         withExtendedLifetime(node) {}

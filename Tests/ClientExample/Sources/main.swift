@@ -11,7 +11,7 @@ do {
         print(file.source, file.verdict, file.problem ?? "")
         for page in file.pages { print(page.number, page.text) }
     }
-    for hit in try await cluster.search("document", batch: "letters").hits {
+    for hit in try await cluster.search("rainfall", batch: "letters").hits {
         print(hit.source, hit.snippet)
     }
 } catch let error as OperationError where error.kind == .unavailable {
