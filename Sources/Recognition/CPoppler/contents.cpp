@@ -19,6 +19,7 @@ using pdf::Box;
 using pdf::Findings;
 using pdf::Image;
 using pdf::follow;
+using pdf::is_opaque;
 using pdf::page_turns;
 
 namespace {
@@ -53,13 +54,6 @@ int turns_of(const QPDFMatrix &place) {
     }
     if (!is_none(place.a) || !is_none(place.d)) return -1;
     return place.b < 0 && place.c > 0 ? 1 : place.b > 0 && place.c < 0 ? 3 : -1;
-}
-
-bool is_opaque(QPDFObjectHandle image) {
-    auto dictionary = image.getDict();
-    auto stencil = dictionary.getKey("/ImageMask");
-    return pdf::is_unset(dictionary, "/SMask") && pdf::is_unset(dictionary, "/Mask")
-           && !(stencil.isBool() && stencil.getBoolValue()) && pdf::is_unset(dictionary, "/SMaskInData");
 }
 
 bool covers(const Box &box, const Box &sheet) {
@@ -174,6 +168,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
             const Box box = box_of(state.place, number(0), number(1), number(0) + number(2), number(1) + number(3));
             path_count += 1;
             path = box;
+            if (rectangles.size() < pdf::patch_limit) rectangles.push_back(box);
         } else if (name == "m" || name == "l" || name == "c" || name == "v" || name == "y") {
             path_count += 2;
         } else if (name == "W" || name == "W*") {
@@ -184,8 +179,15 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
                 state.is_special = true;
             }
         } else if (name == "n") {
+            rectangles.clear();
             path_count = 0;
         } else if (pdf::is_painting(name)) {
+            // The even-odd rule makes a frame of two rectangles.
+            const bool is_solid = name[0] != 's' && name != "S" && !state.is_special && (name.size() == 1 || path_count == 1);
+            for (const Box &box : rectangles) {
+                if (is_solid && !is_optional()) findings.note_patch(box.common(state.clip));
+            }
+            rectangles.clear();
             path_count = 0;
             findings.has_other = findings.has_graphics = true;
             findings.run_style.clear();
@@ -291,10 +293,12 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
                               && turns_of(state.place) >= 0 && is_opaque(object);
         if (is_cover) {
             findings.images.clear();
+            findings.patches.clear();
             findings.has_other = false;
             findings.missing_count = 0;
             findings.missing_area = findings.unlisted_area = 0;
         }
+        if (is_certain && !state.is_special && is_opaque(object)) findings.note_patch(box.common(state.clip));
         if (is_certain) findings.overlay_text(is_cover);
         if (findings.images.size() == image_limit) findings.unlisted_area += box.common(findings.sheet).area();
         if (findings.images.size() < image_limit) findings.images.push_back({object, state.place, box});
@@ -312,6 +316,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     std::vector<bool> marks;
     QPDFMatrix text_matrix;
     Box path;
+    std::vector<Box> rectangles;
     int path_count = 0;
     int text_count = 0;
     int drawn_count = 0;
@@ -542,16 +547,6 @@ bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
         return true;
     } catch (...) {
         return false;
-    }
-}
-
-size_t pdf_contents_runs(pdf_contents *contents, int index, const pdf_run **runs) {
-    try {
-        if (index < 0 || static_cast<size_t>(index) >= contents->pages.size() || !follow(*contents, index)) return 0;
-        *runs = contents->findings.runs.data();
-        return contents->findings.runs.size();
-    } catch (...) {
-        return 0;
     }
 }
 

@@ -20,6 +20,10 @@
 
 namespace pdf {
 
+constexpr size_t patch_limit = 2000;
+// Of the sheet. What is larger may be a scan on a background.
+constexpr double patch_share = 0.1;
+
 struct Box {
     double left = 0, bottom = 0, right = 0, top = 0;
 
@@ -72,6 +76,8 @@ struct Findings {
     std::vector<Image> images;
     // Of the images that are inline, or too many to be listed.
     double unlisted_area = 0;
+    // Opaque rectangles and images that are painted onto an image.
+    std::vector<Box> patches;
     std::vector<Text> texts;
     std::vector<Drawing> drawings = {{QPDFObjectHandle::newNull()}};
     std::vector<pdf_run> runs;
@@ -99,6 +105,12 @@ struct Findings {
     bool has_pattern = false;
     size_t operator_bytes = 0;
 
+    void note_patch(const Box &box) {
+        if (patches.size() == patch_limit || box.area() <= 0 || box.area() > patch_share * sheet.area()) return;
+        const auto is_under = [&](const Image &image) { return 2 * image.box.common(box).area() > box.area(); };
+        if (std::any_of(images.begin(), images.end(), is_under)) patches.push_back(box);
+    }
+
     // Notes that an image is drawn over the text so far. A cover is opaque, and fills the sheet.
     void overlay_text(bool is_cover) {
         for (auto text = texts.rbegin(); text != texts.rend(); ++text) {
@@ -112,6 +124,13 @@ struct Findings {
 
 // Whether an entry stands for nothing out of the ordinary: it is missing, or has the value that it would have then.
 inline bool is_unset(QPDFObjectHandle dictionary, const char *key) { return dictionary.getKey(key).isNull(); }
+
+inline bool is_opaque(QPDFObjectHandle image) {
+    auto dictionary = image.getDict();
+    auto stencil = dictionary.getKey("/ImageMask");
+    return is_unset(dictionary, "/SMask") && is_unset(dictionary, "/Mask")
+           && !(stencil.isBool() && stencil.getBoolValue()) && is_unset(dictionary, "/SMaskInData");
+}
 
 // An image of a document as a file of its own, JPEG, JPEG 2000 or TIFF; "" where it has no such form. `words` says what cannot
 // be unpacked. Throws what qpdf throws.
@@ -176,6 +195,8 @@ struct pdf_contents {
     // Of the page that was looked at last; -1 before the first.
     int page_index = -1;
     pdf::Findings findings;
+    // The areas that were asked for last.
+    std::vector<pdf_box> areas;
     // The image file that was asked for last.
     std::string file;
     // Whether qpdf had to repair the file's structure.

@@ -88,3 +88,36 @@ bool pdf_contents_is_archival(pdf_contents *contents) {
         return false;
     }
 }
+
+size_t pdf_contents_runs(pdf_contents *contents, int index, const pdf_run **runs) {
+    try {
+        if (index < 0 || static_cast<size_t>(index) >= contents->pages.size() || !pdf::follow(*contents, index)) return 0;
+        *runs = contents->findings.runs.data();
+        return contents->findings.runs.size();
+    } catch (...) {
+        return 0;
+    }
+}
+
+size_t pdf_contents_areas(pdf_contents *contents, int index, pdf_area_kind kind, const pdf_box **areas) {
+    try {
+        auto annotations = contents->pages.at(static_cast<size_t>(index)).getKey("/Annots");
+        if (!pdf::follow(*contents, index)) return 0;
+        contents->areas.clear();
+        const auto add = [&](const QPDFObjectHandle::Rectangle &rectangle) {
+            const auto shown = contents->findings.shown.transformRectangle(rectangle);
+            contents->areas.push_back({shown.llx, shown.lly, shown.urx, shown.ury});
+        };
+        if (kind == PDF_AREA_PATCH) {
+            for (const pdf::Box &box : contents->findings.patches) add({box.left, box.bottom, box.right, box.top});
+        } else if (annotations.isArray()) {
+            for (auto own : annotations.aitems()) {
+                if (own.isDictionaryOfType("", "/Widget")) add(own.getKey("/Rect").getArrayAsRectangle());
+            }
+        }
+        *areas = contents->areas.data();
+        return contents->areas.size();
+    } catch (...) {
+        return 0;
+    }
+}

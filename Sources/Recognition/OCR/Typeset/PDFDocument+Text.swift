@@ -50,6 +50,16 @@ extension PDFDocument {
         return Array(UnsafeBufferPointer(start: start, count: count))
     }
 
+    /// Of a page, counted from 1, in the pixels of its rendering.
+    func areas(_ kind: pdf_area_kind, ofPage number: Int, _ rendering: Rendering) -> [PageBox] {
+        var start: UnsafePointer<pdf_box>?
+        let count: Int = contents.map { pdf_contents_areas($0, Int32(number - 1), kind, &start) } ?? 0
+        let scale: Double = rendering.unitResolution / 72
+        return UnsafeBufferPointer(start: start, count: count).map {
+            PageBox(left: $0.left, top: $0.top, right: $0.right, bottom: $0.bottom).mapped(.scale(scale, scale))
+        }
+    }
+
     /// The pieces of the words of some kinds on a page, whether they are seen or not.
     ///
     /// - Throws: `undecodable`, `outOfMemory`.
