@@ -57,24 +57,34 @@ enum AddedWords {
     /// Around each group of up to `phraseCount` unread marks that have the shape of characters, and stand clear of others.
     static func shortWords(among marks: [PageBox], besides read: [PageBox], resolution: Double) -> [PageBox] {
         let unread: [PageBox] = marks.filter { mark in
-            Rules.characterHeights.contains(mark.height / resolution) && mark.width < Rules.joinedAspect * mark.height
+            hasCharacterHeight(mark, resolution: resolution) && mark.width < Rules.joinedAspect * mark.height
                 && !read.contains { $0.intersection(mark).area > 0 }
         }
         guard unread.count <= Rules.characterLimit else { return [] }
-        func isNear(_ mark: PageBox, to box: PageBox) -> Bool {
-            box.grown(Rules.letterGap * box.height, 0).intersection(mark).area > 0
-        }
+        return groups(of: unread).filter { box, count in
+            count <= Rules.phraseCount && marks.count { $0.height < 2 * box.height && isNear($0, to: box) } <= count + 1
+        }.map(\.box)
+    }
+
+    /// Joins the marks that follow each other on a line.
+    static func groups(of marks: [PageBox]) -> [(box: PageBox, count: Int)] {
         var groups: [(box: PageBox, count: Int)] = []
-        for mark in unread.sorted(by: { $0.left < $1.left }) {
+        for mark in marks.sorted(by: { $0.left < $1.left }) {
             if let index = groups.firstIndex(where: { isNear(mark, to: $0.box) }) {
                 groups[index] = (groups[index].box.union(mark), groups[index].count + 1)
             } else {
                 groups.append((mark, 1))
             }
         }
-        return groups.filter { box, count in
-            count <= Rules.phraseCount && marks.count { $0.height < 2 * box.height && isNear($0, to: box) } <= count + 1
-        }.map(\.box)
+        return groups
+    }
+
+    private static func isNear(_ mark: PageBox, to box: PageBox) -> Bool {
+        box.grown(Rules.letterGap * box.height, 0).intersection(mark).area > 0
+    }
+
+    static func hasCharacterHeight(_ mark: PageBox, resolution: Double) -> Bool {
+        Rules.characterHeights.contains(mark.height / resolution)
     }
 
     /// Whether the models can read a scan at all, or the pictures that cover most of a page.

@@ -13,6 +13,8 @@ extension ExistingText {
     private static let lineMode: Int = 7
     /// Pixels around the marks that are read.
     private static let margin: Double = 40
+    /// Light text has a ground below this level in this share of its outline, and is read in so many places of a page.
+    private static let lightText: (ground: UInt8, share: Double, limit: Int) = (150, 0.9, 40)
     /// Pixels of the rendering. Lower words are not read reliably at its resolution.
     private static let smallHeight: Double = 20
     /// A picture is read by itself at so many times the resolution of its page, and with no more pixels than the page has.
@@ -26,9 +28,10 @@ extension ExistingText {
         let turn: PageMap = .turn(
             Orientation(quarterTurns: uprightTurns, isMirrored: false), width: rendering.sheet.width,
             height: rendering.sheet.height)
-        func read(_ box: PageBox, margin: Double, mode: Int) throws(Failure) -> [PositionedLine] {
+        func read(_ box: PageBox, margin: Double, mode: Int, ground: UInt8? = nil) throws(Failure) -> [PositionedLine] {
             var area: PageBox = box.grown(margin, margin).intersection(rendering.sheet)
             var part: DecodedPage = try ink.withoutText(in: &area)
+            if let ground { Self.invert(part, in: box.mapped(.shift(-area.left, -area.top)), ground: ground) }
             try part.turn(quarterTurns: uprightTurns)
             area = area.mapped(turn)
             var own: PageJob = job
@@ -39,12 +42,78 @@ extension ExistingText {
         }
         // Layout analysis would pass over scattered labels.
         var lines: [PositionedLine] = try read(pictureArea, margin: Self.margin, mode: Self.sparseTextMode)
+        // It takes a narrow dark bar for one mark.
+        let legible: [PageBox] = lines.flatMap(\.words).filter(AddedWords.isLikely).map { $0.box.mapped(turn.inverse) }
+        for (box, ground) in try lightLines(besides: legible, ink) {
+            let own: [PositionedLine] = try read(box, margin: box.height / 2, mode: Self.lineMode, ground: ground)
+            let area: PageBox = box.mapped(turn)
+            func worth(_ lines: [PositionedLine]) -> Int {
+                lines.flatMap(\.words).filter { AddedWords.isLikely($0) && $0.box.intersection(area).area > 0 }
+                    .reduce(0) { $0 + $1.text.count }
+            }
+            guard worth(own) >= worth(lines) else { continue }
+            for index in lines.indices {
+                lines[index].words.removeAll { $0.box.intersection(area).area > 0 }
+            }
+            lines = lines.filter { !$0.words.isEmpty } + own
+        }
         // Even that mode passes over one or two characters that stand alone.
         let found: [PageBox] = lines.flatMap(\.words).map { $0.box.mapped(turn.inverse) }
         for box in shortWords(besides: found) {
             lines += try read(box.grown(box.height / 2, 0), margin: box.height / 3, mode: Self.lineMode)
         }
         return lines
+    }
+
+    /// Around the unread marks that stand in a row on a dark ground, with the level of that ground.
+    private func lightLines(besides read: [PageBox], _ ink: TextInk) throws(Failure) -> [(box: PageBox, ground: UInt8)]
+    {
+        let unread: [PageBox] = (rest.marks ?? []).filter { mark in
+            AddedWords.hasCharacterHeight(mark, resolution: rendering.resolution)
+                && read.reduce(0) { $0 + $1.intersection(mark).area } < mark.area / 2
+        }
+        var found: [(box: PageBox, ground: UInt8)] = []
+        for (group, _) in AddedWords.groups(of: unread).sorted(by: { $0.count > $1.count })
+        where found.count < Self.lightText.limit && (rest.imageShare > 0 || group.width > 2 * group.height) {
+            var area: PageBox = group.grown(2, 2).intersection(rendering.sheet)
+            let part: DecodedPage = try ink.withoutText(in: &area)
+            if let bar = Self.darkBar(in: Self.greys(in: area.mapped(.shift(-area.left, -area.top)), of: part)) {
+                found.append((bar.box.mapped(.shift(area.left, area.top)), bar.ground))
+            }
+        }
+        return found
+    }
+
+    /// Without the paper around it, because the bar may be a mark itself. Nil unless it has light marks.
+    private static func darkBar(in columns: [[UInt8]]) -> (box: PageBox, ground: UInt8)? {
+        func isDark(_ levels: [UInt8], share: Double = 0.5) -> Bool {
+            Double(levels.count { $0 < lightText.ground }) > share * Double(levels.count)
+        }
+        let across: [Int] = columns.indices.filter { isDark(columns[$0]) }
+        guard let left = across.first, let right = across.last else { return nil }
+        let down: [Int] = columns[left].indices.filter { row in
+            isDark(columns[left...right].map { $0[row] }, share: lightText.share)
+        }
+        guard let top = down.first, let bottom = down.last, 2 * (bottom - top) > columns[left].count else { return nil }
+        let levels: [UInt8] = columns[left...right].flatMap { $0[top...bottom] }.sorted()
+        guard isDark(levels), levels[levels.count - 1] > lightText.ground else { return nil }
+        return (
+            PageBox(left: Double(left), top: Double(top), right: Double(right), bottom: Double(bottom)),
+            levels[levels.count / 2]
+        )
+    }
+
+    /// Makes the light marks in a box dark, and all else white.
+    private static func invert(_ part: borrowing DecodedPage, in box: PageBox, ground: UInt8) {
+        var rowByteCount: Int = 0
+        let rows: UnsafeMutablePointer<UInt8> = ocr_image_grey_rows(part.image, &rowByteCount)
+        let (across, down) = (Int(box.left)..<Int(box.right), Int(box.top)..<Int(box.bottom))
+        for y in 0..<part.height {
+            for x in 0..<part.width {
+                let index: Int = y * rowByteCount + (x ^ 3)
+                rows[index] = across.contains(x) && down.contains(y) ? ~(max(rows[index], ground) - ground) : .max
+            }
+        }
     }
 
     /// Around the characters that may stand alone in images. In drawings, such marks are bullets and symbols.
