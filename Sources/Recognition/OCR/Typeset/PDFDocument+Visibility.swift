@@ -11,6 +11,8 @@ struct PaintedText {
     var visible: [TypesetWord]
     var hidden: [TypesetWord]
     let ink: TextInk
+    /// Of the words that lack some of their letters.
+    let partialCount: Int
 }
 
 extension PDFDocument {
@@ -40,6 +42,7 @@ extension PDFDocument {
             pieces[index].noteInk { _, box in ink.contrast(in: box, upTo: Self.leastContrast) >= Self.leastContrast }
         }
         try measureInColour(&pieces, ofPage: number, rendering, limits: limits)
+        completeFields(&pieces, ofPage: number, rendering)
         var hidden: [TypesetWord] = TypesetWord.assembled(pieces.filter { $0.seenParts.isEmpty })
         for index in hidden.indices { hidden[index].trust = .hidden }
         var visible: [TypesetWord] = TypesetWord.assembled(pieces.flatMap(\.seenParts))
@@ -47,7 +50,40 @@ extension PDFDocument {
             visible[index].orderLigatures { ink.contrast(in: $0) }
             visible[index].isOverInk = ink.isOverMarks(visible[index].pageBox)
         }
-        return PaintedText(visible: visible, hidden: hidden, ink: ink)
+        let partialCount: Int = pieces.count { piece in
+            piece.hasUnseenGlyphs
+                && (1..<max(piece.scalars.count(where: \.isAlphanumeric), 1)).contains(
+                    piece.seenParts.flatMap(\.scalars).count(where: \.isAlphanumeric))
+        }
+        return PaintedText(visible: visible, hidden: hidden, ink: ink, partialCount: partialCount)
+    }
+
+    /// Keeps the whole value of each form field that is too small for it, unless something covers a part of it.
+    private func completeFields(_ pieces: inout [TypesetWord], ofPage number: Int, _ rendering: Rendering) {
+        let runs: [pdf_run] = runs(ofPage: number)
+        let values: [Int] = pieces.indices.filter { index in
+            pieces[index].slant == nil
+                && pieces[index].glyphs.allSatisfy {
+                    $0.run.map { runs[$0].kind == TextKinds.optional.rawValue } ?? true
+                }
+        }
+        let given: [TypesetWord] = pieces
+        guard values.contains(where: { given[$0].hasUnseenGlyphs }) else { return }
+        for field in areas(PDF_AREA_FIELD, ofPage: number, rendering) {
+            let shown: [Int] = values.filter { index in
+                let seen: [TypesetWord.Glyph] = given[index].glyphs.filter(\.isSeen)
+                return 2 * seen.count { 2 * $0.box.intersection(field).area > $0.box.area } > seen.count
+            }
+            let ownRuns: Set<Int> = Set(shown.compactMap { given[$0].glyphs[0].run })
+            let value: [Int] = shown + values.filter { given[$0].glyphs[0].run.map(ownRuns.contains) ?? false }
+            let isCovered: Bool = value.map { given[$0] }.contains { word in
+                let inside: PageBox = field.grown(-word.size / 3, -word.size / 3)
+                return word.glyphs.contains {
+                    !$0.isSeen && $0.scalar.isAlphanumeric && word.core(of: $0).intersection(inside).area > 0
+                }
+            }
+            for index in value where !isCovered { pieces[index].keepOverflow() }
+        }
     }
 
     /// Renders a part of a page without its text.

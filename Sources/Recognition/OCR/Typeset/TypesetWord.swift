@@ -13,6 +13,8 @@ struct TypesetWord {
         /// The `pdf_run` that draws it, if it has one.
         var run: Int?
         var isSeen: Bool = true
+        /// It lies beyond the edge of its form field.
+        var overflows: Bool = false
     }
 
     struct Slant {
@@ -52,7 +54,7 @@ struct TypesetWord {
     private(set) var isCurved: Bool = false
     /// Equal for words that follow each other closely on a line.
     private(set) var phrase: Int = 0
-    /// It overlaps another word, so that their ink cannot be told apart.
+    /// It overlaps another word or the edge of its form field, so that its ink cannot be read.
     private(set) var isOverlapped: Bool = false
     /// The page has other marks there, such as the letters of a scan.
     var isOverInk: Bool = false
@@ -75,6 +77,8 @@ struct TypesetWord {
         static let spacedOut: Double = 0.06
     }
 
+    /// Of a font's size. A glyph that advances by less has its ink beyond its box.
+    private static let leastAdvance: Double = 0.02
     /// Of the greatest angle between two letters on a curve.
     private static let curveCosine: Double = 0.8
     /// Single letters in a row that make a spaced-out line.
@@ -117,7 +121,8 @@ struct TypesetWord {
     /// The box on the page in which a glyph must have ink to be seen. Neighbours reach into its own box, and a letter shows at
     /// the edge of what covers it, but neither in its middle. It has at least two pixels each way.
     func core(of glyph: Glyph) -> PageBox {
-        let own: PageBox = glyph.box.levelled(quarterTurns: quarterTurns)
+        var own: PageBox = glyph.box.levelled(quarterTurns: quarterTurns)
+        if own.width < Self.leastAdvance * size, glyph.scalar.isAlphanumeric { own.right = own.left + size / 2 }
         let core: PageBox =
             switch glyph.scalar.properties.generalCategory {
             case .uppercaseLetter, .lowercaseLetter, .decimalNumber:
@@ -135,6 +140,13 @@ struct TypesetWord {
     /// - Parameter hasInk: told the index of a glyph and its `core`.
     mutating func noteInk(_ hasInk: (Int, PageBox) -> Bool) {
         for index in glyphs.indices { glyphs[index].isSeen = hasInk(index, core(of: glyphs[index])) }
+    }
+
+    /// Counts the glyphs that a form field cuts off as seen.
+    mutating func keepOverflow() {
+        for index in glyphs.indices where !glyphs[index].isSeen {
+            (glyphs[index].isSeen, glyphs[index].overflows) = (true, true)
+        }
     }
 
     var hasUnseenGlyphs: Bool { glyphs.contains { !$0.isSeen && !$0.scalar.properties.isWhitespace } }
@@ -243,6 +255,9 @@ extension TypesetWord {
         }
         for (first, second) in overlaps(in: words, by: Gap.overlap) {
             (words[first].isOverlapped, words[second].isOverlapped) = (true, true)
+        }
+        for index in words.indices where words[index].glyphs.contains(where: \.overflows) {
+            words[index].isOverlapped = true
         }
         return words
     }
