@@ -25,7 +25,38 @@ class TypesetTests(DocumentTest):
         curve = step.join(f"BT /F 12 Tf ({letter}) Tj ET " for letter in "dnubp 1841")
         values = pdf("BT /F 12 Tf 12 50 Td (42) Tj 0 -36 Td (7) Tj ET")
         cells = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=values))
+        bar = pdf("0 0 0.4 rg 8 30 130 18 re f 1 g BT /F 12 Tf 12 35 Td (Payment overdue) Tj ET")
+        banner = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=bar))
         cases = {
+            "light-on-a-dark-picture": (
+                pdf(
+                    f"q 288 0 0 72 0 0 cm /I Do Q 1 0 0 1 12 150 cm {SHOWN}", banner, resources=PICTURE, size="288 170"
+                ),
+                f"{EXACT} Payment overdue",
+            ),
+            "narrow-field": (
+                pdf(
+                    "",
+                    b"<</Subtype/Widget/FT/Tx/T(a)/V(1250000 net)/F 4/Rect[12 30 46 50]/AP<</N 6 0 R>>>>",
+                    stream(
+                        "/Subtype/Form/BBox[0 0 34 20]/Resources<</Font<</F 7 0 R>>>>",
+                        b"BT /F 12 Tf 2 6 Td (1250000 net) Tj ET",
+                    ),
+                    font.replace(flat.encode(), b""),
+                    page="/Annots[5 0 R]",
+                    catalog="/AcroForm<</Fields[5 0 R]>>",
+                ),
+                "1250000 net",
+            ),
+            "partly-covered": (pdf("BT /F 12 Tf 12 40 Td (1250000) Tj ET 45 30 40 30 re f"), "12500"),
+            "zero-advance": (
+                pdf(
+                    "BT /F 12 Tf 12 40 Td (6) Tj ET",
+                    b"<</Type/Font/Subtype/Type1/BaseFont/Helvetica/FirstChar 54/LastChar 54/Widths[0]>>",
+                    resources="/Font<</F 5 0 R>>",
+                ),
+                "6",
+            ),
             "values-in-a-picture": (
                 pdf(f"q 288 0 0 72 0 0 cm /I Do Q 1 0 0 1 12 150 cm {SHOWN}", cells, resources=PICTURE, size="288 170"),
                 f"{EXACT} 42 7",
@@ -101,6 +132,8 @@ class TypesetTests(DocumentTest):
         for name, row in zip(sorted(cases), self.rows("in"), strict=True):
             with self.subTest(name):
                 self.assertEqual(row["text"].split(), cases[name][1].split())
+                if name == "partly-covered":
+                    self.assertRegex(row.get("remark") or "", "a part was left out.*: 1")
 
     def test_small_print_is_read_at_the_resolution_of_its_picture(self) -> None:
         drawing = f"q 48 0 0 12 12 10 cm /I Do Q 1 0 0 1 12 50 cm {SHOWN}"
@@ -131,9 +164,9 @@ class TypesetTests(DocumentTest):
         self.assertIn("OCR layer", replaced["remark"])
 
     def test_a_layer_survives_however_its_scan_is_drawn(self) -> None:
-        # The scan has only dots where the layer has its second line, and a bar over its last word.
+        # The scan is too faint for OCR in its second line, and has a bar over the last word.
         shown = "BT /F 14 Tf 12 44 Td (The anchor is here) Tj"
-        marks = pdf(f"{shown} ET 190 12 70 24 re f 0.85 G [1 2] 0 d 12 24 m 170 24 l S")
+        marks = pdf(f"{shown} 0.85 g 0 -24 Td (buried at Ashford 4) Tj ET 0 g 190 12 70 24 re f")
         scan = tool("pdftoppm", "-r", "200", "-jpeg", "-", given=marks)
         layer = f"{shown} 0 -24 Td (buried at Ashford 4) Tj 190 0 Td (secret) Tj ET"
         drawn = "288 0 0 72 0 0 cm /I Do"
@@ -161,6 +194,29 @@ class TypesetTests(DocumentTest):
                 written = tool("pdftotext", next((self.folder / "out").rglob(f"{name}*")), "-")
                 self.assertEqual(written.decode().split(), expected)
                 self.assertEqual(next((self.folder / "kept").rglob(f"{name}*")).read_text().split()[:8], expected)
+
+    def test_redacted_words_of_a_layer_are_in_no_output(self) -> None:
+        shown = "BT /F 14 Tf 12 50 Td (The register lists the anchor today) Tj"
+        label = "BT /F 11 Tf 30 20 Td (b6) Tj ET"
+        # Labelled boxes in black and white, hatching and white-out.
+        boxes = f"8 12 60 24 re f 1 g {label} 0 g 1 0 0 1 70 0 cm {label} 30 w [1 3] 0 d 78 24 m 140 24 l S"
+        layer = f"3 Tr {shown} 0 -30 Td {'(1841762) Tj 70 0 Td ' * 4} ET"
+        fonts = {"Helvetica": "lists", "Symbol": "λιστσ"}
+        for font in fonts:
+            scan = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(f"{shown} ET {boxes}", font=font)))
+            self.write(f"in/{font}.pdf", pdf(f"{layer} 288 0 0 72 0 0 cm /I Do", scan, resources=PICTURE, font=font))
+        self.ocr("run", "in", "--to", "out", "--format", "text,pdf")
+        for font, word in fonts.items():
+            written = tool("pdftotext", next((self.folder / "out").rglob(f"{font}*.pdf")), "-").decode()
+            for text in written, next((self.folder / "out").rglob(f"{font}*.txt")).read_text():
+                with self.subTest(font):
+                    self.assertEqual((text.count(word), text.count("1841762")), (1, 0))
+
+    def test_concealed_text_on_a_background_is_no_layer(self) -> None:
+        paper = stream("/Subtype/Image/Width 1/Height 1/ColorSpace/DeviceGray/BitsPerComponent 8", b"\xfc")
+        words = "BT /F 12 Tf 12 40 Td (anchor) Tj 70 0 Td (covered) Tj 1 g 70 0 Td (white) Tj ET 80 30 60 24 re f"
+        source = self.write("in.pdf", pdf(f"q 288 0 0 72 0 0 cm /I Do Q {words}", paper, resources=PICTURE))
+        self.assertEqual(self.ocr("run", source, "--existing-text", "keep").stdout.split(), ["anchor"])
 
     def test_text_beyond_the_limits_is_recognised_with_a_remark(self) -> None:
         form = "/Subtype/Form/BBox[0 0 288 72]"

@@ -15,9 +15,18 @@ struct PageJob {
     var profile: Profile
     let limits: RecognitionLimits
     let deadline: ProcessorClock.Instant
+    /// Set where the layer is kept although the user did not ask for that.
+    var foreignLayer: ForeignLayer?
 
     /// Whether an output has a text layer.
     var writesLayer: Bool { profile.outputs.contains { $0 == .pdf || $0 == .pdfLayer } }
+}
+
+/// An OCR layer in a script that a language does not read.
+struct ForeignLayer {
+    let language: String
+    /// The boxes of its words where the page shows other words.
+    let labelled: [PageBox]
 }
 
 /// What a page gave.
@@ -63,7 +72,9 @@ extension Recogniser {
             let isReplaced: Bool =
                 existing.map { $0.hasHiddenWords && ($0.needsRecognition || $0.hasPictures) } ?? false
             layer.replacesHiddenText =
-                existing?.hasKeptWords != true && (isReplaced || document.textKinds(ofPage: number).contains(.hidden))
+                job.foreignLayer != nil
+                || existing?.hasKeptWords != true
+                    && (isReplaced || document.textKinds(ofPage: number).contains(.hidden))
         } else {
             layer.setSize(width: page.width, height: page.height, resolution: job.profile.dpi ?? page.resolution)
             layer.isRepaired = page.damage != nil
@@ -87,15 +98,15 @@ extension Recogniser {
                 &page, job, existing: existing, keepsLayout: isAudited, keepsPicture: keepsPicture, used: used)
         }
         if isAudited, let document = decoder.document,
-            let language = try audit(&read, &layer, ofPage: number, in: document, existing, page, job),
+            let foreign = try audit(&read, &layer, ofPage: number, in: document, existing, page, job),
             job.profile.existingText == .replace, !read.result.isBlank
         {
             var keeping: PageJob = given
-            keeping.profile.existingText = .keep
+            (keeping.profile.existingText, keeping.foreignLayer) = (.keep, foreign)
             var kept: ReadPage = try self.read(file, keeping, keepsPicture: keepsPicture, used: used)
             kept.result.notes.add(
                 remark:
-                    "page \(job.number): its OCR layer was kept unchecked, because \(language) does not read its script"
+                    "page \(job.number): its OCR layer was kept unchecked, because \(foreign.language) does not read its script"
             )
             return kept
         }
@@ -123,11 +134,11 @@ extension Recogniser {
 
     /// Marks what a reading lacks of the PDF's words, and gives its text layer those that the PDF would lose.
     ///
-    /// - Returns: the language, if it reads neither the script of the page's OCR layer nor the scan.
+    /// - Returns: the page's OCR layer, if the language reads neither its script nor the scan.
     private func audit(
         _ read: inout ReadText, _ layer: inout PageLayer, ofPage number: Int, in document: PDFDocument,
         _ existing: ExistingText?, _ page: borrowing DecodedPage, _ job: PageJob
-    ) throws(Failure) -> String? {
+    ) throws(Failure) -> ForeignLayer? {
         let removed: TextKinds =
             job.writesLayer && layer.replacesHiddenText
             ? document.removableText(ofPage: number, limits: job.limits).kinds : []
@@ -145,14 +156,18 @@ extension Recogniser {
             audit.mark(
                 &read.result.notes, ofPage: job.number, omitted: read.omitted + (existing?.omittedSmallPrint ?? []))
         }
-        if job.writesLayer {
+        if job.writesLayer, job.foreignLayer != nil {
+            let rewritten: [PositionedLine] = TextAudit.rewriting(own.entries, in: lines)
+            try read.reading.replace(rewritten, of: page, job, judgesInk: false, isLayerOnly: true)
+        } else if job.writesLayer {
             let unique: [PositionedLine]? =
                 removed.isDisjoint(with: .painted) ? existing?.omittingCoveredWords(from: lines, on: page) : nil
             if let changed = audit.restoringLayer(in: unique ?? lines) ?? unique {
                 try read.reading.replace(changed, of: page, job, judgesInk: false, isLayerOnly: true)
             }
         }
-        return isReadWell ? nil : own.unfitLanguage
+        guard !isReadWell, let language = own.unfitLanguage else { return nil }
+        return ForeignLayer(language: language, labelled: own.entries.filter(audit.isLabelled).compactMap(\.origin))
     }
 
     /// Recognises the whole page, and lays its typeset words over that.

@@ -189,6 +189,9 @@ extension Recogniser {
         text.needsRecognition =
             text.isScan || text.rest.glyphs?.isEmpty != true
             || judged.contains { $0.trust == .refuted || $0.trust == .suspect }
+        if painted.partialCount > 0 {
+            text.remarks.append("words of which a part was left out as covered or clipped: \(painted.partialCount)")
+        }
         if uncheckedCount > 0 {
             text.remarks.append(
                 "words extracted unchecked, because \(language) does not read their script: \(uncheckedCount)")
@@ -203,7 +206,11 @@ extension Recogniser {
             .words
         // A scan may be small, or be drawn as a pattern or through a mask.
         let isScan: Bool = text.isScan || 2 * unseen.count { $0.isPainted && $0.isOfLayer } > text.words.count
-        func isKept(_ word: UnseenText.Word) -> Bool { !word.isPainted || isScan && word.ground != .blackedOut }
+        func isKept(_ word: UnseenText.Word) -> Bool {
+            guard isScan || !word.isPainted else { return false }
+            guard let labelled = job.foreignLayer?.labelled else { return !word.isPainted || word.isOfLayer }
+            return word.ground == .strokes && !labelled.contains(word.typeset.pageBox)
+        }
         var layer: [TypesetWord] = unseen.filter(isKept).map(\.typeset)
         var sorter = GlyphSorter(languages: [])
         let glyphs: [TypesetWord.Glyph] = layer.flatMap(\.glyphs)
@@ -212,7 +219,9 @@ extension Recogniser {
             return
         }
         for index in layer.indices { layer[index].trust = .kept }
-        text.words = text.words.filter { $0.trust != .hidden } + layer + unseen.filter { !isKept($0) }.map(\.typeset)
+        var omitted: [TypesetWord] = unseen.filter { !isKept($0) }.map(\.typeset)
+        for index in omitted.indices { omitted[index].trust = .hidden }
+        text.words = text.words.filter { $0.trust != .hidden } + layer + omitted
         // Whether the layer accounts for the scan shows when its words are laid on it.
         text.needsRecognition = text.words.contains { $0.trust == .refuted }
     }
@@ -228,29 +237,31 @@ extension Recogniser {
     ) throws(Failure) -> (entries: [TextAudit.Entry], unfitLanguage: String?) {
         let rendering = try document.rendering(ofPage: number, document.pageInfo(atPage: number), limits: job.limits)
         let text: ExistingText = existing ?? ExistingText(rendering: rendering, rest: WordOverlay.Rest())
-        var entries: [TextAudit.Entry] = text.located(text.words.filter { $0.trust != .hidden }, on: page).map {
-            TextAudit.Entry(word: $0, source: $0.trust == .kept ? .layer : .visible)
+        let gone: [PageBox] = try document.pieces(
+            text.hasKeptWords ? removed : removed.intersection(.painted), ofPage: number, rendering, limits: job.limits
+        ).map(\.pageBox)
+        func isGone(_ word: TypesetWord) -> Bool {
+            gone.contains { $0.intersection(word.pageBox).area > min($0.area, word.pageBox.area) / 2 }
+        }
+        let shown: [TypesetWord] = text.words.filter { $0.trust != .hidden }
+        var entries: [TextAudit.Entry] = zip(shown, text.located(shown, on: page)).map {
+            TextAudit.Entry(
+                word: $1, source: $0.trust == .kept ? .layer : .visible, isRemoved: $0.trust == .kept && isGone($0))
         }
         let unseen: [UnseenText.Word] = try UnseenText(ofPage: number, in: document, beside: text, limits: job.limits)
             .words
         guard !unseen.isEmpty else { return (entries, nil) }
-        let layer: [TypesetWord] = unseen.filter(\.isOfLayer).map(\.typeset)
+        let layer: [TypesetWord] = unseen.filter { $0.ground == .strokes }.map(\.typeset)
         let language: String = sampleLanguage(job, for: layer)
         var sorter = GlyphSorter(languages: LanguageSpecification.names(in: language) ?? [])
-        let painted: [PageBox] = try document.pieces(
-            removed.intersection(.painted), ofPage: number, rendering, limits: job.limits
-        ).map(\.pageBox)
         for (own, var word) in zip(unseen, text.located(unseen.map(\.typeset), on: page)) {
-            let isRemoved: Bool =
-                own.isPainted
-                ? painted.contains { $0.intersection(own.typeset.pageBox).area > $0.area / 2 }
-                : removed.contains(.hidden)
+            let isRemoved: Bool = own.isPainted ? isGone(own.typeset) : removed.contains(.hidden)
             word.trust = .kept
             entries.append(
                 TextAudit.Entry(
                     word: word, source: own.isOfLayer ? .layer : .concealed,
                     isForeign: sorter.areForeign([own.typeset]),
-                    isRemoved: isRemoved && own.ground != .blackedOut))
+                    isRemoved: isRemoved && own.ground == .strokes && !text.hasKeptWords, origin: own.typeset.pageBox))
         }
         return (entries, sorter.areForeign(layer) ? language : nil)
     }

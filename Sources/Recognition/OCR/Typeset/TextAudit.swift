@@ -12,8 +12,10 @@ struct TextAudit {
         let source: Source
         /// Whether no model reads its script.
         var isForeign: Bool = false
-        /// Whether the searchable PDF loses it unless the new layer has it.
+        /// Whether the searchable PDF loses it unless the new layer has it, although the page shows it.
         var isRemoved: Bool = false
+        /// Of an unseen word, its box in the rendering.
+        var origin: PageBox?
     }
 
     enum Source {
@@ -32,6 +34,8 @@ struct TextAudit {
         static let plausible: Float = 60
         /// Of that word's letters, how many the reading must have.
         static let letterShare: Double = 0.6
+        /// A reading is a label from this confidence and length, on the words that have this share of it.
+        static let label: (confidence: Float, length: Int, share: Double) = (88, 4, 0.1)
         /// A page is reviewed if it lacks this share of its words, and at least so many.
         static let reviewShare: Double = 0.1
         static let reviewCount: Int = 3
@@ -79,6 +83,30 @@ struct TextAudit {
         }
     }
 
+    /// Whether the page clearly shows another word there, such as "REDACTED".
+    func isLabelled(_ entry: Entry) -> Bool {
+        readings.contains {
+            Self.share(of: $0.box, on: entry.word) > Rules.label.share && $0.confidence >= Rules.label.confidence
+                && $0.text.count >= Rules.label.length && !vocabulary.contains($0.text)
+                // Another script is confidently read as the letters that it resembles.
+                && !(entry.isForeign && $0.text.count == entry.word.placed.text.count
+                    && Self.share(of: $0.box, on: entry.word) > Rules.letterShare)
+        }
+    }
+
+    /// The lines of a text layer that also has the kept words, because the old layer is removed.
+    static func rewriting(_ entries: [Entry], in given: [PositionedLine]) -> [PositionedLine] {
+        let boxes: [PageBox] = entries.filter(\.isRemoved).map(\.word.placed.box)
+        var lines: [PositionedLine] = given
+        for line in lines.indices {
+            for (index, word) in lines[line].words.enumerated()
+            where boxes.contains(where: { 2 * $0.intersection(word.box).area > word.box.area }) {
+                lines[line].words[index].isTypeset = false
+            }
+        }
+        return lines
+    }
+
     /// Counts what the text lacks in remarks, and lists the page for review if that is much.
     ///
     /// - Parameter omitted: the readings of pictures that were left out.
@@ -107,9 +135,9 @@ struct TextAudit {
     /// The lines of a text layer with the missing words of the old one, instead of the implausible readings there.
     /// Nil where no such word is missing.
     func restoringLayer(in given: [PositionedLine]) -> [PositionedLine]? {
-        let words: [WordOverlay.Word] = missing.filter(\.isRemoved).map(\.word)
+        let words: [WordOverlay.Word] = missing.filter { $0.isRemoved && !isLabelled($0) }.map(\.word)
         guard !words.isEmpty else { return nil }
-        let foreign: [WordOverlay.Word] = missing.filter { $0.isRemoved && $0.isForeign }.map(\.word)
+        let foreign: [WordOverlay.Word] = missing.filter { $0.isRemoved && $0.isForeign && !isLabelled($0) }.map(\.word)
         var lines: [PositionedLine] = given
         for index in lines.indices {
             lines[index].words.removeAll { read in

@@ -8,24 +8,31 @@ struct UnseenText {
     /// What the page shows, apart from text, where a word lies.
     enum Ground {
         case blank
-        case blackedOut
+        /// Dark, or painted over.
+        case covered
+        /// They do not fit the word: a label, a mosaic, or text beside which the layer lies.
         case marks
+        /// They fit the word. On any other ground, it may have been redacted.
+        case strokes
     }
 
     struct Word {
         var typeset: TypesetWord
         let isPainted: Bool
-        let ground: Ground
+        var ground: Ground
 
         /// Whether it is likely to be part of an OCR layer.
-        var isOfLayer: Bool { isPainted ? ground == .marks : ground != .blackedOut }
+        var isOfLayer: Bool { isPainted ? ground == .marks || ground == .strokes : ground != .covered }
     }
 
     /// Pixels on the longer side of the rendering that tells the grounds.
-    private static let groundSide: Double = 1_200
-    /// Levels by which marks differ from their ground, and below which a ground is black.
-    private static let markContrast: UInt32 = 12
-    private static let blackLevel: UInt32 = 64
+    private static let groundSide: Double = 2_400
+    /// A word is covered if this share of it is painted over.
+    private static let patchShare: Double = 0.25
+    /// A layer's boxes are inexact if, of at least so many words on marks, few fit exactly and nearly all loosely.
+    private static let inexactLayer: (count: Int, exact: Double, loose: Double) = (20, 0.6, 0.85)
+    /// A word with less than this share of its page's usual detail is a mosaic.
+    private static let mosaicDetail: Double = 0.55
 
     /// Without those of a layer over visible text, which would give each word twice.
     private(set) var words: [Word] = []
@@ -51,29 +58,187 @@ struct UnseenText {
             try copy.colours(region, ofPage: 1)
         }
         let visible: [TypesetWord] = text.words.filter { $0.trust == .sound || $0.trust == .flawed }
+        let patches: [PageBox] = document.areas(PDF_AREA_PATCH, ofPage: number, text.rendering)
+        var fits: [Int: WordPicture.Fit] = [:]
         for (word, isPainted) in found {
             let box: PageBox = word.pageBox
+            if patches.contains(where: { $0.intersection(box).area > Self.patchShare * box.area }) {
+                words.append(Word(typeset: word, isPainted: isPainted, ground: .covered))
+                continue
+            }
             let above: [TypesetWord] = visible.filter { $0.pageBox.intersection(box).area > box.area / 2 }
             // A watermark is much larger than the words that it crosses.
             if above.contains(where: { $0.size < 2 * word.size }) { continue }
-            let margin: Double = min(box.width, box.height) / 4
-            let core: PageBox = box.grown(-margin, -margin).intersection(sheet)
-            let ground: Ground =
-                core.area > 0
-                ? Self.ground(core.mapped(.scale(scale, scale)), pixels, width: Int(region.width)) : .blank
+            let picture: WordPicture? = WordPicture(of: word, in: pixels, width: Int(region.width), scale: scale)
+            let (ground, fit) = picture?.measured() ?? (.blank, nil)
+            fits[words.count] = fit
             words.append(Word(typeset: word, isPainted: isPainted, ground: ground))
+        }
+        noteStrokes(fits)
+    }
+
+    /// - Parameter fits: by the index of each word that lies on marks.
+    private mutating func noteStrokes(_ fits: [Int: WordPicture.Fit]) {
+        let isInexact: Bool =
+            fits.count >= Self.inexactLayer.count
+            && Double(fits.values.count(where: \.isExact)) < Self.inexactLayer.exact * Double(fits.count)
+            && Double(fits.values.count(where: \.isLoose)) >= Self.inexactLayer.loose * Double(fits.count)
+        let details: [Double] = fits.values.map(\.detail).sorted()
+        for (index, fit) in fits {
+            let isMosaic: Bool = fit.detail < Self.mosaicDetail * details[details.count / 2]
+            if isInexact ? fit.isLoose : fit.isExact && !isMosaic { words[index].ground = .strokes }
+        }
+        // A part of a label may fit one word by chance.
+        let judged: [Word] = words
+        for (index, word) in judged.enumerated() where word.ground == .strokes {
+            let beside: [Ground] = [index - 1, index + 1].filter {
+                judged.indices.contains($0) && judged[$0].typeset.phrase == word.typeset.phrase
+                    && judged[$0].typeset.scalars.contains(where: \.isAlphanumeric)
+            }.map { judged[$0].ground }
+            if beside.contains(.marks), !beside.contains(.strokes) { words[index].ground = .marks }
+        }
+    }
+}
+
+/// The grey levels in and around the box of a word, levelled and at one size.
+private struct WordPicture {
+    struct Fit {
+        let isExact: Bool
+        let isLoose: Bool
+        /// The share of the columns with ink that differ from the next.
+        let detail: Double
+    }
+
+    /// In samples.
+    private struct Tolerance {
+        /// The rows that the letters cross.
+        var body: Range<Int> = (Rules.margin + 8)..<(Rules.margin + 24)
+        /// How far beyond the box the line and the word may end.
+        let reach: (across: Int, along: Int)
+        /// The widest gap in a word, and the greatest usual width of a stroke.
+        let gap: Int
+        let stroke: Int
+
+        static let exact: Tolerance = Tolerance(reach: (8, 14), gap: 18, stroke: 9)
+        static let loose: Tolerance = Tolerance(reach: (Rules.margin, Rules.sideMargin), gap: 32, stroke: 13)
+    }
+
+    /// Lengths are in samples.
+    private enum Rules {
+        static let height: Int = 32
+        static let margin: Int = 20
+        static let sideMargin: Int = 40
+        static let lengthLimit: Double = 4_000
+        /// The rows at which the letters of an inexact layer may begin.
+        static let bodyTops: ClosedRange<Int> = (margin + 4)...(margin + 20)
+        /// Columns differ from this share of the greatest difference.
+        static let edgeShare: Double = 0.05
+        /// Levels by which marks differ from their ground, and below which a ground is no paper.
+        static let contrast: Int = 12
+        static let paper: Int = 112
+        /// Of the box, the most that is ink.
+        static let inkShare: Double = 0.55
+        /// Of a row between two lines, the most that is ink.
+        static let clearShare: Double = 0.12
+        /// The narrowest gap beside a word, and the width of a punctuation mark.
+        static let space: Int = 6
+        static let sign: Int = 14
+        /// The width from which solid ink is a bar, beyond that of a stroke.
+        static let bar: Int = 6
+        /// In the row that crosses the most.
+        static let strokesPerLetter: ClosedRange<Double> = 0.8...6
+    }
+
+    private let word: TypesetWord
+    private let rows: [[Int]]
+    /// Those of the word's box.
+    private let columns: Range<Int>
+
+    /// Nil for a box that no word can have.
+    init?(of word: TypesetWord, in pixels: [UInt32], width: Int, scale: Double) {
+        let (box, toPixels) = (word.levelBox, word.levelToPage.then(.scale(scale, scale)))
+        let step: Double = box.height / Double(Rules.height)
+        guard step > 0, (1...Rules.lengthLimit).contains(box.width / step) else { return nil }
+        let (length, right, bottom) = (Int(box.width / step), Double(width), Double(pixels.count / width))
+        self.word = word
+        columns = Rules.sideMargin..<(Rules.sideMargin + length)
+        rows = (-Rules.margin..<(Rules.height + Rules.margin)).map { row in
+            (-Rules.sideMargin..<(length + Rules.sideMargin)).map { column in
+                let (x, y) = toPixels.point(box.left + step * Double(column), box.top + step * Double(row))
+                guard x >= 0, y >= 0, x < right, y < bottom else { return 0xFF }
+                let pixel: UInt32 = pixels[Int(y) * width + Int(x)]
+                let (red, green, blue): (UInt32, UInt32, UInt32) = (pixel >> 24, pixel >> 16 & 0xFF, pixel >> 8 & 0xFF)
+                return Int(red + 2 * green + blue) / 4
+            }
         }
     }
 
-    private static func ground(_ box: PageBox, _ pixels: [UInt32], width: Int) -> Ground {
-        var (darkest, lightest): (UInt32, UInt32) = (.max, 0)
-        for row in Int(box.top)...Int(box.bottom) {
-            for pixel in pixels[(row * width + Int(box.left))...(row * width + Int(box.right))] {
-                let level: UInt32 = min(pixel >> 24, pixel >> 16 & 0xFF, pixel >> 8 & 0xFF)
-                (darkest, lightest) = (min(darkest, level), max(lightest, level))
-            }
-            if lightest - darkest >= markContrast { return .marks }
+    /// Only marks have a fit.
+    func measured() -> (ground: UnseenText.Ground, fit: Fit?) {
+        let levels: [Int] = rows[Rules.margin..<(Rules.margin + Rules.height)].flatMap { $0[columns] }.sorted()
+        let (darkest, paper) = (levels[levels.count / 100], levels[2 * levels.count / 3])
+        guard paper >= Rules.paper else { return (.covered, nil) }
+        guard paper - darkest >= Rules.contrast else { return (.blank, nil) }
+        let threshold: Int = (darkest + paper) / 2
+        guard levels[Int(Rules.inkShare * Double(levels.count))] > threshold else { return (.covered, nil) }
+        let ink: [[Bool]] = rows.map { row in row.map { $0 <= threshold } }
+        let strokes: [[Int]] = ink.map { Self.runs(in: $0[columns]) }
+        func fits(_ tolerance: Tolerance) -> Bool {
+            isLine(ink, tolerance) && fillsBox(ink, tolerance) && areLetters(strokes[tolerance.body], tolerance)
         }
-        return lightest < blackLevel ? .blackedOut : .blank
+        var loose: Tolerance = .loose
+        let bodies: [Range<Int>] = Rules.bodyTops.map { $0..<($0 + loose.body.count) }
+        loose.body = bodies.map { ($0, strokes[$0].joined().count) }.max { $0.1 < $1.1 }?.0 ?? loose.body
+        let isExact: Bool = fits(.exact)
+        return (.marks, Fit(isExact: isExact, isLoose: isExact || fits(loose), detail: detail(ink, in: loose.body)))
     }
+
+    private func detail(_ ink: [[Bool]], in body: Range<Int>) -> Double {
+        let steps: [Int] = columns.filter { column in body.contains { ink[$0][column] } }.map { column in
+            rows[body].reduce(0) { $0 + abs($1[column] - $1[column + 1]) }
+        }
+        let least: Int = Int(Rules.edgeShare * Double(steps.max() ?? 0))
+        return Double(steps.count { $0 > least }) / Double(max(steps.count, 1))
+    }
+
+    /// Grain and hatching continue above and below.
+    private func isLine(_ ink: [[Bool]], _ tolerance: Tolerance) -> Bool {
+        let far: Int = Rules.margin - tolerance.reach.across
+        return [ink[far..<tolerance.body.lowerBound], ink[tolerance.body.upperBound...].dropLast(far)].allSatisfy {
+            side in
+            side.contains { Double($0[columns].count(where: \.self)) <= Rules.clearShare * Double(columns.count) }
+        }
+    }
+
+    /// A label begins and ends elsewhere than the word under it.
+    private func fillsBox(_ ink: [[Bool]], _ tolerance: Tolerance) -> Bool {
+        let counts: [Int] = ink[0].indices.map { column in tolerance.body.count { ink[$0][column] } }
+        let isClear: [Bool] = counts.map { $0 == 0 }
+        let gap: Int = word.scalars.allSatisfy(\.isAlphanumeric) ? tolerance.gap : tolerance.gap + Rules.sign
+        guard Self.runs(in: isClear[columns]).allSatisfy({ $0 <= gap }),
+            Self.runs(in: counts[columns].map { $0 == tolerance.body.count }[...]).allSatisfy({
+                $0 < tolerance.stroke + Rules.bar
+            })
+        else { return false }
+        return word.scalars.contains(where: \.isEastAsian)
+            || [
+                (columns.lowerBound - tolerance.reach.along)..<(columns.lowerBound + Rules.sign),
+                (columns.upperBound - Rules.sign)..<(columns.upperBound + tolerance.reach.along),
+            ].allSatisfy { end in
+                Self.runs(in: isClear[end]).contains { $0 >= Rules.space }
+            }
+    }
+
+    /// A mosaic or a blur has fewer and wider marks than letters have.
+    private func areLetters(_ strokes: ArraySlice<[Int]>, _ tolerance: Tolerance) -> Bool {
+        let letterCount: Int = word.scalars.count {
+            $0.isAlphanumeric && $0.properties.generalCategory != .nonspacingMark
+        }
+        guard letterCount > 0 else { return true }
+        let widths: [Int] = strokes.joined().sorted()
+        return Rules.strokesPerLetter.contains(Double(strokes.map(\.count).max() ?? 0) / Double(letterCount))
+            && widths[widths.count / 2] <= tolerance.stroke && 2 * strokes.count(where: \.isEmpty) <= strokes.count
+    }
+
+    private static func runs(in values: ArraySlice<Bool>) -> [Int] { values.split(separator: false).map(\.count) }
 }
