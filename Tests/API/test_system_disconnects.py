@@ -111,7 +111,8 @@ class Disconnects(APITest):
         node.upload("warm", "a.gif", SCAN)
         node.final("/v1/batches/warm")
         before = children(node.process.pid)
-        node.call("POST", "/v1/ocr", data=SCAN)
+        # The first archive replaces the worker with one that has the optional codecs.
+        node.call("POST", "/v1/ocr", data=archive({"1.gif": SCAN}))
         (worker,) = children(node.process.pid) - before
         os.kill(worker, signal.SIGSTOP)
 
