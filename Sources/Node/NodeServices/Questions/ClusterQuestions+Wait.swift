@@ -21,6 +21,9 @@ extension ClusterQuestions {
     /// How long `wait` tries to check a sink, or to join a cluster, before it reports what it could not establish.
     private static let unknownTimeout: Duration = .seconds(30)
 
+    /// How often damaged jobs are listed again if there are fewer than were counted. Superseded parts are never listed.
+    private static let relistLimit: Int = 2
+
     /// How some work goes, until it has ended.
     ///
     /// - Parameter checkSinks: runs when only the sinks of the batches are left to prove.
@@ -32,6 +35,7 @@ extension ClusterQuestions {
         var last: Ocr_V1_WaitProgress?
         var lastWrite: ContinuousClock.Instant?
         var wasFinished = false
+        var relistCount: Int = 0
         var stalledSince: ContinuousClock.Instant?
         let begin = ContinuousClock.now
         while true {
@@ -49,8 +53,7 @@ extension ClusterQuestions {
             if checksSinks { claim.sink = await checkSinks(batches, survey) }
             if claim.sink.state == .proved, batches.contains(where: { $0.sink != nil }) {
                 // The proof may cover jobs that another node has restored from the sink since they were counted.
-                let latest: ClusterSurvey = try await self.survey()
-                guard batches.allSatisfy({ latest.counts[$0.id] == survey.counts[$0.id] }) else { continue }
+                guard try await haveSameCounts(batches, as: survey) else { continue }
             }
             let verdict = Verdict(claim)
             progress.finished = verdict.isProved
@@ -73,8 +76,17 @@ extension ClusterQuestions {
             }
             if progress.finished, request.wantsFiles {
                 // A message of its own: this may take long, and a poll must not report the batch as running meanwhile.
+                let files: BatchVerdict = try await .of(name, after: progress, asking: self)
+                // A job that `retry` has restarted meanwhile is in no list of damaged jobs.
+                guard try await haveSameCounts(batches, as: survey) else { continue }
+                let damagedCount: Int = batches.filter { $0.improves == nil }.compactMap { survey.damaged[$0.id] }
+                    .reduce(0, +)
+                if files.count < damagedCount, files.verdict.shortfall == nil, relistCount < Self.relistLimit {
+                    relistCount += 1
+                    continue
+                }
                 var closing = Ocr_V1_WaitProgress()
-                closing.files = try await BatchVerdict.of(name, after: progress, asking: self).message
+                closing.files = files.message
                 try await response.write(closing)
             }
             if hasEnded { return }
@@ -92,6 +104,13 @@ extension ClusterQuestions {
             {
                 try await Task.sleep(for: Self.localPollInterval)
             }
+        }
+    }
+
+    private func haveSameCounts(_ batches: [Batch], as earlier: ClusterSurvey) async throws -> Bool {
+        let latest: ClusterSurvey = try await survey()
+        return batches.map(\.id).allSatisfy {
+            latest.counts[$0] == earlier.counts[$0] && latest.damaged[$0] == earlier.damaged[$0]
         }
     }
 
