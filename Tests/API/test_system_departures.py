@@ -74,6 +74,16 @@ class Departures(APITest):
             segment.unlink()
         self.ocr("export", "--batch", "b", status=2)
 
+    def test_a_sink_that_was_rolled_back_is_repaired(self) -> None:
+        sink = scratch(self.addCleanup)
+        self.submit("--sink", sink)
+        shutil.copytree(sink / "b", self.folder / "snapshot")
+        self.add("barrel", name="anchor")
+        self.submit()
+        (sink / "b").rename(self.folder / "lost")
+        (self.folder / "snapshot").rename(sink / "b")
+        self.assertEqual(self.words(), ["barrel"])
+
     def test_a_node_refuses_to_drain_while_a_scan_is_being_written(self) -> None:
         self.start("second", seed=self.node)
         self.watch()

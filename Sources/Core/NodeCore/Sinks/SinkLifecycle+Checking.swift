@@ -99,7 +99,13 @@ extension SinkLifecycle {
         if earlier != nil { survey = try ask(SinkRequest.survey) }
         guard survey.hasFinished else { return Self.unfinished(state) }
         let totals: SinkTotals = try ask { .index(label, $0) }
-        if let difference = try reconcile(state, label, survey, totals, check, token: token, ask) { return difference }
+        let mayBeRolledBack: Bool = !Set(header.proof.opening?.submissions ?? []).isSuperset(
+            of: state.reasons.submissions)
+        if let difference = try reconcile(
+            state, label, survey, totals, check, token: token, mayBeRolledBack: mayBeRolledBack, ask)
+        {
+            return difference
+        }
         if totals.hasDisplaced {
             if check.repairs { try ask(SinkRequest.restoreDisplaced) }
             return displaced(check)
@@ -148,11 +154,12 @@ extension SinkLifecycle {
     /// Makes a finished batch and its sink agree, as far as the check allows. Returns nil if they do.
     private func reconcile(
         _ state: SinkBatchState, _ label: SinkLabel, _ survey: SinkSurvey, _ totals: SinkTotals, _ check: SinkCheck,
-        token: String, _ ask: SinkSteps
+        token: String, mayBeRolledBack: Bool, _ ask: SinkSteps
     ) throws -> Finding? {
         let agrees: Bool = totals.counts.agrees(withJobCount: survey.counts.total)
         // Counts cannot tell an older line of a job from its newest.
-        let mayHaveChanged: Bool = totals.epochs > 0 || state.hasSecondPasses || survey.reopening != nil
+        let mayHaveChanged: Bool =
+            totals.epochs > 0 || state.hasSecondPasses || survey.reopening != nil || mayBeRolledBack
         // A result that arrives after its job was cancelled or has failed keeps the epoch.
         let comparesAll: Bool = !agrees || mayHaveChanged || totals.doneCount != survey.counts.done
         // Another cluster may have recognised what has failed here.
@@ -187,9 +194,9 @@ extension SinkLifecycle {
     ) throws -> Finding {
         let loss: String = "\(location) has lost results (\(lost.count)\(isAll ? "" : " or more"))"
         guard check.repairs else {
-            // An export relies on this, because the inventory of a watch may lag behind.
+            // An export relies on this, because the inventory may lag behind or have been rolled back.
             return .refuted(
-                "\(loss); `node wait` has them recognised again", isFinal: check == .inspect && state.isWatched)
+                "\(loss); `node wait` has them recognised again", isFinal: check == .inspect)
         }
         // A sink that keeps losing results, or lists them late, must not keep the cluster busy for ever.
         guard state.memory.repeatedToken != token else {

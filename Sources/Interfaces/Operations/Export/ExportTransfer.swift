@@ -48,6 +48,8 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
     private let output: (any ByteOutput)?
     private let afterRow: (() async throws -> Void)?
     private var run: ExportRun?
+    /// What the node has found missing from the sink; empty if nothing.
+    private var sinkLoss: String = ""
     private let stage: DocumentStage
     /// Nil where the records come from a sink.
     private var counts: Ocr_V1_BatchStatus?
@@ -144,7 +146,7 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
                     hint: "wait for them (node wait), or use --partial", kind: .incomplete)
             }
             if header.unsunk + pending > 0 { plan.lacksShards = true }
-            if !header.sinkLoss.isEmpty { try accept(header.sinkLoss, hint: "use --partial to export what is there") }
+            sinkLoss = header.sinkLoss
             return context.report(.note("reading the results from \(header.sink)"))
         }
         let facts = ExportFacts(batch: batch, generation: header.generation, createdSeconds: header.createdSeconds)
@@ -157,6 +159,7 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
 
     func begin(_ results: SinkResults) throws {
         if let (problem, hint) = results.problem { try accept(problem, hint: hint) }
+        if !sinkLoss.isEmpty { try accept(sinkLoss, hint: "use --partial to export what is there") }
         if !results.isChecked {
             context.report(.note("an earlier release wrote this sink; it does not record whether jobs are missing"))
         }
