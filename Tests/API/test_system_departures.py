@@ -67,11 +67,15 @@ class Departures(APITest):
     def test_older_text_does_not_stand_in_for_a_lost_segment_of_a_watch(self) -> None:
         sink = scratch(self.addCleanup)
         self.watch("--sink", sink)
-        older = set(sink.glob("*/*.jsonl.zst"))
+        shutil.copytree(sink / "b", self.folder / "snapshot")
         self.add("barrel", name="anchor")
         self.submit()
-        for segment in set(sink.glob("*/*.jsonl.zst")) - older:
-            segment.unlink()
+        # Otherwise, a repair would race the exports.
+        self.ocr("pause")
+        (sink / "b").rename(self.folder / "lost")
+        (self.folder / "snapshot").rename(sink / "b")
+        self.ocr("export", "--batch", "b", status=2)
+        self.ocr("watch", "stop", "--batch", "b")
         self.ocr("export", "--batch", "b", status=2)
 
     def test_a_sink_that_was_rolled_back_is_repaired(self) -> None:
@@ -82,7 +86,9 @@ class Departures(APITest):
         self.submit()
         (sink / "b").rename(self.folder / "lost")
         (self.folder / "snapshot").rename(sink / "b")
-        self.assertEqual(self.words(), ["barrel"])
+        (self.folder / "cargo.png").write_bytes(image("cargo"))
+        self.ocr("submit", "cargo.png", "--batch", "b")
+        self.assertEqual(sorted(self.words()), ["barrel", "cargo"], "a later opening hides the rollback")
 
     def test_a_node_refuses_to_drain_while_a_scan_is_being_written(self) -> None:
         self.start("second", seed=self.node)

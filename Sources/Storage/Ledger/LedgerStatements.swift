@@ -31,7 +31,7 @@ struct LedgerStatements {
         recordByKey = try prepare("SELECT \(columns) FROM records WHERE key = ?")
         recordBySequence = try prepare("SELECT \(columns) FROM records WHERE sequence = ?")
         insertRecord = try prepare("INSERT INTO records(\(columns)) VALUES (\(marks(RecordRow.columnCount)))")
-        // Names none of the columns that an index or its condition uses, so that no index is touched: the common claim.
+        // The common claim. It names no column of the queue's indexes, so that they are not touched.
         updateCounters = try prepare(
             """
             UPDATE records SET epoch = ?10, attempts = ?12, failures = ?13, failed_attempt = ?14, failure_code = ?15,

@@ -147,6 +147,7 @@ package struct Schema: Sendable {
     /// row of `earlier` is checked against its record before it is used.
     private static let unversioned: String = """
         CREATE INDEX IF NOT EXISTS damaged ON records(batch, key) WHERE \(isDamaged);
+        CREATE INDEX IF NOT EXISTS later_epochs ON records(batch) WHERE epoch > 0;
         CREATE TABLE IF NOT EXISTS earlier(
             record INTEGER PRIMARY KEY, epoch INTEGER NOT NULL, language TEXT NOT NULL, digest BLOB NOT NULL,
             checksum INTEGER NOT NULL, body BLOB NOT NULL, version INTEGER) STRICT;

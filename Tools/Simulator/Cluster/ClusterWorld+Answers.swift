@@ -99,7 +99,9 @@ extension ClusterWorld {
             unreplicatedCount: UInt64(all.map(\.owedCount).reduce(0, +)),
             inheritedShardCount: own.choice.inherited.count,
             undeliveredCount: UInt64(own.undeliveredCount), sink: .sinkUnchecked)
-        return SinkSurvey(work: work, counts: counts, keys: keys, submissions: inventory.orderedSubmissions)
+        return SinkSurvey(
+            work: work, counts: counts, keys: keys, submissions: inventory.orderedSubmissions,
+            mayHaveLaterEpochs: own.records.contains { $0.epoch > 0 })
     }
 
     private func accounts(

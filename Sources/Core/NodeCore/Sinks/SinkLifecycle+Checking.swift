@@ -85,7 +85,7 @@ extension SinkLifecycle {
 
         let proved: Finding = .proved("\(location) has every result and is \(closes ? "closed" : "open for more")")
         var survey: SinkSurvey = try earlier ?? ask(SinkRequest.survey)
-        guard survey.hasFinished else { return Self.unfinished(state) }
+        guard survey.allows(check) else { return Self.unfinished(state) }
         let recorded: SinkInventory? = closes ? header.proof.inventory : state.memory.verified
         var inventory = SinkInventory(of: state.batch, survey, token: token, measuredAs: recorded)
         if check == .background, !state.isWatched {
@@ -94,16 +94,12 @@ extension SinkLifecycle {
             if !closes || inventory == recorded { return .proved("\(location) needs no closing") }
         }
         let listing: SinkListing = try ask { .list(label, $0) }
-        if inventory == recorded, inventory.listing == listing { return proved }
+        if survey.hasFinished, inventory == recorded, inventory.listing == listing { return proved }
 
         if earlier != nil { survey = try ask(SinkRequest.survey) }
-        guard survey.hasFinished else { return Self.unfinished(state) }
+        guard survey.allows(check) else { return Self.unfinished(state) }
         let totals: SinkTotals = try ask { .index(label, $0) }
-        let mayBeRolledBack: Bool = !Set(header.proof.opening?.submissions ?? []).isSuperset(
-            of: state.reasons.submissions)
-        if let difference = try reconcile(
-            state, label, survey, totals, check, token: token, mayBeRolledBack: mayBeRolledBack, ask)
-        {
+        if let difference = try reconcile(state, label, survey, totals, check, token: token, ask) {
             return difference
         }
         if totals.hasDisplaced {
@@ -115,6 +111,7 @@ extension SinkLifecycle {
         {
             return try unrecoverable("\(location) has lost \(loss.text)", count: loss.count, state, ask)
         }
+        if check == .export { return .proved("\(location) has every result") }
         inventory = SinkInventory(of: state.batch, survey, token: token, measuredAs: nil)
         (inventory.files, inventory.epochs) = (totals.counts.files, totals.epochs)
         (inventory.segments, inventory.listing) = (listing.segments, listing)
@@ -154,12 +151,11 @@ extension SinkLifecycle {
     /// Makes a finished batch and its sink agree, as far as the check allows. Returns nil if they do.
     private func reconcile(
         _ state: SinkBatchState, _ label: SinkLabel, _ survey: SinkSurvey, _ totals: SinkTotals, _ check: SinkCheck,
-        token: String, mayBeRolledBack: Bool, _ ask: SinkSteps
+        token: String, _ ask: SinkSteps
     ) throws -> Finding? {
         let agrees: Bool = totals.counts.agrees(withJobCount: survey.counts.total)
         // Counts cannot tell an older line of a job from its newest.
-        let mayHaveChanged: Bool =
-            totals.epochs > 0 || state.hasSecondPasses || survey.reopening != nil || mayBeRolledBack
+        let mayHaveChanged: Bool = totals.epochs > 0 || survey.mayHaveLaterEpochs
         // A result that arrives after its job was cancelled or has failed keeps the epoch.
         let comparesAll: Bool = !agrees || mayHaveChanged || totals.doneCount != survey.counts.done
         // Another cluster may have recognised what has failed here.
@@ -174,7 +170,7 @@ extension SinkLifecycle {
             })
         else { return agrees ? nil : .unknown("a node runs a version that cannot be compared with \(location)") }
         let latest: SinkSurvey = try ask(SinkRequest.survey)
-        guard latest.hasFinished, latest.counts == survey.counts else {
+        guard latest.allows(check), latest.counts == survey.counts else {
             return check.repairs ? restoring : Self.unfinished(state)
         }
         if !differences.lost.isEmpty {
@@ -193,11 +189,11 @@ extension SinkLifecycle {
         _ lost: [Record], isAll: Bool, _ state: SinkBatchState, _ check: SinkCheck, token: String, _ ask: SinkSteps
     ) throws -> Finding {
         let loss: String = "\(location) has lost results (\(lost.count)\(isAll ? "" : " or more"))"
-        guard check.repairs else {
-            // An export relies on this, because the inventory may lag behind or have been rolled back.
-            return .refuted(
-                "\(loss); `node wait` has them recognised again", isFinal: check == .inspect)
+        if check == .export {
+            // A second pass may have just improved them.
+            return .refuted("\(location) lacks the latest results of some jobs; `node wait` delivers or repairs them")
         }
+        guard check.repairs else { return .refuted("\(loss); `node wait` has them recognised again") }
         // A sink that keeps losing results, or lists them late, must not keep the cluster busy for ever.
         guard state.memory.repeatedToken != token else {
             return .refuted(

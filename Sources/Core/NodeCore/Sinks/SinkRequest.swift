@@ -67,6 +67,8 @@ package enum SinkCheck: String, Sendable, CaseIterable {
     case unchanged
     /// Changes nothing.
     case inspect
+    /// As `inspect`, but the sink need not be closed, nor the batch's second passes finished.
+    case export
     /// Closes a sink that has every result, and changes no job.
     case forecast
     /// Also repairs the sink. A running watch keeps it open.
@@ -78,7 +80,7 @@ package enum SinkCheck: String, Sendable, CaseIterable {
     /// As `close`, after an operator has accepted that lost results may be gone for good.
     case accept
 
-    var writes: Bool { self != .locate && self != .unchanged && self != .inspect }
+    var writes: Bool { ![.locate, .unchanged, .inspect, .export].contains(self) }
     var repairs: Bool { writes && self != .forecast }
 }
 
@@ -175,13 +177,22 @@ package struct SinkSurvey: Sendable {
     package let counts: OutcomeCounts
     package let keys: KeyTally
     package let submissions: [SubmissionRecord]
+    /// False if every job is known to be in epoch 0, so that no older line of the sink can stand in for it.
+    package let mayHaveLaterEpochs: Bool
 
-    package init(work: BatchClaim, counts: OutcomeCounts, keys: KeyTally, submissions: [SubmissionRecord]) {
+    package init(
+        work: BatchClaim, counts: OutcomeCounts, keys: KeyTally, submissions: [SubmissionRecord],
+        mayHaveLaterEpochs: Bool
+    ) {
+        self.mayHaveLaterEpochs = mayHaveLaterEpochs
         (self.work, self.counts, self.keys, self.submissions) = (work, counts, keys, submissions)
     }
 
     /// Whether only the sink is left to prove. Copies that replicas are still owed do not change what it must contain.
     var hasFinished: Bool { Verdict(work).isProved(apartFrom: .sink, .replication) && work.inheritedShardCount == 0 }
+
+    /// Whether the batch is far enough for a check. An export waits neither for second passes nor for handoffs.
+    func allows(_ check: SinkCheck) -> Bool { check == .export ? counts.pending == 0 : hasFinished }
 }
 
 /// How a cluster's records differ from its sink.

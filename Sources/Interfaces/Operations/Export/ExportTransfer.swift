@@ -48,7 +48,7 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
     private let output: (any ByteOutput)?
     private let afterRow: (() async throws -> Void)?
     private var run: ExportRun?
-    /// What the node has found missing from the sink; empty if nothing.
+    /// Why the node cannot prove that the sink has every result; empty if it can.
     private var sinkLoss: String = ""
     private let stage: DocumentStage
     /// Nil where the records come from a sink.

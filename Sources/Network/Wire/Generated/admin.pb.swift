@@ -4025,7 +4025,7 @@ package nonisolated struct Ocr_V1_ExportHeader: Sendable {
   /// Jobs that have ended and are not in the sink yet.
   package var unsunk: UInt64 = 0
 
-  /// What the sink has lost beyond repair, which its lines may not show.
+  /// Why the sink is not proved to have every result, which its lines may not show.
   package var sinkLoss: String = String()
 
   /// See ExportRequest.records.

@@ -450,61 +450,80 @@ package nonisolated struct Ocr_V1_AccountMessage: Sendable {
   package init() {}
 }
 
-package nonisolated struct Ocr_V1_ReportBatch: Sendable {
+package nonisolated struct Ocr_V1_ReportBatch: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var name: String = String()
+  package var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
-  package var generation: UInt32 = 0
+  package var generation: UInt32 {
+    get {_storage._generation}
+    set {_uniqueStorage()._generation = newValue}
+  }
 
   /// Of the shards that were asked for; `pending` are all that have not ended. `running` alone is of this node: what its
   /// slots work at, whatever the shard.
   package var counts: Ocr_V1_BatchStatus {
-    get {_counts ?? Ocr_V1_BatchStatus()}
-    set {_counts = newValue}
+    get {_storage._counts ?? Ocr_V1_BatchStatus()}
+    set {_uniqueStorage()._counts = newValue}
   }
   /// Returns true if `counts` has been explicitly set.
-  package var hasCounts: Bool {self._counts != nil}
+  package var hasCounts: Bool {_storage._counts != nil}
   /// Clears the value of `counts`. Subsequent reads from it will return its default value.
-  package mutating func clearCounts() {self._counts = nil}
+  package mutating func clearCounts() {_uniqueStorage()._counts = nil}
 
   /// Records of the batch that this node still owes to others that are there, in all shards.
-  package var owed: UInt64 = 0
+  package var owed: UInt64 {
+    get {_storage._owed}
+    set {_uniqueStorage()._owed = newValue}
+  }
 
   /// Of the shards that were asked for: jobs that have ended and are not in the batch's sink yet.
-  package var unsunk: UInt64 = 0
+  package var unsunk: UInt64 {
+    get {_storage._unsunk}
+    set {_uniqueStorage()._unsunk = newValue}
+  }
 
   /// What keeps this node from writing to the sink; empty when nothing does.
-  package var sinkTrouble: String = String()
+  package var sinkTrouble: String {
+    get {_storage._sinkTrouble}
+    set {_uniqueStorage()._sinkTrouble = newValue}
+  }
 
   /// Of the shards that were asked for; left out where it is not known.
   package var poorPages: UInt64 {
-    get {_poorPages ?? 0}
-    set {_poorPages = newValue}
+    get {_storage._poorPages ?? 0}
+    set {_uniqueStorage()._poorPages = newValue}
   }
   /// Returns true if `poorPages` has been explicitly set.
-  package var hasPoorPages: Bool {self._poorPages != nil}
+  package var hasPoorPages: Bool {_storage._poorPages != nil}
   /// Clears the value of `poorPages`. Subsequent reads from it will return its default value.
-  package mutating func clearPoorPages() {self._poorPages = nil}
+  package mutating func clearPoorPages() {_uniqueStorage()._poorPages = nil}
 
   package var account: Ocr_V1_AccountMessage {
-    get {_account ?? Ocr_V1_AccountMessage()}
-    set {_account = newValue}
+    get {_storage._account ?? Ocr_V1_AccountMessage()}
+    set {_uniqueStorage()._account = newValue}
   }
   /// Returns true if `account` has been explicitly set.
-  package var hasAccount: Bool {self._account != nil}
+  package var hasAccount: Bool {_storage._account != nil}
   /// Clears the value of `account`. Subsequent reads from it will return its default value.
-  package mutating func clearAccount() {self._account = nil}
+  package mutating func clearAccount() {_uniqueStorage()._account = nil}
+
+  /// Whether every record of the batch on this node is in epoch 0. Releases before 0.4 never say so.
+  package var onlyFirstEpochs: Bool {
+    get {_storage._onlyFirstEpochs}
+    set {_uniqueStorage()._onlyFirstEpochs = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _counts: Ocr_V1_BatchStatus? = nil
-  fileprivate var _poorPages: UInt64? = nil
-  fileprivate var _account: Ocr_V1_AccountMessage? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Ocr_V1_KeyringRequest: Sendable {
@@ -2026,68 +2045,125 @@ nonisolated extension Ocr_V1_AccountMessage: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReportBatch"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}generation\0\u{1}counts\0\u{1}owed\0\u{2}\u{6}unsunk\0\u{3}sink_trouble\0\u{4}\u{1d}poor_pages\0\u{2}\u{a}account\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}generation\0\u{1}counts\0\u{1}owed\0\u{2}\u{6}unsunk\0\u{3}sink_trouble\0\u{4}\u{1d}poor_pages\0\u{2}\u{a}account\0\u{3}only_first_epochs\0")
+
+  fileprivate class _StorageClass {
+    var _name: String = String()
+    var _generation: UInt32 = 0
+    var _counts: Ocr_V1_BatchStatus? = nil
+    var _owed: UInt64 = 0
+    var _unsunk: UInt64 = 0
+    var _sinkTrouble: String = String()
+    var _poorPages: UInt64? = nil
+    var _account: Ocr_V1_AccountMessage? = nil
+    var _onlyFirstEpochs: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _name = source._name
+      _generation = source._generation
+      _counts = source._counts
+      _owed = source._owed
+      _unsunk = source._unsunk
+      _sinkTrouble = source._sinkTrouble
+      _poorPages = source._poorPages
+      _account = source._account
+      _onlyFirstEpochs = source._onlyFirstEpochs
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.generation) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._counts) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.owed) }()
-      case 10: try { try decoder.decodeSingularUInt64Field(value: &self.unsunk) }()
-      case 11: try { try decoder.decodeSingularStringField(value: &self.sinkTrouble) }()
-      case 40: try { try decoder.decodeSingularUInt64Field(value: &self._poorPages) }()
-      case 50: try { try decoder.decodeSingularMessageField(value: &self._account) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeSingularUInt32Field(value: &_storage._generation) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._counts) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._owed) }()
+        case 10: try { try decoder.decodeSingularUInt64Field(value: &_storage._unsunk) }()
+        case 11: try { try decoder.decodeSingularStringField(value: &_storage._sinkTrouble) }()
+        case 40: try { try decoder.decodeSingularUInt64Field(value: &_storage._poorPages) }()
+        case 50: try { try decoder.decodeSingularMessageField(value: &_storage._account) }()
+        case 51: try { try decoder.decodeSingularBoolField(value: &_storage._onlyFirstEpochs) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
+      }
+      if _storage._generation != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._generation, fieldNumber: 2)
+      }
+      try { if let v = _storage._counts {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      if _storage._owed != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._owed, fieldNumber: 4)
+      }
+      if _storage._unsunk != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._unsunk, fieldNumber: 10)
+      }
+      if !_storage._sinkTrouble.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._sinkTrouble, fieldNumber: 11)
+      }
+      try { if let v = _storage._poorPages {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 40)
+      } }()
+      try { if let v = _storage._account {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
+      } }()
+      if _storage._onlyFirstEpochs != false {
+        try visitor.visitSingularBoolField(value: _storage._onlyFirstEpochs, fieldNumber: 51)
+      }
     }
-    if self.generation != 0 {
-      try visitor.visitSingularUInt32Field(value: self.generation, fieldNumber: 2)
-    }
-    try { if let v = self._counts {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
-    if self.owed != 0 {
-      try visitor.visitSingularUInt64Field(value: self.owed, fieldNumber: 4)
-    }
-    if self.unsunk != 0 {
-      try visitor.visitSingularUInt64Field(value: self.unsunk, fieldNumber: 10)
-    }
-    if !self.sinkTrouble.isEmpty {
-      try visitor.visitSingularStringField(value: self.sinkTrouble, fieldNumber: 11)
-    }
-    try { if let v = self._poorPages {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 40)
-    } }()
-    try { if let v = self._account {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_ReportBatch, rhs: Ocr_V1_ReportBatch) -> Bool {
-    if lhs.name != rhs.name {return false}
-    if lhs.generation != rhs.generation {return false}
-    if lhs._counts != rhs._counts {return false}
-    if lhs.owed != rhs.owed {return false}
-    if lhs.unsunk != rhs.unsunk {return false}
-    if lhs.sinkTrouble != rhs.sinkTrouble {return false}
-    if lhs._poorPages != rhs._poorPages {return false}
-    if lhs._account != rhs._account {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._generation != rhs_storage._generation {return false}
+        if _storage._counts != rhs_storage._counts {return false}
+        if _storage._owed != rhs_storage._owed {return false}
+        if _storage._unsunk != rhs_storage._unsunk {return false}
+        if _storage._sinkTrouble != rhs_storage._sinkTrouble {return false}
+        if _storage._poorPages != rhs_storage._poorPages {return false}
+        if _storage._account != rhs_storage._account {return false}
+        if _storage._onlyFirstEpochs != rhs_storage._onlyFirstEpochs {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

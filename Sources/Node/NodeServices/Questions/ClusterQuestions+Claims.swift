@@ -30,6 +30,7 @@ extension ClusterQuestions {
         }
         return SinkSurvey(
             work: survey.claim(about: batches), counts: survey.counts[id] ?? OutcomeCounts(),
-            keys: survey.held[id] ?? KeyTally(), submissions: survey.submissions[id] ?? [])
+            keys: survey.held[id] ?? KeyTally(), submissions: survey.submissions[id] ?? [],
+            mayHaveLaterEpochs: survey.withLaterEpochs.contains(id))
     }
 }

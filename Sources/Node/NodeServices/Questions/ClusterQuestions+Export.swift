@@ -42,8 +42,10 @@ extension ClusterQuestions {
         header.header.outputs = batch.profile.outputs.map(\.rawValue)
         if let sink = batch.sink, !request.hasFile, !request.readsSink { header.header.sink = sink }
         header.header.unsunk = UInt64(survey.undelivered[batch.id] ?? 0)
-        if header.header.hasSink, !request.records, case let finding = await inspect(batch.id, survey),
-            finding.state == .refuted, finding.isFinal
+        // The client refuses an export that is known to be partial, or marks it as such.
+        let isPartial: Bool = header.header.counts.pending + header.header.counts.running + header.header.unsunk > 0
+        if header.header.hasSink, !request.records, !isPartial, case let finding = await inspect(batch.id, survey),
+            finding.state != .proved
         {
             header.header.sinkLoss = finding.detail
         }

@@ -34,6 +34,8 @@ package struct ClusterSurvey: Sendable {
     package var damaged: [BatchID: Int] = [:]
     /// The number of low-confidence pages in the chosen shards, by batch. Omits nodes that do not report it.
     package var lowConfidencePages: [BatchID: Int] = [:]
+    /// The batches of which a node has a record beyond epoch 0, or cannot rule that out.
+    var withLaterEpochs: Set<BatchID> = []
     /// Files and pages of the chosen shards by batch.
     var files: [BatchID: ReportedSum] = [:]
     var pages: [BatchID: ReportedSum] = [:]
@@ -144,6 +146,7 @@ package struct ClusterSurvey: Sendable {
                 pages[id, default: ReportedSum()].add(report.counts.hasPages ? report.counts.pages : nil)
             }
             if report.counts.damaged > 0 { damaged[id, default: 0] += Int(clamping: report.counts.damaged) }
+            if !report.onlyFirstEpochs { withLaterEpochs.insert(id) }
             if report.unsunk > 0 { undelivered[id, default: 0] += Int(clamping: report.unsunk) }
             if report.hasPoorPages { lowConfidencePages[id, default: 0] += Int(clamping: report.poorPages) }
             guard !countsOnly else { continue }

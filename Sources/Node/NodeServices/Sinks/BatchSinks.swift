@@ -178,6 +178,7 @@ package struct BatchSinks: ClusterUser {
             guard check != .locate else { return try await run() }
             // Two nodes that delegate to each other must not wait for each other's turn.
             let finding = try await (isForPeer ? keeper.peerChecks : keeper.checks).run(id, variant: check, run)
+            guard check != .export else { return finding }
             own.sinks.failedChecks.withLock { failed in
                 if finding.isFinal || finding.state == .unknown {
                     failed[id] = finding.detail
