@@ -34,7 +34,7 @@ python=$(awk '/^Ran [0-9]+ tests? in / { count += $2 } END { print count + 0 }' 
 deferred=$(grep -cF "$other_tier" <<<"$skips")
 printf '\nThe whole output is in %s.\n' "$log"
 [ "$python" = 0 ] || echo "The Swift tests ran $python Python tests."
-[ "$deferred" = 0 ] || echo "$deferred more tests are in the other tier."
+[ "$deferred" = 0 ] || echo "$deferred more tests are in other tiers."
 echo "$passed passed, $failed failed, $(grep -c . <<<"$unexpected") skipped"
 
 if ! grep -aq '^[^ ]* Test run with ' "$log"; then

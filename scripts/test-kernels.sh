@@ -26,7 +26,10 @@ run() {
 }
 
 found=no
-for compiler in clang++ g++; do
+# The other tests cover clang++, so CI leaves the native compilers to `make test-long`.
+compilers=(clang++ g++)
+if [ -n "${OCR_SYSTEM-}" ] && [ "$(uname -m)" != aarch64 ]; then compilers=() found=yes; fi
+for compiler in "${compilers[@]}"; do
     command -v "$compiler" >/dev/null || continue
     found=yes
     if compile "$compiler"; then run "$compiler" "$build/test" "$@"; else status=1; fi

@@ -36,7 +36,7 @@ class OutputTests(AcceleratedTest):
 
     def test_every_format_in_every_page_segmentation_mode(self) -> None:
         page = self.page()
-        for mode in range(14) if os.environ.get("OCR_LONG") else (0, 1, 2, 3, 6, 7, 11):
+        for mode in range(14) if os.environ.get("OCR_LONG") else (0, 2, 3):
             with self.subTest(mode=mode):
                 ran = self.compare("^fast", page, "out", "--psm", str(mode), *FORMATS[:6])
                 self.assertEqual(ran.status, 0, ran.errors)

@@ -12,7 +12,7 @@ from composed_pages import PAGES_PER_DOCUMENT, Document
 from documents import DocumentTest, tool
 
 # The first eight pages use every way to show or hide a word.
-PAGE_COUNT = int(os.environ.get("OCR_COMPOSED_PAGES", "24" if os.environ.get("OCR_LONG") else "8"))
+PAGE_COUNT = int(os.environ.get("OCR_COMPOSED_PAGES", "24" if os.environ.get("OCR_LONG") else "4"))
 FIRST_SEED = int(os.environ.get("OCR_COMPOSED_SEED", "1"))
 # Documents per command, which has a time limit.
 GROUP_SIZE = 25

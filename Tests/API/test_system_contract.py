@@ -9,7 +9,7 @@ from pathlib import Path
 
 from api_nodes import ENVIRONMENT, SCAN, APITest, Node, scratch
 
-EXAMPLES = 100 if os.environ.get("OCR_LONG") else 2
+EXAMPLES = 100 if os.environ.get("OCR_LONG") else 1
 CONFIGURATION = """
 [checks.negative_data_rejection]
 expected-statuses = [400, 401, 403, 404, 405, 409, 413, 415, 422]

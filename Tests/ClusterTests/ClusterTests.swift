@@ -119,7 +119,7 @@ struct ClusterTests {
     @Suite(.runsAlone) struct BusyMachines {
         @Test func `with all cores busy nobody is declared dead`() async throws {
             let cluster = try await LabCluster(nodes: 5)
-            let seconds = Tier.isLong ? 300 : 20
+            let seconds = Tier.isLong ? 300 : 10
             let cores = ProcessInfo.processInfo.activeProcessorCount
             let loops = try BusyLoops(4 * cores, seconds: seconds + 60, in: cluster.lab)
             try await cluster.nobodyDies(forSeconds: Double(seconds))

@@ -13,17 +13,23 @@ struct APITests {
     @Test(arguments: try APIModules.names(of: .http))
     func `the HTTP API`(module: String) throws { try APIModules.run(module) }
 
-    @Test(.systemTier, arguments: try APIModules.names(of: .system, half: 0))
+    @Test(.systemTier, arguments: try APIModules.names(of: .system, third: 0))
     func `clusters and clients, part 1`(module: String) throws { try APIModules.run(module) }
 
-    @Test(.systemTier, arguments: try APIModules.names(of: .system, half: 1))
+    @Test(.systemTier, arguments: try APIModules.names(of: .system, third: 1))
     func `clusters and clients, part 2`(module: String) throws { try APIModules.run(module) }
 
-    @Test(arguments: try APIModules.names(of: .documents, half: 0))
+    @Test(.systemTier, arguments: try APIModules.names(of: .system, third: 2))
+    func `clusters and clients, part 3`(module: String) throws { try APIModules.run(module) }
+
+    @Test(arguments: try APIModules.names(of: .documents, third: 0))
     func `commands on documents, part 1`(module: String) throws { try APIModules.run(module) }
 
-    @Test(arguments: try APIModules.names(of: .documents, half: 1))
+    @Test(arguments: try APIModules.names(of: .documents, third: 1))
     func `commands on documents, part 2`(module: String) throws { try APIModules.run(module) }
+
+    @Test(arguments: try APIModules.names(of: .documents, third: 2))
+    func `commands on documents, part 3`(module: String) throws { try APIModules.run(module) }
 
     @Test(arguments: try APIModules.names(of: .accelerate))
     func `accelerate`(module: String) throws { try APIModules.runWithAccelerator(module) }
@@ -46,10 +52,10 @@ enum APIModules {
         }
     }
 
-    /// Every second module of a group, starting at index `half`.
-    static func names(of group: Self, half: Int) throws -> [String] {
+    /// Every third module of a group, starting at index `third`.
+    static func names(of group: Self, third: Int) throws -> [String] {
         let all: [String] = try names(of: group)
-        return stride(from: half, to: all.count, by: 2).map { all[$0] }
+        return stride(from: third, to: all.count, by: 3).map { all[$0] }
     }
 
     /// A plain `swift test` has not built the accelerator.

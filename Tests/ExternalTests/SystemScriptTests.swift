@@ -22,7 +22,7 @@ import Testing
 
     @Test func `the commands in the manual`() throws { try ExternalSuite.run("scripts/test-docs.py", Checkout.node) }
 
-    @Test(.runsAlone, .enabled(if: Tier.isLong, "runs in make test-long"))
+    @Test(.runsAlone, .longTier)
     func `another package uses the client library`() throws {
         try ExternalSuite.run("scripts/test-client-example.sh", Checkout.node)
     }
@@ -44,7 +44,8 @@ import Testing
             "1", "--without", "lose-nodes")
     }
 
-    @Test func `a fleet that loses most of its machines agrees with its model`() throws {
+    @Test(.longTier)
+    func `a fleet that loses most of its machines agrees with its model`() throws {
         // The deleted sources cannot be listed again, so the loss of their jobs has to be reported.
         let plan = """
             nodes=3 replicas=1; add a/1.png o; add a/2.png o; add a/3.png o; add a/4.png o; add a/5.png o; \
@@ -60,7 +61,7 @@ import Testing
             Tier.isLong ? "--cases=*" : "--slice=5")
     }
 
-    @Test(.runsAlone, arguments: ["growth", "scale-in"])
+    @Test(.runsAlone, arguments: Tier.isLong ? ["growth", "scale-in"] : ["scale-in"])
     func `a fleet`(scenario: String) throws {
         try ExternalSuite.run("scripts/test-fleet.py", "--node", Checkout.node, scenario)
     }

@@ -60,7 +60,7 @@ import Testing
         #expect(try Observation(ledger, layout: layout).differences(from: expected) == [])
     }
 
-    @Test("writes each page about once", .bothTiers, arguments: Tier.share(of: [Outcome.done, .pending]))
+    @Test("writes each page about once", arguments: Tier.isLong ? [Outcome.done, .pending] : [.done])
     func writesLittle(outcome: Outcome) throws {
         var options = LedgerOptions()
         // Without checkpoints, the size of the write-ahead log is all that was written.

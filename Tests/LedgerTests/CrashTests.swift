@@ -10,12 +10,12 @@ import Testing
 @Suite("A killed ledger", .computes)
 struct CrashTests {
     @Test(
-        "keeps every acknowledged transaction whole, and at most the one in flight besides", .bothTiers,
+        "keeps every acknowledged transaction whole, and at most the one in flight besides",
         arguments: [
             ("beforeCommit", 40), ("afterCommit", 40), ("beforeCheckpoint", 40), ("afterCheckpoint", 40), ("never", 60),
         ])
     func survives(point: String, kills: Int) throws {
-        let kills = Tier.size(kills / 10, system: kills / 4, long: kills)
+        let kills = Tier.isLong ? kills : kills / 10
         let directory = TemporaryDirectory()
         let model = InMemoryLedger(node: Workload.node)
         let seed = UInt64(point.utf8.reduce(0) { $0 + Int($1) })

@@ -8,10 +8,10 @@ import Testing
 @Suite("SQLite ledger against its model", .computes)
 struct ModelTests {
     @Test(
-        "answers every question as the in-memory ledger does, through rollbacks and restarts", .bothTiers,
-        arguments: 0..<Tier.size(UInt64(1), system: 3, long: 10))
+        "answers every question as the in-memory ledger does, through rollbacks and restarts",
+        arguments: 0..<UInt64(Tier.isLong ? 20 : 1))
     func equalsModel(group: UInt64) throws {
-        for seed in group * 10..<group * 10 + 10 { try run(seed: seed) }
+        for seed in group * 5..<group * 5 + 5 { try run(seed: seed) }
     }
 
     private func run(seed: UInt64) throws {

@@ -57,7 +57,7 @@ struct CorpusTests {
             })
     }
 
-    @Test(.systemTier, arguments: Tier.isLong ? [1, 4] : [4])
+    @Test(.longTier, arguments: [1, 4])
     func `the node's text is that of the plain loop, whatever the order and the number of slots`(slots: Int) throws {
         let pages = try Self.pages()
         #expect(pages.count > 20)

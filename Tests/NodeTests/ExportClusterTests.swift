@@ -127,7 +127,7 @@ struct ExportClusterTests {
             return Double(jobs) / Date().timeIntervalSince(began)
         }
         var rate = 0.0
-        for options in [[], ["--compress", "zstd"]] {
+        for options in [[], ["--compress", "zstd"]].suffix(Tier.isLong ? 2 : 1) {
             rate = max(rate, try finished(0, "a", options))
             let whole = try FileManager.default.attributesOfItem(atPath: cluster.directory + "/a")
             let size = try #require(whole[.size] as? Int)

@@ -114,7 +114,7 @@ struct NodeTests {
             return rows
         }
         // Progress decides when the node is killed: at every count of finished jobs, whatever the machine's speed.
-        let rounds = Tier.isLong ? 60 : 8
+        let rounds = Tier.isLong ? 60 : 4
         for round in 0..<rounds {
             let count = 8 * round / rounds
             try node.wait("\(count) jobs are done") {

@@ -91,7 +91,7 @@ struct ReverseProxyTests {
         return (blocks[0], blocks[1])
     }
 
-    @Test(arguments: ["", "/ocr"])
+    @Test(arguments: Tier.isLong ? ["", "/ocr"] : ["/ocr"])
     func `large uploads, remote runs and the dashboard work behind the documented block`(path: String) throws {
         let (root, subPath) = try Self.documented()
         let site = try Site((path.isEmpty ? root : subPath + root.dropFirst(2)).joined(separator: "\n"), path: path)

@@ -95,7 +95,8 @@ struct SameImageTests {
         #expect(work?["reused"] is NSNull)
     }
 
-    @Test(.systemTier)
+    /// On a busy machine, a node stops waiting for the home and recognises the copy.
+    @Test(.systemTier, .runsAlone)
     func `a copy that comes to another node later is found through the home of its content`() throws {
         let cluster = try RunningCluster()
         for name in ["a", "b", "c"] { try cluster.add(name) }

@@ -58,7 +58,7 @@ struct WebPageTests {
         #expect(counts["done"] == 1 && counts["failed"] == 1 && counts["damaged"] == 0)
         let metrics = try await Self.ask(port, "/metrics")
         #expect(String(decoding: metrics.body, as: UTF8.self).contains("ocr_cluster_jobs{outcome=\"done\"} 1\n"))
-        if Tier.size(false, system: true) {
+        if Tier.share(of: [false, true]).contains(true) {
             try Promtool.check(["check", "metrics"], input: metrics.body, in: node.directory)
             try Promtool.check(
                 ["check", "rules", TestPaths.repository + "/packaging/prometheus/alerts.yml"], in: node.directory)

@@ -67,7 +67,7 @@ import Testing
 
     @Test(
         "gives the same text, TSV, hOCR, ALTO, words and confidences as the library, in every language of the corpus",
-        .systemTier, arguments: Samples.corpora)
+        .systemTier, arguments: Tier.isLong ? Samples.corpora : [Samples.corpus])
     func languages(corpus: URL) throws {
         let wanted = try Self.sample(of: corpus)
         let found = try Self.compare(wanted)
@@ -77,10 +77,10 @@ import Testing
     }
 
     @Test(
-        "gives the same bytes for the rest of the corpus", .systemTier,
-        arguments: Tier.isLong ? Samples.corpora : [Samples.corpus])
+        "gives the same bytes for the rest of the corpus", .longTier,
+        arguments: Samples.corpora)
     func whole(corpus: URL) throws {
-        let compared: Set<String> = Tier.isLong ? [] : Set(try Self.sample(of: corpus).map(\.path))
+        let compared: Set<String> = Set(try Self.sample(of: corpus).map(\.path))
         let rest = try Self.pages(of: corpus).filter { !compared.contains($0.path) }
         let found = try Self.compare(rest.map { ($0.path, $0.language) })
         #expect(found.engine == "fast")

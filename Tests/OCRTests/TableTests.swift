@@ -35,14 +35,7 @@ struct TableTests {
         return try recognise(recogniser, image, profile: profile).get()
     }
 
-    /// The system tier gives each table one of the orientations that the quick tier leaves out.
-    static let rotatedTables: [(String, Int)] = names.enumerated().flatMap { index, name -> [(String, Int)] in
-        let others: [Int] = [0, 2, 3]
-        let turns: [Int] = Tier.size([1], system: [others[index % others.count]], long: [0, 1, 2, 3])
-        return turns.map { (name, $0) }
-    }
-
-    @Test("have 95 % of their cells in the right row and column", .bothTiers, arguments: rotatedTables)
+    @Test("have 95 % of their cells in the right row and column", arguments: names, Tier.isLong ? [0, 1, 2, 3] : [1])
     func cells(name: String, quarterTurns: Int) throws {
         let truth = Self.rows(of: String(decoding: try Self.file("\(name).txt"), as: UTF8.self))
         let page = try #require(try read(name, quarterTurns: quarterTurns).pages.first)
@@ -78,8 +71,8 @@ struct TableTests {
     }
 
     @Test(
-        "keep a running head that lies in another direction", .bothTiers,
-        arguments: Tier.size([0], system: [1, 2, 3], long: [0, 1, 2, 3]))
+        "keep a running head that lies in another direction",
+        arguments: Tier.isLong ? [0, 1, 2, 3] : [0])
     func runningHead(quarterTurns: Int) throws {
         #expect(try read("ruled_leaders", quarterTurns: quarterTurns).pages[0].text.contains("HARBOUR RECORDS"))
     }

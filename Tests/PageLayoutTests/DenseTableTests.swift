@@ -35,7 +35,7 @@ import Testing
         #expect(PageRegions(page.ink) == nil)
     }
 
-    @Test(.bothTiers, arguments: PageRegionsTests.seeds)
+    @Test(arguments: PageRegionsTests.seeds)
     func `prose and lists imply no rules`(seed: UInt64) {
         #expect(DenseTable.rules(in: DrawnPage.newspaper(seed: seed).ink).all.isEmpty)
     }

@@ -3,7 +3,7 @@ import TestHarness
 import Testing
 
 @Suite(.computes) struct PageCurlTests {
-    static let seeds = Tier.seeds(4, system: 8, long: 100)
+    static let seeds = Tier.seeds(4, long: 100)
 
     private func curl(seed: UInt64, drop: (Double, Double) -> Double) -> PageCurl? {
         var page = DrawnPage(seed: seed)

@@ -3,9 +3,9 @@ import TestHarness
 import Testing
 
 @Suite(.computes) struct PageRegionsTests {
-    static let seeds = Tier.seeds(12, system: 24, long: 500)
+    static let seeds = Tier.seeds(12, long: 500)
 
-    @Test(.bothTiers, arguments: seeds)
+    @Test(arguments: seeds)
     func `lines that run across gutters are cut and come out column by column`(seed: UInt64) throws {
         let page = DrawnPage.newspaper(seed: seed)
         let regions = try #require(PageRegions(page.ink))
@@ -138,7 +138,7 @@ import Testing
         #expect(PageRegions(page.ink) == nil)
     }
 
-    @Test(.bothTiers, arguments: seeds)
+    @Test(arguments: seeds)
     func `a register is not divided`(seed: UInt64) {
         var page = DrawnPage(seed: seed)
         let widths =

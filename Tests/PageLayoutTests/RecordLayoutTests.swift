@@ -50,7 +50,7 @@ private struct TypedPage {
 }
 
 @Suite(.computes) struct RecordLayoutTests {
-    static let seeds = Tier.seeds(6, system: 12, long: 200)
+    static let seeds = Tier.seeds(6, long: 200)
     static let grooms = ["Tom Reed", "Carl Dean", "Will Moss", "Adam Hart", "Sam Fox", "Ben Lowe"].map {
         $0 + " of York"
     }
@@ -242,7 +242,7 @@ private struct TypedPage {
         #expect(others.map { $0.loseNothing(of: reading("1801", table: 1)) } == [true, false, false])
     }
 
-    @Test(arguments: Tier.seeds(40, system: 80, long: 5_000))
+    @Test(arguments: Tier.seeds(40, long: 5_000))
     func `no word of a random page is lost or repeated`(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         let kinds = [

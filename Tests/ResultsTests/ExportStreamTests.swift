@@ -125,13 +125,12 @@ import Testing
         }
     }
 
-    @Test(.bothTiers, arguments: Tier.share(of: ExportFormat.allCases), [false, true])
+    @Test(.systemTier, arguments: Tier.isLong ? ExportFormat.allCases : [.jsonl, .text, .sqlite], [false, true])
     func `an export that goes on ends with the bytes of one that was not interrupted`(
         format: ExportFormat, compressed: Bool
     ) throws {
         // The parts of a PDF are joined by a worker process: Tests/API/test_documents_pdf.py.
         guard format != .pdf, !compressed || format.tree == nil && format != .sqlite else { return }
-        guard format != .pages || Tier.isLong else { return }
         // All formats share the compressor.
         guard !compressed || format == .jsonl || Tier.isLong else { return }
         // Each has a checkpoint behind 8 MiB; trees behind 1,024 files, databases behind 4,096 rows as well.

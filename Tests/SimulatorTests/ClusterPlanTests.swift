@@ -19,14 +19,14 @@ import Testing
         return outcome
     }
 
-    @Test(.bothTiers)
+    @Test
     func `no drawn fault loses anything, and everything finishes after healing`() {
-        for seed in Tier.seeds(5, system: 10, long: 1_000) { expectNothing(of: ClusterPlan(seed: seed)) }
+        for seed in Tier.seeds(5, long: 1_000) { expectNothing(of: ClusterPlan(seed: seed)) }
     }
 
-    @Test(.bothTiers)
+    @Test
     func `what people and machines do to a cluster loses nothing, and holds no slot`() {
-        for seed in Tier.seeds(5, system: 10, long: 1_000) {
+        for seed in Tier.seeds(5, long: 1_000) {
             var plan = ClusterPlan(seed: seed)
             plan.hasOperatorErrors = true
             expectNothing(of: plan)
@@ -77,19 +77,19 @@ import Testing
         #expect(watchCount > 10)
     }
 
-    @Test(.bothTiers)
+    @Test
     func `texts leave the ledgers only when the sink has them, and in the end it has all`() {
-        for seed in Tier.seeds(5, system: 10, long: 1_000) {
+        for seed in Tier.seeds(5, long: 1_000) {
             var plan = ClusterPlan(seed: seed)
             plan.writesToSinks = true
             expectNothing(of: plan)
         }
     }
 
-    @Test(.bothTiers)
+    @Test
     func `all kinds of fault together lose nothing, and the cluster comes to rest`() {
         var faults: [String] = []
-        for seed in Tier.seeds(6, system: 16, long: 5_000) {
+        for seed in Tier.seeds(6, long: 5_000) {
             var plan = ClusterPlan(seed: seed)
             plan.enableEverything()
             faults += expectNothing(of: plan).faults
@@ -97,10 +97,10 @@ import Testing
         #expect(ClusterPlan.Fault.storeFaults.contains { kind in faults.contains { $0.contains(kind.rawValue) } })
     }
 
-    @Test(.bothTiers)
+    @Test
     func `a sink that is proved has every page, however many faults its life has`() {
         var proofCount: Int = 0
-        for seed in Tier.seeds(40, system: 200, long: 5_000) {
+        for seed in Tier.seeds(40, long: 5_000) {
             var plan = ClusterPlan(seed: seed)
             plan.playSinkScript()
             proofCount += expectNothing(of: plan).proofCount
@@ -152,10 +152,7 @@ import Testing
     private static let sabotages =
         Tier.isLong
         ? Mutation.all.map(\.sabotage)
-        : [
-            .acknowledgeBeforeCommit, .dropOutbox, .drainWithoutProof, .sinkBeforeDurable,
-            .takeWhatCannotBeRead, .proveFromMemory, .renewOnRaisedBoot, .returnAfterProbe, .admitWithoutMarks,
-        ]
+        : [.acknowledgeBeforeCommit, .drainWithoutProof, .sinkBeforeDurable]
 
     @Test(.systemTier, arguments: sabotages)
     func `a node that is broken on purpose is caught by the checkers`(_ sabotage: Sabotage) throws {

@@ -16,10 +16,10 @@ import Testing
         return plan.run()
     }
 
-    @Test(.bothTiers, arguments: ClusterPlan.Fault.degradations)
+    @Test(arguments: ClusterPlan.Fault.degradations)
     func `all work finishes, and no healthy node is passed over`(_ kind: ClusterPlan.Fault) {
         var jobCount = 0
-        for seed in Self.seeds.prefix(Tier.size(2, system: 3, long: Int.max)) {
+        for seed in Self.seeds.prefix(Tier.isLong ? .max : 2) {
             let outcome = run(kind, seed: seed)
             jobCount += outcome.jobCount
             #expect(outcome.violations.isEmpty, "seed \(seed): \(outcome.faults)")

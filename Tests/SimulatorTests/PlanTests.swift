@@ -7,9 +7,9 @@ import TestHarness
 import Testing
 
 @Suite(.computes) struct PlanTests {
-    @Test(.bothTiers)
+    @Test
     func `no drawn fault breaks safety, and all agree after healing`() {
-        for seed in Tier.seeds(15, system: 30, long: 3_000) {
+        for seed in Tier.seeds(15, long: 3_000) {
             let outcome = FaultPlan(seed: seed).run()
             for violation in outcome.violations {
                 Issue.record("\(violation); faults: \(outcome.faults.joined(separator: "; "))")

@@ -33,8 +33,8 @@ import Testing
 
     /// With fewer nodes, load reports are too fresh to mislead a thief.
     @Test(
-        .systemTier,
-        arguments: [ScalePlan.mixed, ScalePlan.books].suffix(Tier.isLong ? 2 : 1).map { $0(100, 4, 40_000, 1) })
+        .longTier,
+        arguments: [ScalePlan.mixed, ScalePlan.books].map { $0(100, 4, 40_000, 1) })
     func `a large mixed fleet is nearly as fast as a perfect queue`(plan: ScalePlan) throws {
         let metrics = try ScaleWorld(plan: plan).run()
         #expect(metrics.missed == [], "\(metrics.queueRatio) times as long, \(metrics.busyShare) busy")

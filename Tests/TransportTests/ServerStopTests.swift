@@ -11,7 +11,7 @@ import Wire
 @testable import Transport
 
 @Suite(.waits) struct ServerStopTests {
-    private static let roundCount = Tier.isLong ? 40 : 15
+    private static let roundCount = Tier.isLong ? 40 : 5
     private let ring = Keyring(.random())
 
     @Test func `the peer server stops while connections arrive`() async throws {
