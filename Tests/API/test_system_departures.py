@@ -78,6 +78,34 @@ class Departures(APITest):
         self.ocr("watch", "stop", "--batch", "b")
         self.ocr("export", "--batch", "b", status=2)
 
+    def test_an_export_refuses_an_older_copy_of_the_sink_on_its_own_machine(self) -> None:
+        sink = scratch(self.addCleanup)
+        self.submit("--sink", sink)
+        shutil.copytree(sink, self.folder / "copy")
+        self.add("barrel", name="anchor")
+        self.submit()
+        ran = subprocess.run(
+            ["unshare", "-m", "sh", "-c", 'mount --bind "$0" "$1" && shift && exec "$@"', self.folder / "copy", sink,
+             BINARY, "export", "--batch", "b", "--data-dir", self.node.data],
+            env=ENVIRONMENT, capture_output=True, text=True, timeout=LIMIT_SECONDS, check=False)
+        self.assertEqual((ran.returncode, ran.stdout), (2, ""), ran.stderr)
+
+    def test_a_rollback_is_noticed_without_the_record_of_a_reopening(self) -> None:
+        sink = scratch(self.addCleanup)
+        self.submit("--sink", sink)
+        shutil.copytree(sink / "b", self.folder / "snapshot")
+        self.ocr("relabel", "--batch", "b", "--match", "*", "--language", "deu", "--redo")
+        self.ocr("wait")
+        self.ocr("pause")
+        inventory = self.folder / "snapshot/inventory.json"
+        reopening = json.loads((sink / "b/inventory.json").read_text())["reopening"]
+        inventory.write_text(json.dumps(json.loads(inventory.read_text()) | {"reopening": reopening}))
+        (sink / "b").rename(self.folder / "lost")
+        (self.folder / "snapshot").rename(sink / "b")
+        ran = command("export", "--batch", "b", "--data-dir", self.node.data, cwd=self.folder)
+        # The repair may already have delivered the same text again.
+        self.assertTrue(ran.returncode == 2 or json.loads(ran.stdout)["language"] == "deu", ran.stdout)
+
     def test_a_sink_that_was_rolled_back_is_repaired(self) -> None:
         sink = scratch(self.addCleanup)
         self.submit("--sink", sink)

@@ -78,7 +78,7 @@ struct FullDiskTests {
         try ledger.close()
     }
 
-    @Test("and one that refuses to write are survived alike, in the same process", arguments: [300, 400, 500])
+    @Test("and one that refuses to write are survived alike, in the same process", arguments: [400, 500, 600])
     func refusedWrites(limit: Int) throws {
         let directory = TemporaryDirectory()
         let model = InMemoryLedger(node: Workload.node)

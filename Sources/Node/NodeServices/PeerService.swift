@@ -212,7 +212,9 @@ package final class PeerCallGate: Sendable {
             }
             let id = BatchID(name: request.batch, generation: request.generation)
             let finding: Finding = try await service.commands.sinks.check(check, of: id, isForPeer: true)
-            return Ocr_V1_FindingMessage(finding, about: .sink)
+            var reply = Ocr_V1_FindingMessage(finding, about: .sink)
+            reply.sinkEpochs = UInt64(clamping: try service.commands.sinks.keeper.memory(of: id).provedEpochs)
+            return reply
         }
     }
 }

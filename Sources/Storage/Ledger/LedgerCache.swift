@@ -47,8 +47,9 @@ struct LedgerCache: RowNames {
     var undeliveredCount = 0
     /// Changes of `counts` that `commit` writes.
     var shardChanges: [ShardCell: OutcomeCounts] = [:]
-    /// The same of `parts`.
-    var partChanges = PartCounts()
+    /// The same of `parts` and `epochs`.
+    var partChanges: ShardSums = ShardSums(.parts)
+    var epochChanges: ShardSums = ShardSums(.epochs)
 
     init() {}
 

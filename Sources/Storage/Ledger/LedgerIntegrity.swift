@@ -21,12 +21,13 @@ enum LedgerIntegrity {
         case .afterUncleanStop where isSuspect:
             let tables = [
                 "meta", "settings", "batches", "languages", "records", "counts", "nodes", "outbox", "origins",
-                "unsunk", "holdings", "inventories", "inventory_versions", "parts", "earlier",
+                "unsunk", "holdings", "inventories", "inventory_versions", "parts", "epochs", "earlier",
             ]
             for table in tables { try quickCheck(connection, "PRAGMA quick_check('\(table)')") }
         case .afterUncleanStop: break
         }
         let cache = try LedgerCache(connection)
+        try ShardSums.correctEpochs(connection, layout: layout)
         if case .loaded(let shards) = stored, options.integrityCheck != .everything { return (cache, shards) }
         let count = try LedgerCount(connection, layout, cache)
         var repaired = count.differingBatches
@@ -56,7 +57,7 @@ private struct LedgerCount {
     /// Batches whose counters were not what was counted.
     let differingBatches: Int
     private let cells: [ShardCell: OutcomeCounts]
-    private var parts = PartCounts()
+    private var parts: ShardSums = ShardSums(.parts)
 
     init(_ connection: SQLConnection, _ layout: ShardLayout, _ stored: LedgerCache) throws(LedgerError) {
         cache = stored
@@ -79,12 +80,11 @@ private struct LedgerCount {
                 throw .corrupt("record \(row.sequence) is outside of the range of its batch")
             }
             cache.batches[batch].counts[record.outcome] += 1
-            cells[
-                ShardCell(batch: batch, shard: layout.shard(of: record.key).rawValue), default: OutcomeCounts()][
-                    record.outcome] += 1
+            let cell = ShardCell(batch: batch, shard: layout.shard(of: record.key).rawValue)
+            cells[cell, default: OutcomeCounts()][record.outcome] += 1
             if row.isDivergent { cache.divergentCount += 1 }
             shards.add(record)
-            parts.count(record, batch: batch, layout: layout, by: 1)
+            parts.replace(nil, with: record, in: cell)
             holdings[batch].replace(nil, with: record, layout: layout)
         }
         let owed = try connection.prepare(
@@ -100,7 +100,7 @@ private struct LedgerCount {
         }
         self.cells = cells
         differingBatches = try Self.differences(connection, cells, cache, stored)
-            .union(parts.batches(differingFrom: PartCounts(connection.prepare(PartCounts.query)))).count
+            .union(parts.batches(differingFrom: ShardSums(.parts, storedIn: connection))).count
     }
 
     private static func index(_ row: Int64, _ cache: LedgerCache) -> Int? {

@@ -13,6 +13,8 @@ package struct LedgerAccounts: Sendable {
     package let short: ShardSet
     /// Of every batch that is not removed: the jobs in `totals` that stand for a file, not for a further part of one.
     package let files: [BatchID: Int]
+    /// Of every batch: the sum of the epochs of the jobs in `totals`.
+    package let epochs: [BatchID: Int]
 }
 
 /// The latest account of each batch. Most batches do not change from one `status` to the next.
@@ -69,13 +71,16 @@ extension LedgerReader {
             }
             let isAll = shards.count == shards.layout.count
             let totals = isAll ? try Self.totals(snapshot, names) : try Self.totals(snapshot, names, shards: shards)
-            let parts = try PartCounts.sums(snapshot.prepare(PartCounts.query), in: shards)
+            let parts = try ShardSums.sums(snapshot.prepare(ShardSums.Table.parts.query), in: shards)
+            let epochs = try ShardSums.sums(snapshot.prepare(ShardSums.Table.epochs.query), in: shards)
             var files: [BatchID: Int] = [:]
             for entry in totals.batches where !entry.batch.isRemoved {
                 let partCount = names.index[entry.batch.id].flatMap { parts[$0] } ?? 0
                 files[entry.batch.id] = max(0, entry.counts.total &- partCount)
             }
-            return LedgerAccounts(totals: totals, accounts: accounts, short: short, files: files)
+            return LedgerAccounts(
+                totals: totals, accounts: accounts, short: short, files: files,
+                epochs: names.index.mapValues { epochs[$0] ?? 0 })
         }
     }
 

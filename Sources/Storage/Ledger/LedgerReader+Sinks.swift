@@ -29,20 +29,6 @@ extension LedgerReader {
         }
     }
 
-    /// The batches that have a record beyond epoch 0, in time that does not depend on their size.
-    package func batchesWithLaterEpochs() throws(LedgerError) -> Set<BatchID> {
-        try read { snapshot, names in
-            let query = try snapshot.prepare("SELECT 1 FROM records WHERE batch = ? AND epoch > 0 LIMIT 1")
-            var found: Set<BatchID> = []
-            for (index, cachedBatch) in names.cachedBatches.enumerated() where !cachedBatch.batch.isRemoved {
-                query.bind(1, index + 1)
-                if try query.step() { found.insert(cachedBatch.batch.id) }
-                query.reset()
-            }
-            return found
-        }
-    }
-
     /// The ID of the last result in the run of delivered ones that follows `id`, looking at no more than `limit`. Nil if
     /// the next result still has its text. Reads no body.
     func lastDeliveredResult(after id: Int64, limit: Int) throws(LedgerError) -> Int64? {

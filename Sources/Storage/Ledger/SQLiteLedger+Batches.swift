@@ -303,7 +303,8 @@ extension SQLiteLedger {
         }
         cache.shardChanges.removeAll(keepingCapacity: true)
         try cache.partChanges.add(to: connection)
-        cache.partChanges = PartCounts()
+        try cache.epochChanges.add(to: connection)
+        (cache.partChanges, cache.epochChanges) = (ShardSums(.parts), ShardSums(.epochs))
         try flush("next_record", cache.nextRecord, saved?.nextRecord)
         try flush("next_result", cache.nextResult, saved?.nextResult)
         try flush("next_owed", cache.nextOwed, saved?.nextOwed)

@@ -87,9 +87,10 @@ extension SQLiteLedger {
         cache.batches[index].isChanged = true
         cache.shardChanges = cache.shardChanges.filter { $0.key.batch != index }
         cache.partChanges.remove(batch: index)
+        cache.epochChanges.remove(batch: index)
         inventories.holdings[index] = nil
         inventories.holdingChanges[index] = Holdings()
-        for table in ["counts", "parts", "holdings"] {
+        for table in ["counts", "parts", "epochs", "holdings"] {
             try connection.execute("DELETE FROM \(table) WHERE batch = \(index + 1)")
         }
         try connection.execute("DELETE FROM unsunk WHERE batch = \(index + 1)")

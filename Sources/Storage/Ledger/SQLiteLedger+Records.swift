@@ -179,8 +179,9 @@ extension SQLiteLedger {
     private func count(batch: Int, from old: Record?, to new: Record?) {
         guard let key = (new ?? old)?.key else { return }
         cache.count(batch: batch, shard: layout.shard(of: key), from: old?.outcome, to: new?.outcome)
-        if let old { cache.partChanges.count(old, batch: batch, layout: layout, by: -1) }
-        if let new { cache.partChanges.count(new, batch: batch, layout: layout, by: 1) }
+        let cell = ShardCell(batch: batch, shard: layout.shard(of: key).rawValue)
+        cache.partChanges.replace(old, with: new, in: cell)
+        cache.epochChanges.replace(old, with: new, in: cell)
         shards.replace(old, by: new)
         inventories.replace(old, with: new, batch: batch, layout: layout)
     }

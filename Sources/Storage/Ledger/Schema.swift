@@ -116,7 +116,7 @@ package struct Schema: Sendable {
         + ["page_segmentation", "dpi", "outputs", "models", "rotates", "deskews", "quality", "shrinks", "reader"]
         .map { "ALTER TABLE batches DROP COLUMN \($0);" }.joined()
 
-    /// How many of the records in `counts` are further parts of split files (PartCounts).
+    /// How many of the records in `counts` are further parts of split files (ShardSums).
     private static let version11 = """
         CREATE TABLE parts(
             batch INTEGER NOT NULL, shard INTEGER NOT NULL, count INTEGER NOT NULL,
@@ -125,7 +125,7 @@ package struct Schema: Sendable {
 
     @Sendable private static func addParts(_ connection: SQLConnection) throws(LedgerError) {
         guard let layout = try LedgerIdentity(connection)?.layout else { return }
-        try PartCounts(countedIn: connection, layout: layout).add(to: connection)
+        try ShardSums(.parts, countedIn: connection, layout: layout).add(to: connection)
     }
 
     /// The options that version 1 has columns for, as version 10 writes them.
@@ -143,11 +143,14 @@ package struct Schema: Sendable {
     /// The URL with its secret, of jobs that are named without it.
     private static let version12 = "ALTER TABLE records ADD COLUMN signed_url BLOB;"
 
-    /// What no version depends on, so that an earlier program still opens the file. Every program keeps up an index, and a
-    /// row of `earlier` is checked against its record before it is used.
+    /// What no version depends on, so that an earlier program still opens the file. Every program keeps up an index,
+    /// `epochs` is corrected at startup, and a row of `earlier` is checked against its record before it is used.
     private static let unversioned: String = """
         CREATE INDEX IF NOT EXISTS damaged ON records(batch, key) WHERE \(isDamaged);
         CREATE INDEX IF NOT EXISTS later_epochs ON records(batch) WHERE epoch > 0;
+        CREATE TABLE IF NOT EXISTS epochs(
+            batch INTEGER NOT NULL, shard INTEGER NOT NULL, count INTEGER NOT NULL,
+            PRIMARY KEY(batch, shard)) STRICT, WITHOUT ROWID;
         CREATE TABLE IF NOT EXISTS earlier(
             record INTEGER PRIMARY KEY, epoch INTEGER NOT NULL, language TEXT NOT NULL, digest BLOB NOT NULL,
             checksum INTEGER NOT NULL, body BLOB NOT NULL, version INTEGER) STRICT;

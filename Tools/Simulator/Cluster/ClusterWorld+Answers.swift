@@ -101,7 +101,7 @@ extension ClusterWorld {
             undeliveredCount: UInt64(own.undeliveredCount), sink: .sinkUnchecked)
         return SinkSurvey(
             work: work, counts: counts, keys: keys, submissions: inventory.orderedSubmissions,
-            mayHaveLaterEpochs: own.records.contains { $0.epoch > 0 })
+            epochs: own.records.reduce(0) { $0 + UInt64($1.epoch) })
     }
 
     private func accounts(

@@ -61,6 +61,8 @@ package struct SinkInventory: SinkFile, Hashable {
     package var listing: SinkListing?
     /// The run of the batch's latest reopening, which tells that jobs have changed although their keys have not.
     package var reopening: UInt32?
+    /// Rises whenever a job of the writer's cluster gets a new epoch or a result. Nil while a node runs a release before 0.4.
+    package var revision: UInt64?
     /// The sum of the epochs of their newest lines, which falls if one is lost and an older one remains. Nil before 0.3.
     package var epochs: Int?
     /// The `Batch.identity` of the cluster that wrote it; nil before version 0.4.

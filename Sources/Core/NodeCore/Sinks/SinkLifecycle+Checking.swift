@@ -91,10 +91,15 @@ extension SinkLifecycle {
         if check == .background, !state.isWatched {
             // Earlier releases record neither a listing nor the reopening.
             if recorded?.listing == nil { inventory.reopening = nil }
+            if recorded?.revision == nil || inventory.revision == nil { inventory.revision = recorded?.revision }
             if !closes || inventory == recorded { return .proved("\(location) needs no closing") }
         }
         let listing: SinkListing = try ask { .list(label, $0) }
-        if survey.hasFinished, inventory == recorded, inventory.listing == listing { return proved }
+        if survey.hasFinished, survey.revision != nil, inventory == recorded, inventory.listing == listing,
+            let epochs = inventory.epochs
+        {
+            return check == .export ? try provedForExport(epochs: epochs, ask) : proved
+        }
 
         if earlier != nil { survey = try ask(SinkRequest.survey) }
         guard survey.allows(check) else { return Self.unfinished(state) }
@@ -111,7 +116,7 @@ extension SinkLifecycle {
         {
             return try unrecoverable("\(location) has lost \(loss.text)", count: loss.count, state, ask)
         }
-        if check == .export { return .proved("\(location) has every result") }
+        if check == .export { return try provedForExport(epochs: totals.epochs, ask) }
         inventory = SinkInventory(of: state.batch, survey, token: token, measuredAs: nil)
         (inventory.files, inventory.epochs) = (totals.counts.files, totals.epochs)
         (inventory.segments, inventory.listing) = (listing.segments, listing)
@@ -136,6 +141,11 @@ extension SinkLifecycle {
         return proved
     }
 
+    private func provedForExport(epochs: Int, _ ask: SinkSteps) throws -> Finding {
+        try ask { .remember({ $0.provedEpochs = epochs }, $0) }
+        return .proved("\(location) has every result")
+    }
+
     private func displaced(_ check: SinkCheck) -> Finding {
         .refuted(
             "\(location) has text that jobs lost when they ran again; "
@@ -155,7 +165,7 @@ extension SinkLifecycle {
     ) throws -> Finding? {
         let agrees: Bool = totals.counts.agrees(withJobCount: survey.counts.total)
         // Counts cannot tell an older line of a job from its newest.
-        let mayHaveChanged: Bool = totals.epochs > 0 || survey.mayHaveLaterEpochs
+        let mayHaveChanged: Bool = totals.epochs > 0 || survey.epochs != 0
         // A result that arrives after its job was cancelled or has failed keeps the epoch.
         let comparesAll: Bool = !agrees || mayHaveChanged || totals.doneCount != survey.counts.done
         // Another cluster may have recognised what has failed here.
@@ -170,7 +180,7 @@ extension SinkLifecycle {
             })
         else { return agrees ? nil : .unknown("a node runs a version that cannot be compared with \(location)") }
         let latest: SinkSurvey = try ask(SinkRequest.survey)
-        guard latest.allows(check), latest.counts == survey.counts else {
+        guard latest.allows(check), latest.counts == survey.counts, latest.epochs == survey.epochs else {
             return check.repairs ? restoring : Self.unfinished(state)
         }
         if !differences.lost.isEmpty {
@@ -274,7 +284,7 @@ extension SinkInventory {
             token: token, generation: batch.id.generation, jobs: survey.counts.total,
             checksum: survey.keys.count == survey.counts.total ? survey.keys.checksum : nil,
             submissions: SinkSubmission.listed(survey.submissions))
-        reopening = survey.reopening
+        (reopening, revision) = (survey.reopening, survey.revision)
         (files, segments, epochs, listing) = (measured?.files, measured?.segments, measured?.epochs, measured?.listing)
         identity = measured?.identity
     }

@@ -102,6 +102,8 @@ package struct SinkMemory: Hashable, Sendable {
     var adoptedToken: String?
     /// At least this many results were lost beyond repair when it last reported such a loss.
     package var unrecoverableCount: Int = 0
+    /// The `SinkInventory.epochs` of the sink when it was last proved for an export.
+    package var provedEpochs: Int = 0
 
     package init() {}
 }
@@ -177,19 +179,22 @@ package struct SinkSurvey: Sendable {
     package let counts: OutcomeCounts
     package let keys: KeyTally
     package let submissions: [SubmissionRecord]
-    /// False if every job is known to be in epoch 0, so that no older line of the sink can stand in for it.
-    package let mayHaveLaterEpochs: Bool
+    /// The sum of the jobs' epochs; nil if a node of an earlier release answered for some.
+    package let epochs: UInt64?
 
     package init(
         work: BatchClaim, counts: OutcomeCounts, keys: KeyTally, submissions: [SubmissionRecord],
-        mayHaveLaterEpochs: Bool
+        epochs: UInt64?
     ) {
-        self.mayHaveLaterEpochs = mayHaveLaterEpochs
+        self.epochs = epochs
         (self.work, self.counts, self.keys, self.submissions) = (work, counts, keys, submissions)
     }
 
     /// Whether only the sink is left to prove. Copies that replicas are still owed do not change what it must contain.
     var hasFinished: Bool { Verdict(work).isProved(apartFrom: .sink, .replication) && work.inheritedShardCount == 0 }
+
+    /// See `SinkInventory.revision`. A new epoch outweighs the result that it takes away.
+    var revision: UInt64? { epochs.map { 2 &* $0 &+ UInt64(counts.done) } }
 
     /// Whether the batch is far enough for a check. An export waits neither for second passes nor for handoffs.
     func allows(_ check: SinkCheck) -> Bool { check == .export ? counts.pending == 0 : hasFinished }

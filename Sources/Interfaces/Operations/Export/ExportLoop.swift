@@ -23,13 +23,15 @@ extension OperationContext {
     {
         guard let sinkHeader = try await admin.readRecords(request, into: consumer) else { return }
         try await readRecords(
-            fromSink: sinkHeader.sink, batch: sinkHeader.counts.name, expected: Int(clamping: sinkHeader.counts.total),
+            fromSink: sinkHeader.sink, batch: sinkHeader.counts.name,
+            expected: (Int(clamping: sinkHeader.counts.total), Int(clamping: sinkHeader.sinkEpochs)),
             isNatural: request.natural, into: consumer)
     }
 
     /// Passes every job that a sink has of a batch to `consumer`. The parameters are those of `SinkResults`.
     func readRecords(
-        fromSink sink: String, batch: String?, expected: Int?, isNatural: Bool, into consumer: some RecordConsumer
+        fromSink sink: String, batch: String?, expected: SinkResults.Totals?, isNatural: Bool,
+        into consumer: some RecordConsumer
     ) async throws {
         let results = try await SinkResults(
             at: sink, batch: batch, context: self, expected: expected, isNatural: isNatural, check: consumer.check)

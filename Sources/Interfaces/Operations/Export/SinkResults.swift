@@ -12,6 +12,9 @@ import Wire
 
 /// Every job that the segments of a batch have, by its newest line.
 struct SinkResults {
+    /// The number of a batch's jobs, and a lower bound for the sum of the epochs of their newest lines.
+    typealias Totals = (jobs: Int, epochs: Int)
+
     /// Batches that are named where one has to be chosen.
     private static let namedBatchCount: Int = 20
 
@@ -33,10 +36,10 @@ struct SinkResults {
     ///
     /// - Parameters:
     ///   - batch: nil for the only one in the sink.
-    ///   - expected: the number of jobs in the cluster; nil where only the sink can tell.
+    ///   - expected: what the cluster has found; nil where only the sink can tell.
     ///   - check: may refuse the batch before any segment is read.
     init(
-        at text: String, batch: String?, context: OperationContext, expected: Int?, isNatural: Bool = false,
+        at text: String, batch: String?, context: OperationContext, expected: Totals?, isNatural: Bool = false,
         check: (SinkLabel) throws -> Void = { _ in }
     ) async throws {
         do {
@@ -59,10 +62,10 @@ struct SinkResults {
             for name in damaged { context.report(.warning("\(storage.text)/\(name) is damaged, and was skipped")) }
             // The cluster's count stands for an inventory.
             var counted = expected.map {
-                SinkInventory(token: "", generation: 0, jobs: $0, checksum: nil, submissions: [])
+                SinkInventory(token: "", generation: 0, jobs: $0.jobs, checksum: nil, submissions: [])
             }
             // Epochs only rise, so the inventory of a watch or of an earlier closing gives a lower bound.
-            counted?.epochs = found?.inventory?.epochs
+            counted?.epochs = [found?.inventory?.epochs, expected?.epochs].compactMap(\.self).max()
             let proof = recorded ?? counted.map { SinkProof(opening: nil, inventory: $0) }
             self.label = label
             self.merge = merge
@@ -81,7 +84,7 @@ struct SinkResults {
             }
             // Only the epochs show that no older line stands in for one of a damaged segment.
             if problem == nil, let name = damaged.first,
-                proof?.inventory?.epochs == nil || found?.inventory?.token != found?.token
+                found?.inventory?.epochs == nil || found?.inventory?.token != found?.token
             {
                 problem = (
                     "\(storage.text)/\(name) is damaged, and the other segments are not known to replace it",
@@ -109,7 +112,8 @@ struct SinkResults {
             return nil
         case .short(let count):
             return (
-                "\(storage) is short by \(HumanText.count(UInt64(count))) \(count == 1 ? "job" : "jobs"); it has \(found)",
+                "\(storage) is short by \(HumanText.count(UInt64(count))) \(count == 1 ? "job" : "jobs"); it has \(found)"
+                    + (held.epochs < proof.inventory?.epochs ?? 0 ? ", not all with their latest result" : ""),
                 "restore the missing segments, or delete the damaged ones and submit again; \(accept)"
             )
         case .unknown(.inventoryStale):

@@ -513,11 +513,15 @@ package nonisolated struct Ocr_V1_ReportBatch: @unchecked Sendable {
   /// Clears the value of `account`. Subsequent reads from it will return its default value.
   package mutating func clearAccount() {_uniqueStorage()._account = nil}
 
-  /// Whether every record of the batch on this node is in epoch 0. Releases before 0.4 never say so.
-  package var onlyFirstEpochs: Bool {
-    get {_storage._onlyFirstEpochs}
-    set {_uniqueStorage()._onlyFirstEpochs = newValue}
+  /// Of the shards that were asked for: the sum of the jobs' epochs. Left out before release 0.4.
+  package var epochs: UInt64 {
+    get {_storage._epochs ?? 0}
+    set {_uniqueStorage()._epochs = newValue}
   }
+  /// Returns true if `epochs` has been explicitly set.
+  package var hasEpochs: Bool {_storage._epochs != nil}
+  /// Clears the value of `epochs`. Subsequent reads from it will return its default value.
+  package mutating func clearEpochs() {_uniqueStorage()._epochs = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2045,7 +2049,7 @@ nonisolated extension Ocr_V1_AccountMessage: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReportBatch"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}generation\0\u{1}counts\0\u{1}owed\0\u{2}\u{6}unsunk\0\u{3}sink_trouble\0\u{4}\u{1d}poor_pages\0\u{2}\u{a}account\0\u{3}only_first_epochs\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}generation\0\u{1}counts\0\u{1}owed\0\u{2}\u{6}unsunk\0\u{3}sink_trouble\0\u{4}\u{1d}poor_pages\0\u{2}\u{a}account\0\u{1}epochs\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -2056,7 +2060,7 @@ nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._
     var _sinkTrouble: String = String()
     var _poorPages: UInt64? = nil
     var _account: Ocr_V1_AccountMessage? = nil
-    var _onlyFirstEpochs: Bool = false
+    var _epochs: UInt64? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2075,7 +2079,7 @@ nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._
       _sinkTrouble = source._sinkTrouble
       _poorPages = source._poorPages
       _account = source._account
-      _onlyFirstEpochs = source._onlyFirstEpochs
+      _epochs = source._epochs
     }
   }
 
@@ -2102,7 +2106,7 @@ nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._
         case 11: try { try decoder.decodeSingularStringField(value: &_storage._sinkTrouble) }()
         case 40: try { try decoder.decodeSingularUInt64Field(value: &_storage._poorPages) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._account) }()
-        case 51: try { try decoder.decodeSingularBoolField(value: &_storage._onlyFirstEpochs) }()
+        case 51: try { try decoder.decodeSingularUInt64Field(value: &_storage._epochs) }()
         default: break
         }
       }
@@ -2139,9 +2143,9 @@ nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._
       try { if let v = _storage._account {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
       } }()
-      if _storage._onlyFirstEpochs != false {
-        try visitor.visitSingularBoolField(value: _storage._onlyFirstEpochs, fieldNumber: 51)
-      }
+      try { if let v = _storage._epochs {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 51)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2159,7 +2163,7 @@ nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._sinkTrouble != rhs_storage._sinkTrouble {return false}
         if _storage._poorPages != rhs_storage._poorPages {return false}
         if _storage._account != rhs_storage._account {return false}
-        if _storage._onlyFirstEpochs != rhs_storage._onlyFirstEpochs {return false}
+        if _storage._epochs != rhs_storage._epochs {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -21,13 +21,10 @@ extension NodeAnswers {
     /// `counts.running` and `owed` those of this node whatever their shard.
     func ownReport(_ shards: ShardSet) async throws -> Ocr_V1_ReportResponse {
         let reader = reader
-        let (held, undelivered, damaged, withLaterEpochs) = try await reads.run {
+        let (held, undelivered, damaged) = try await reads.run {
             let held = try reader.accounts(shards: shards)
             // Read second, so that a job that ends in between counts as pending or undelivered, never as neither.
-            return (
-                held, try reader.undelivered(shards: shards), try reader.damaged(shards: shards),
-                try reader.batchesWithLaterEpochs()
-            )
+            return (held, try reader.undelivered(shards: shards), try reader.damaged(shards: shards))
         }
         let totals = held.totals
         // After them, too: it knows of every job that is done there.
@@ -54,7 +51,7 @@ extension NodeAnswers {
             batch.counts.damaged = UInt64(damaged[entry.batch.id] ?? 0)
             batch.owed = UInt64(max(0, entry.owed - (stuck[entry.batch.id] ?? 0)))
             batch.unsunk = UInt64(undeliveredCounts[entry.batch.id] ?? 0)
-            batch.onlyFirstEpochs = !withLaterEpochs.contains(entry.batch.id)
+            if let epochs = held.epochs[entry.batch.id] { batch.epochs = UInt64(clamping: epochs) }
             batch.sinkTrouble = problems[entry.batch.id] ?? ""
             if entry.batch.improves == nil { batch.counts.files = UInt64(held.files[entry.batch.id] ?? 0) }
             if let rated {

@@ -31,6 +31,6 @@ extension ClusterQuestions {
         return SinkSurvey(
             work: survey.claim(about: batches), counts: survey.counts[id] ?? OutcomeCounts(),
             keys: survey.held[id] ?? KeyTally(), submissions: survey.submissions[id] ?? [],
-            mayHaveLaterEpochs: survey.withLaterEpochs.contains(id))
+            epochs: survey.epochs[id, default: ReportedSum()].value)
     }
 }

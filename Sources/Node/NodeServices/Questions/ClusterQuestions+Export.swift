@@ -16,11 +16,11 @@ extension ClusterQuestions {
     /// The results of a batch in their order: a header, the rows, a summary.
     ///
     /// - Parameters:
-    ///   - inspect: checks the sink of a batch without changing it.
+    ///   - inspect: checks the sink of a batch without changing it, and gives the sum of the epochs that it has proved.
     ///   - whole: gives the results of done jobs with their texts, from the sink if necessary.
     package func export(
         _ request: Ocr_V1_ExportRequest, to response: GRPCCore.RPCWriter<Ocr_V1_ExportMessage>,
-        inspect: (BatchID, ClusterSurvey) async -> Finding,
+        inspect: (BatchID, ClusterSurvey) async -> (finding: Finding, epochs: Int),
         whole: ([Ocr_V1_JobDetail], Batch) async throws -> [JobResult]
     ) async throws {
         let batch = try await own.batch(named: request.batch)
@@ -44,10 +44,13 @@ extension ClusterQuestions {
         header.header.unsunk = UInt64(survey.undelivered[batch.id] ?? 0)
         // The client refuses an export that is known to be partial, or marks it as such.
         let isPartial: Bool = header.header.counts.pending + header.header.counts.running + header.header.unsunk > 0
-        if header.header.hasSink, !request.records, !isPartial, case let finding = await inspect(batch.id, survey),
-            finding.state != .proved
-        {
-            header.header.sinkLoss = finding.detail
+        if header.header.hasSink, !request.records, !isPartial {
+            let (finding, epochs) = await inspect(batch.id, survey)
+            if finding.state == .proved {
+                header.header.sinkEpochs = UInt64(clamping: epochs)
+            } else {
+                header.header.sinkLoss = finding.detail
+            }
         }
         if request.records {
             header.header.backup = BackupCodec.message(of: batch, watches: own.loop.snapshot?.watches ?? [])

@@ -21,7 +21,8 @@ extension ClusterQuestions {
     /// How long `wait` tries to check a sink, or to join a cluster, before it reports what it could not establish.
     private static let unknownTimeout: Duration = .seconds(30)
 
-    /// How often damaged jobs are listed again if there are fewer than were counted. Superseded parts are never listed.
+    /// How often damaged jobs are listed again if there are fewer than were counted, and a node of an earlier release does not
+    /// report its epochs. Superseded parts are never listed.
     private static let relistLimit: Int = 2
 
     /// How some work goes, until it has ended.
@@ -81,7 +82,9 @@ extension ClusterQuestions {
                 guard try await haveSameCounts(batches, as: survey) else { continue }
                 let damagedCount: Int = batches.filter { $0.improves == nil }.compactMap { survey.damaged[$0.id] }
                     .reduce(0, +)
-                if files.count < damagedCount, files.verdict.shortfall == nil, relistCount < Self.relistLimit {
+                if survey.epochs.values.contains(where: { $0.value == nil }), files.count < damagedCount,
+                    files.verdict.shortfall == nil, relistCount < Self.relistLimit
+                {
                     relistCount += 1
                     continue
                 }
@@ -111,6 +114,7 @@ extension ClusterQuestions {
         let latest: ClusterSurvey = try await survey()
         return batches.map(\.id).allSatisfy {
             latest.counts[$0] == earlier.counts[$0] && latest.damaged[$0] == earlier.damaged[$0]
+                && latest.epochs[$0] == earlier.epochs[$0]
         }
     }
 

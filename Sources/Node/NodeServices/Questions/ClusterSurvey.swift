@@ -34,8 +34,8 @@ package struct ClusterSurvey: Sendable {
     package var damaged: [BatchID: Int] = [:]
     /// The number of low-confidence pages in the chosen shards, by batch. Omits nodes that do not report it.
     package var lowConfidencePages: [BatchID: Int] = [:]
-    /// The batches of which a node has a record beyond epoch 0, or cannot rule that out.
-    var withLaterEpochs: Set<BatchID> = []
+    /// The sum of the epochs of the chosen shards' jobs by batch. It rises whenever a job runs again.
+    var epochs: [BatchID: ReportedSum] = [:]
     /// Files and pages of the chosen shards by batch.
     var files: [BatchID: ReportedSum] = [:]
     var pages: [BatchID: ReportedSum] = [:]
@@ -140,13 +140,13 @@ package struct ClusterSurvey: Sendable {
             counts[id, default: OutcomeCounts()] += own
             // A node that has no such jobs has no files or pages either, whether or not it can count them.
             if own.total > 0 {
+                epochs[id, default: ReportedSum()].add(report.hasEpochs ? report.epochs : nil)
                 files[id, default: ReportedSum()].add(report.counts.hasFiles ? report.counts.files : nil)
             }
             if own.done > 0 {
                 pages[id, default: ReportedSum()].add(report.counts.hasPages ? report.counts.pages : nil)
             }
             if report.counts.damaged > 0 { damaged[id, default: 0] += Int(clamping: report.counts.damaged) }
-            if !report.onlyFirstEpochs { withLaterEpochs.insert(id) }
             if report.unsunk > 0 { undelivered[id, default: 0] += Int(clamping: report.unsunk) }
             if report.hasPoorPages { lowConfidencePages[id, default: 0] += Int(clamping: report.poorPages) }
             guard !countsOnly else { continue }

@@ -115,12 +115,20 @@ extension BatchSinks {
 
     // MARK: From the cluster to the journal
 
+    /// The sum of each batch's epochs; empty if no batch has a sink.
+    func epochs() async throws -> [BatchID: ReportedSum] {
+        try await own.batches(named: nil).contains { $0.sink != nil } ? try await questions.survey().epochs : [:]
+    }
+
     /// Adds the effect of `cancel`, `retry` or `relabel` to the sinks' journals, so that it outlives the jobs'
     /// replicas. The command takes effect even if this fails, because an operator must be able to cancel jobs while
     /// their sink is down.
     ///
+    /// - Parameter earlier: the `epochs()` before the command.
     /// - Returns: a warning for each sink that has not recorded it.
-    func journalJobCommands(for selection: ClusterModel.Operation.Selection) async throws -> [String] {
+    func journalJobCommands(for selection: ClusterModel.Operation.Selection, since earlier: [BatchID: ReportedSum])
+        async throws -> [String]
+    {
         let batches: [Batch] = try await own.batches(named: nil).filter { $0.sink != nil }
         var named: [JobKey: Ocr_V1_JobDetail] = [:]
         if case .jobs(let keys) = selection, !batches.isEmpty {
@@ -130,6 +138,7 @@ extension BatchSinks {
             }
         }
         var warnings: [String] = []
+        let latest: [BatchID: ReportedSum] = try await epochs()
         for batch in batches {
             guard let sink = batch.sink else { continue }
             var isReopened = false
@@ -154,6 +163,8 @@ extension BatchSinks {
                         try await append(Array(records[start...].prefix(Self.commandChunkCount)))
                     }
                 }
+                // The restarted jobs may all have ended by now.
+                if !isReopened, latest[batch.id] != earlier[batch.id] { try await reopenSink(of: batch.id) }
             } catch {
                 let warning =
                     "this cancel, retry or relabel was not recorded in the sink of batch \(batch.id), so a repair or a new cluster may undo it: \(error)"

@@ -243,6 +243,8 @@ struct SinkShell: ClusterUser {
     private func ask(_ peer: RemoteNode, _ check: SinkCheck, timeout: Duration) async throws -> Finding {
         var request = Ocr_V1_CheckSinkRequest()
         (request.batch, request.generation, request.check) = (id.name, id.generation, check.rawValue)
-        return try await peer.ask(PeerMethod.CheckSink.self, request, timeout: timeout).value
+        let reply = try await peer.ask(PeerMethod.CheckSink.self, request, timeout: timeout)
+        if check == .export { sinks.keeper.remember(id) { $0.provedEpochs = Int(clamping: reply.sinkEpochs) } }
+        return reply.value
     }
 }

@@ -1,4 +1,4 @@
-// Files are counted once, into however many jobs they are split.
+// The sums by shard: files are counted once, into however many jobs they are split, and epochs add up.
 
 import ClusterModel
 import LedgerWorkload
@@ -8,7 +8,7 @@ import Testing
 @testable import Ledger
 @testable import SQLite
 
-@Suite(.computes) struct FileCountTests {
+@Suite(.computes) struct ShardSumTests {
     private let directory = TemporaryDirectory()
     private let batch = Workload.batchIDs[0]
 
@@ -49,6 +49,29 @@ import Testing
         #expect(try ledger.drop([records[0].stamp, records[3].stamp]).count == 2)
         try ledger.commit()
         #expect(try files() == 1)
+    }
+
+    @Test(arguments: ["DROP TABLE epochs", "UPDATE epochs SET count = 1"])
+    func `epochs follow their jobs, also after an earlier release has had the ledger`(change: String) throws {
+        func epochs() throws -> Int? {
+            try LedgerReader(directory: directory.path).accounts(shards: .all(.standard)).epochs[batch]
+        }
+        let ledger = try fill()
+        #expect(try epochs() == 0)
+        var later = records
+        try ledger.begin()
+        for (index, epoch) in [(0, 2), (0, 5), (1, 30), (2, 400)] as [(Int, UInt32)] {
+            later[index].epoch = epoch
+            _ = try ledger.merge(later[index], result: nil)
+        }
+        _ = try ledger.drop([later[1].stamp])
+        try ledger.commit()
+        #expect(try epochs() == 405)
+        try ledger.close()
+        try SQLConnection(path: directory.path + "/ledger.sqlite").execute(change)
+        let reopened = try SQLiteLedger(directory: directory.path)
+        #expect(try epochs() == 405)
+        try reopened.close()
     }
 
     @Test(arguments: [
