@@ -106,6 +106,25 @@ class Departures(APITest):
         # The repair may already have delivered the same text again.
         self.assertTrue(ran.returncode == 2 or json.loads(ran.stdout)["language"] == "deu", ran.stdout)
 
+    def test_an_obsolete_version_does_not_win_when_lost_objects_come_back(self) -> None:
+        sink = scratch(self.addCleanup)
+        self.submit("--sink", sink)
+        shutil.copytree(sink / "b", self.folder / "snapshot")
+        for word in "barrel", "cargo":
+            self.add(word, name="anchor")
+            self.submit()
+        self.node.run("stop")
+        (sink / "b").rename(self.folder / "lost")
+        (self.folder / "snapshot").rename(sink / "b")
+        self.node = self.start("next")
+        self.add("anchor")
+        self.submit("--sink", sink)
+        subprocess.run(["cp", "-rn", f"{self.folder}/lost/.", sink / "b"], check=False)
+        self.assertIn("other versions", self.ocr("wait", status=2))
+        self.ocr("export", "--from", sink, status=2)
+        self.submit()
+        self.assertEqual(self.words(), ["anchor"])
+
     def test_a_sink_that_was_rolled_back_is_repaired(self) -> None:
         sink = scratch(self.addCleanup)
         self.submit("--sink", sink)

@@ -22,6 +22,8 @@ package final class SegmentMerge {
     private var last: SortKey?
     private let order: SourceOrder
     private let batch: BatchID?
+    /// How many of the lines so far have added a job or replaced its line.
+    package private(set) var changeCount: Int = 0
 
     /// The position of a job in the merged order: its source, then its page range.
     private struct SortKey {
@@ -119,6 +121,7 @@ package final class SegmentMerge {
                         packed,
                     ]
                 ).run()
+                changeCount += Int(database.changeCount)
             }
             if lineCount % Self.transactionCount == 0 { try database.execute("COMMIT; BEGIN") }
         } catch {

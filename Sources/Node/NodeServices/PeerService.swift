@@ -3,11 +3,13 @@
 
 import ClusterModel
 import Coordination
+import FoundationEssentials
 import Membership
 import NodeCluster
 import NodeCore
 import NodeEngine
 import NodeSupport
+import Results
 import Synchronization
 import Transport
 import Wire
@@ -213,7 +215,9 @@ package final class PeerCallGate: Sendable {
             let id = BatchID(name: request.batch, generation: request.generation)
             let finding: Finding = try await service.commands.sinks.check(check, of: id, isForPeer: true)
             var reply = Ocr_V1_FindingMessage(finding, about: .sink)
-            reply.sinkEpochs = UInt64(clamping: try service.commands.sinks.keeper.memory(of: id).provedEpochs)
+            if check == .export, let proved = try service.commands.sinks.keeper.memory(of: id).exported {
+                reply.sinkInventory = Data(proved.json)
+            }
             return reply
         }
     }

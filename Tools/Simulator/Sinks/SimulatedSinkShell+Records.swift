@@ -142,6 +142,7 @@ extension SimulatedSinkShell {
             (differences.lost, differences.behindCount) = (
                 index.select(records, where: SinkReconciler.isLost), behind.count
             )
+            differences.diverged = index.select(records, where: SinkReconciler.hasDiverged).first?.specification.source
             let sources: Set<SourceReference> = adopts ? Set(behind.map(\.specification.source)) : []
             restore(index.sources.filter(sources.contains), from: index) { next(differences) }
         }

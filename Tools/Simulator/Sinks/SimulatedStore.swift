@@ -139,9 +139,11 @@ struct SimulatedIndex {
     private var winners: [SourceReference: [SinkEntry]] = [:]
     /// Every entry with a result.
     private var lines: [SourceReference: [SinkEntry]] = [:]
+    private let writers: Set<String?>
 
     /// Leaves damaged objects out.
     init(_ objects: [String: StoredObject]) {
+        writers = Set(objects.values.filter(\.isSegment).map(\.identity))
         for (_, object) in objects.sorted(by: { $0.key < $1.key }) where object.isWhole { add(object.entries) }
     }
 
@@ -163,7 +165,7 @@ struct SimulatedIndex {
         SinkTotals(
             counts: counts,
             epochs: epochSum, doneCount: newest.count { $0.record.outcome == .done },
-            hasDisplaced: !displaced.isEmpty)
+            hasDisplaced: !displaced.isEmpty, writers: writers)
     }
 
     /// The newest line with a result of each job of a source.

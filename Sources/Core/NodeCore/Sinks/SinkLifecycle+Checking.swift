@@ -95,12 +95,9 @@ extension SinkLifecycle {
             if !closes || inventory == recorded { return .proved("\(location) needs no closing") }
         }
         let listing: SinkListing = try ask { .list(label, $0) }
-        if survey.hasFinished, survey.revision != nil, inventory == recorded, inventory.listing == listing,
-            let epochs = inventory.epochs
-        {
-            return check == .export ? try provedForExport(epochs: epochs, ask) : proved
+        if survey.hasFinished, survey.revision != nil, inventory == recorded, inventory.listing == listing {
+            return check == .export ? try provedForExport(inventory, ask) : proved
         }
-
         if earlier != nil { survey = try ask(SinkRequest.survey) }
         guard survey.allows(check) else { return Self.unfinished(state) }
         let totals: SinkTotals = try ask { .index(label, $0) }
@@ -116,11 +113,11 @@ extension SinkLifecycle {
         {
             return try unrecoverable("\(location) has lost \(loss.text)", count: loss.count, state, ask)
         }
-        if check == .export { return try provedForExport(epochs: totals.epochs, ask) }
         inventory = SinkInventory(of: state.batch, survey, token: token, measuredAs: nil)
         (inventory.files, inventory.epochs) = (totals.counts.files, totals.epochs)
         (inventory.segments, inventory.listing) = (listing.segments, listing)
         inventory.identity = state.batch.identity
+        if check == .export { return try provedForExport(inventory, ask) }
         if !closes {
             try ask { [inventory] in .remember({ $0.verified = inventory }, $0) }
             guard check.writes, state.isRecorded else { return proved }
@@ -141,8 +138,8 @@ extension SinkLifecycle {
         return proved
     }
 
-    private func provedForExport(epochs: Int, _ ask: SinkSteps) throws -> Finding {
-        try ask { .remember({ $0.provedEpochs = epochs }, $0) }
+    private func provedForExport(_ inventory: SinkInventory, _ ask: SinkSteps) throws -> Finding {
+        try ask { .remember({ $0.exported = inventory }, $0) }
         return .proved("\(location) has every result")
     }
 
@@ -164,8 +161,9 @@ extension SinkLifecycle {
         token: String, _ ask: SinkSteps
     ) throws -> Finding? {
         let agrees: Bool = totals.counts.agrees(withJobCount: survey.counts.total)
-        // Counts cannot tell an older line of a job from its newest.
-        let mayHaveChanged: Bool = totals.epochs > 0 || survey.epochs != 0
+        // Counts cannot tell an older line of a job, or that of another cluster, from its newest.
+        let mayHaveChanged: Bool =
+            totals.epochs > 0 || survey.epochs != 0 || !totals.writers.isSubset(of: [state.batch.identity])
         // A result that arrives after its job was cancelled or has failed keeps the epoch.
         let comparesAll: Bool = !agrees || mayHaveChanged || totals.doneCount != survey.counts.done
         // Another cluster may have recognised what has failed here.
@@ -182,6 +180,11 @@ extension SinkLifecycle {
         let latest: SinkSurvey = try ask(SinkRequest.survey)
         guard latest.allows(check), latest.counts == survey.counts, latest.epochs == survey.epochs else {
             return check.repairs ? restoring : Self.unfinished(state)
+        }
+        if let source = differences.diverged {
+            return .refuted(
+                "\(location) has results of other versions of some files, such as \(source.text); submit them again",
+                isFinal: true)
         }
         if !differences.lost.isEmpty {
             // A job that has ended since the listing is not lost.
@@ -272,7 +275,7 @@ extension SinkLifecycle {
 }
 
 extension SinkSurvey {
-    fileprivate var reopening: UInt32? { submissions.first { $0.id == SinkLifecycle.reopeningID }?.run }
+    var reopening: UInt32? { submissions.first { $0.id == SinkLifecycle.reopeningID }?.run }
 }
 
 extension SinkInventory {

@@ -133,6 +133,24 @@ package struct SinkLifecycle: Sendable {
         }
     }
 
+    /// Whether a command has to reopen the sink, because its inventory does not cover the batch as it is now. That includes
+    /// the effect of an earlier command which could not reopen it.
+    ///
+    /// - Parameter mayHaveRestarted: whether this command may have restarted jobs of the batch.
+    package func needsReopening(mayHaveRestarted: Bool) -> SinkProcedure<Bool> {
+        SinkProcedure(mayChange: false) { ask in
+            let header: SinkHeader = try ask(SinkRequest.readHeader)
+            guard let closed = header.proof.inventory, closed.token == header.proof.token else {
+                // A check that began before the command may be about to close it.
+                return mayHaveRestarted
+            }
+            let survey: SinkSurvey = try ask(SinkRequest.survey)
+            if closed.reopening != survey.reopening { return true }
+            return closed.revision == nil || survey.revision == nil
+                ? mayHaveRestarted : closed.revision != survey.revision
+        }
+    }
+
     /// Returns the token.
     @discardableResult
     func writeOpening(of state: SinkBatchState, _ ask: SinkSteps) throws -> String {

@@ -12,8 +12,25 @@ package enum SinkReconciler {
 
     /// Whether the sink has a later state of a job, which another cluster has written.
     package static func isBehind(_ record: Record, among states: [SinkEntry]) -> Bool {
+        !hasDiverged(record, among: states)
+            && states.contains { state in
+                state.supersedes(record)
+                    && (record.outcome != .done || state.record.resultDigest != record.resultDigest)
+            }
+    }
+
+    /// Whether an export would give the result of another version of the file, which is not known to be the later one. The
+    /// epochs of two clusters are unrelated if either has missed the other's writes.
+    package static func hasDiverged(_ record: Record, among states: [SinkEntry]) -> Bool {
         states.contains { state in
-            state.supersedes(record) && (record.outcome != .done || state.record.resultDigest != record.resultDigest)
+            let other: Record = state.record
+            guard state.kind != .journalled, other.specification.pages == record.specification.pages,
+                other.epoch >= record.epoch, other.resultDigest != record.resultDigest,
+                let own = record.specification.fingerprint, let theirs = other.specification.fingerprint,
+                theirs.isOther(than: own)
+            else { return false }
+            return other.epoch < NextEpoch.changedFile(after: record.epoch)
+                || theirs.modifiedNanoseconds < own.modifiedNanoseconds
         }
     }
 

@@ -102,8 +102,8 @@ package struct SinkMemory: Hashable, Sendable {
     var adoptedToken: String?
     /// At least this many results were lost beyond repair when it last reported such a loss.
     package var unrecoverableCount: Int = 0
-    /// The `SinkInventory.epochs` of the sink when it was last proved for an export.
-    package var provedEpochs: Int = 0
+    /// What the sink held when it was last proved for an export.
+    package var exported: SinkInventory?
 
     package init() {}
 }
@@ -166,8 +166,11 @@ package struct SinkTotals: Sendable {
     package let doneCount: Int
     /// Whether it has a `DisplacedLine`.
     package let hasDisplaced: Bool
+    /// The `Batch.identity` of each writer of segments; nil for those of earlier releases.
+    package let writers: Set<String?>
 
-    package init(counts: SinkCounts, epochs: Int, doneCount: Int, hasDisplaced: Bool) {
+    package init(counts: SinkCounts, epochs: Int, doneCount: Int, hasDisplaced: Bool, writers: Set<String?>) {
+        self.writers = writers
         (self.counts, self.epochs, self.doneCount, self.hasDisplaced) = (counts, epochs, doneCount, hasDisplaced)
     }
 }
@@ -209,6 +212,8 @@ package struct SinkDifferences: Sendable {
     package var lost: [Record] = []
     /// Jobs of which the sink has a later state.
     package var behindCount: Int = 0
+    /// The source of a job for which `SinkReconciler.hasDiverged` holds.
+    package var diverged: SourceReference?
 
     package init() {}
 }

@@ -98,7 +98,19 @@ package struct SinkJobFiles: Hashable, Sendable {
         return files.filter { hashes.contains(SinkListing.hash($0.name)) }
     }
 
+    /// The segments that an inventory does not list, and that another cluster than its own has written.
+    package func foreignSegments(since inventory: SinkInventory) -> Set<File> {
+        guard let hashes = inventory.listing?.hashes, !hashes.isEmpty else { return [] }
+        return Set(
+            segments.filter {
+                !hashes.contains(SinkListing.hash($0.name)) && SinkName.identity(in: $0.name) != inventory.identity
+            })
+    }
+
     package var segments: [File] { files.filter(\.isSegment) }
+
+    /// The `Batch.identity` of each writer of segments; nil for those of earlier releases.
+    package var writers: Set<String?> { Set(segments.map { SinkName.identity(in: $0.name) }) }
 
     /// Whether every file of an earlier listing is unchanged, so that what was read of it still holds.
     package func preserves(_ earlier: SinkJobFiles) -> Bool { Set(files).isSuperset(of: earlier.files) }

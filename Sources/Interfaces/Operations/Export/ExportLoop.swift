@@ -22,15 +22,20 @@ extension OperationContext {
         async throws
     {
         guard let sinkHeader = try await admin.readRecords(request, into: consumer) else { return }
+        // A node of an earlier release gives only its count.
+        let expected: SinkInventory =
+            SinkInventory.decoded(Array(sinkHeader.sinkInventory))
+            ?? SinkInventory(
+                token: "", generation: 0, jobs: Int(clamping: sinkHeader.counts.total), checksum: nil, submissions: [])
         try await readRecords(
             fromSink: sinkHeader.sink, batch: sinkHeader.counts.name,
-            expected: (Int(clamping: sinkHeader.counts.total), Int(clamping: sinkHeader.sinkEpochs)),
+            expected: expected,
             isNatural: request.natural, into: consumer)
     }
 
     /// Passes every job that a sink has of a batch to `consumer`. The parameters are those of `SinkResults`.
     func readRecords(
-        fromSink sink: String, batch: String?, expected: SinkResults.Totals?, isNatural: Bool,
+        fromSink sink: String, batch: String?, expected: SinkInventory?, isNatural: Bool,
         into consumer: some RecordConsumer
     ) async throws {
         let results = try await SinkResults(

@@ -161,7 +161,7 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
         if let (problem, hint) = results.problem { try accept(problem, hint: hint) }
         if !sinkLoss.isEmpty {
             try accept(
-                sinkLoss, hint: "use --partial to export what is there, or --from to read the sink without its cluster")
+                sinkLoss, hint: "use --partial to export what is there")
         }
         if !results.isChecked {
             context.report(.note("an earlier release wrote this sink; it does not record whether jobs are missing"))

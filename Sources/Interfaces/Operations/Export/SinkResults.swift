@@ -12,9 +12,6 @@ import Wire
 
 /// Every job that the segments of a batch have, by its newest line.
 struct SinkResults {
-    /// The number of a batch's jobs, and a lower bound for the sum of the epochs of their newest lines.
-    typealias Totals = (jobs: Int, epochs: Int)
-
     /// Batches that are named where one has to be chosen.
     private static let namedBatchCount: Int = 20
 
@@ -39,7 +36,7 @@ struct SinkResults {
     ///   - expected: what the cluster has found; nil where only the sink can tell.
     ///   - check: may refuse the batch before any segment is read.
     init(
-        at text: String, batch: String?, context: OperationContext, expected: Totals?, isNatural: Bool = false,
+        at text: String, batch: String?, context: OperationContext, expected: SinkInventory?, isNatural: Bool = false,
         check: (SinkLabel) throws -> Void = { _ in }
     ) async throws {
         do {
@@ -52,18 +49,22 @@ struct SinkResults {
             // Before the listing: every segment that the inventory covers exists by then.
             let found: SinkProof? = label.options == nil ? nil : try await storage.proof()
             let recorded: SinkProof? = expected == nil ? found : nil
-            let keys = recorded?.inventory.map { BatchID(name: label.batch, generation: $0.generation) }
+            let keys = (expected ?? recorded?.inventory).map { BatchID(name: label.batch, generation: $0.generation) }
             let merge = try SegmentMerge(isNatural: isNatural, batch: keys)
             let listing: SinkJobFiles = try await storage.jobFiles(label)
             var damaged: [String] = listing.damaged.filter { $0.hasSuffix(SegmentWriter.nameEnding) }
-            for segment in listing.segments where try await !Self.read(segment.name, of: storage, into: merge) {
-                damaged.append(segment.name)
+            func read(_ segments: some Sequence<SinkJobFiles.File>) async throws {
+                for segment in segments where try await !Self.read(segment.name, of: storage, into: merge) {
+                    damaged.append(segment.name)
+                }
             }
+            let foreign = (expected ?? recorded?.inventory).map(listing.foreignSegments) ?? []
+            try await read(listing.segments.filter { !foreign.contains($0) })
+            let provedChangeCount: Int = merge.changeCount
+            try await read(listing.segments.filter(foreign.contains))
             for name in damaged { context.report(.warning("\(storage.text)/\(name) is damaged, and was skipped")) }
-            // The cluster's count stands for an inventory.
-            var counted = expected.map {
-                SinkInventory(token: "", generation: 0, jobs: $0.jobs, checksum: nil, submissions: [])
-            }
+            var counted: SinkInventory? = expected
+            counted?.token = ""
             // Epochs only rise, so the inventory of a watch or of an earlier closing gives a lower bound.
             counted?.epochs = [found?.inventory?.epochs, expected?.epochs].compactMap(\.self).max()
             let proof = recorded ?? counted.map { SinkProof(opening: nil, inventory: $0) }
@@ -72,6 +73,20 @@ struct SinkResults {
             count = try merge.finish()
             isChecked = proof != nil
             var problem = try proof.flatMap { Self.problem($0, try merge.holdings(), storage.text) }
+            if problem == nil, let proved = expected?.listing, !listing.listing.hashes.isEmpty,
+                !proved.hashes.isSubset(of: listing.listing.hashes)
+            {
+                problem = (
+                    "\(storage.text) lacks objects that its cluster has just found there",
+                    "check that this machine sees the same sink as the nodes; use --partial to export what is there"
+                )
+            }
+            if problem == nil, merge.changeCount > provedChangeCount {
+                problem = (
+                    "another cluster's results have replaced some of those that were proved in \(storage.text)",
+                    "submit again, and run `node wait`; use --partial to export what is there"
+                )
+            }
             // The journal has grown since the closing, so the opening that says so may have been lost or rolled back.
             if problem == nil, let closed = recorded?.inventory?.listing, closed.journals != listing.listing.journals {
                 let owed: Int = try await SinkIndexes.undeliveredCount(in: storage)

@@ -310,8 +310,8 @@ package nonisolated struct Ocr_V1_FindingMessage: Sendable {
   /// Waiting cannot prove it.
   package var isFinal: Bool = false
 
-  /// Only in the reply to CheckSink: see ExportHeader.sink_epochs.
-  package var sinkEpochs: UInt64 = 0
+  /// Only in the reply to CheckSink: see ExportHeader.sink_inventory.
+  package var sinkInventory: Data = Data()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -4028,11 +4028,11 @@ package nonisolated struct Ocr_V1_ExportHeader: Sendable {
   /// Jobs that have ended and are not in the sink yet.
   package var unsunk: UInt64 = 0
 
-  /// Why the sink is not proved to have every result, which its lines may not show.
+  /// For a partial export: why the sink is not proved to have every result, which its lines may not show.
   package var sinkLoss: String = String()
 
-  /// The sum of the epochs of the sink's newest lines when it was proved. A client that finds less reads an older state.
-  package var sinkEpochs: UInt64 = 0
+  /// What the sink held when it was proved, in the format of inventory.json. The client must find at least that.
+  package var sinkInventory: Data = Data()
 
   /// See ExportRequest.records.
   package var backup: Ocr_V1_BackupBatch {
@@ -5400,7 +5400,7 @@ nonisolated extension Ocr_V1_VerdictMessage: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Ocr_V1_FindingMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".FindingMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}subject\0\u{1}state\0\u{1}detail\0\u{3}is_final\0\u{3}sink_epochs\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}subject\0\u{1}state\0\u{1}detail\0\u{3}is_final\0\u{3}sink_inventory\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5412,7 +5412,7 @@ nonisolated extension Ocr_V1_FindingMessage: SwiftProtobuf.Message, SwiftProtobu
       case 2: try { try decoder.decodeSingularStringField(value: &self.state) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.detail) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.isFinal) }()
-      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.sinkEpochs) }()
+      case 5: try { try decoder.decodeSingularBytesField(value: &self.sinkInventory) }()
       default: break
       }
     }
@@ -5431,8 +5431,8 @@ nonisolated extension Ocr_V1_FindingMessage: SwiftProtobuf.Message, SwiftProtobu
     if self.isFinal != false {
       try visitor.visitSingularBoolField(value: self.isFinal, fieldNumber: 4)
     }
-    if self.sinkEpochs != 0 {
-      try visitor.visitSingularUInt64Field(value: self.sinkEpochs, fieldNumber: 5)
+    if !self.sinkInventory.isEmpty {
+      try visitor.visitSingularBytesField(value: self.sinkInventory, fieldNumber: 5)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -5442,7 +5442,7 @@ nonisolated extension Ocr_V1_FindingMessage: SwiftProtobuf.Message, SwiftProtobu
     if lhs.state != rhs.state {return false}
     if lhs.detail != rhs.detail {return false}
     if lhs.isFinal != rhs.isFinal {return false}
-    if lhs.sinkEpochs != rhs.sinkEpochs {return false}
+    if lhs.sinkInventory != rhs.sinkInventory {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10367,7 +10367,7 @@ nonisolated extension Ocr_V1_ExportMessage: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ExportHeader"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}counts\0\u{3}unknown_shards\0\u{1}generation\0\u{3}created_seconds\0\u{1}outputs\0\u{2}\u{f}sink\0\u{1}unsunk\0\u{3}sink_loss\0\u{3}sink_epochs\0\u{2}U\u{4}backup\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}counts\0\u{3}unknown_shards\0\u{1}generation\0\u{3}created_seconds\0\u{1}outputs\0\u{2}\u{f}sink\0\u{1}unsunk\0\u{3}sink_loss\0\u{3}sink_inventory\0\u{2}U\u{4}backup\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10383,7 +10383,7 @@ nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf.
       case 20: try { try decoder.decodeSingularStringField(value: &self._sink) }()
       case 21: try { try decoder.decodeSingularUInt64Field(value: &self.unsunk) }()
       case 22: try { try decoder.decodeSingularStringField(value: &self.sinkLoss) }()
-      case 23: try { try decoder.decodeSingularUInt64Field(value: &self.sinkEpochs) }()
+      case 23: try { try decoder.decodeSingularBytesField(value: &self.sinkInventory) }()
       case 300: try { try decoder.decodeSingularMessageField(value: &self._backup) }()
       default: break
       }
@@ -10419,8 +10419,8 @@ nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.sinkLoss.isEmpty {
       try visitor.visitSingularStringField(value: self.sinkLoss, fieldNumber: 22)
     }
-    if self.sinkEpochs != 0 {
-      try visitor.visitSingularUInt64Field(value: self.sinkEpochs, fieldNumber: 23)
+    if !self.sinkInventory.isEmpty {
+      try visitor.visitSingularBytesField(value: self.sinkInventory, fieldNumber: 23)
     }
     try { if let v = self._backup {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 300)
@@ -10437,7 +10437,7 @@ nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs._sink != rhs._sink {return false}
     if lhs.unsunk != rhs.unsunk {return false}
     if lhs.sinkLoss != rhs.sinkLoss {return false}
-    if lhs.sinkEpochs != rhs.sinkEpochs {return false}
+    if lhs.sinkInventory != rhs.sinkInventory {return false}
     if lhs._backup != rhs._backup {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true

@@ -69,13 +69,13 @@ extension AdminService {
             selection = .jobs(keys)
         }
         let operation = ClusterModel.Operation(kind: kind, selection: selection)
-        let epochs = try await sinks.epochs()
         guard case .changed(let count, let found, let missing) = try await changes.reply({ .operate($0, operation) })
         else {
             throw OperationError("the node did not confirm the operation", code: "internal")
         }
         // Also if nothing has changed: repeating the command records what an earlier one could not.
-        response.warnings += try await sinks.journalJobCommands(for: selection, since: epochs)
+        response.warnings += try await sinks.journalJobCommands(
+            for: selection, hasRestarted: count > 0 && kind != .cancel)
         response.unrecorded = !response.warnings.isEmpty
         response.count = UInt64(count)
         if case .retry = kind { response.count += UInt64(try await sinks.retryPDFs(of: selection)) }

@@ -76,7 +76,7 @@ extension AdminService {
     ) async throws {
         try await whileCallerWaits {
             try await questions.export(request, to: response) {
-                (await sinks.check(.export, of: $0, after: $1), sinks.keeper.memory(of: $0).provedEpochs)
+                (await sinks.check(.export, of: $0, after: $1), sinks.keeper.memory(of: $0).exported)
             } whole: {
                 try await sinks.wholeResults(of: $0, in: $1)
             }

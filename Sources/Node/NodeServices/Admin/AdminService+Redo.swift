@@ -127,8 +127,7 @@ extension AdminService {
                 if rows.count == Limits.lookupCount { try await takeRows() }
             }
             try await takeRows()
-            try await pass.submit()
-            pass.progress.finished = true
+            try await pass.finish()
             try await response.write(pass.progress)
         }
     }
@@ -203,6 +202,15 @@ struct SecondPass {
         guard submissions.count == Limits.submissionChunkCount else { return false }
         try await submit()
         return true
+    }
+
+    /// Submits the rest, and reopens a sink that an earlier command could not.
+    mutating func finish() async throws {
+        try await submit()
+        if !isDryRun, try await service.sinks.needsReopening(first, mayHaveRestarted: false) {
+            try await service.sinks.reopenAfterChange(first.id)
+        }
+        progress.finished = true
     }
 
     /// Submits what was found; answered when it is committed.

@@ -42,8 +42,7 @@ extension AdminService {
                 _ = try await pass.take(
                     JobSpecification(detail, batch: first.id), filePageCount: result?.filePageCount)
             }
-            try await pass.submit()
-            pass.progress.finished = true
+            try await pass.finish()
             try await response.write(pass.progress)
         }
     }

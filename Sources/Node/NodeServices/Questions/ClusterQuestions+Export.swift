@@ -8,6 +8,7 @@ import GRPCCore
 import Ledger
 import NodeEngine
 import NodeSupport
+import Results
 import SystemSupport
 import Transport
 import Wire
@@ -16,11 +17,11 @@ extension ClusterQuestions {
     /// The results of a batch in their order: a header, the rows, a summary.
     ///
     /// - Parameters:
-    ///   - inspect: checks the sink of a batch without changing it, and gives the sum of the epochs that it has proved.
+    ///   - inspect: checks the sink of a batch without changing it, and gives what it has found there.
     ///   - whole: gives the results of done jobs with their texts, from the sink if necessary.
     package func export(
         _ request: Ocr_V1_ExportRequest, to response: GRPCCore.RPCWriter<Ocr_V1_ExportMessage>,
-        inspect: (BatchID, ClusterSurvey) async -> (finding: Finding, epochs: Int),
+        inspect: (BatchID, ClusterSurvey) async -> (finding: Finding, inventory: SinkInventory?),
         whole: ([Ocr_V1_JobDetail], Batch) async throws -> [JobResult]
     ) async throws {
         let batch = try await own.batch(named: request.batch)
@@ -45,11 +46,16 @@ extension ClusterQuestions {
         // The client refuses an export that is known to be partial, or marks it as such.
         let isPartial: Bool = header.header.counts.pending + header.header.counts.running + header.header.unsunk > 0
         if header.header.hasSink, !request.records, !isPartial {
-            let (finding, epochs) = await inspect(batch.id, survey)
-            if finding.state == .proved {
-                header.header.sinkEpochs = UInt64(clamping: epochs)
-            } else {
+            let (finding, inventory) = await inspect(batch.id, survey)
+            if finding.state == .proved, let inventory {
+                header.header.sinkInventory = Data(inventory.json)
+            } else if request.partial {
                 header.header.sinkLoss = finding.detail
+            } else {
+                throw OperationError(
+                    "\(finding.detail): nothing was written",
+                    hint: "use --partial to export what is there, or --from to read the sink without its cluster",
+                    kind: .incomplete, code: "incomplete")
             }
         }
         if request.records {

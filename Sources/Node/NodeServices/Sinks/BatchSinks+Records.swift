@@ -115,18 +115,21 @@ extension BatchSinks {
 
     // MARK: From the cluster to the journal
 
-    /// The sum of each batch's epochs; empty if no batch has a sink.
-    func epochs() async throws -> [BatchID: ReportedSum] {
-        try await own.batches(named: nil).contains { $0.sink != nil } ? try await questions.survey().epochs : [:]
+    /// See `SinkLifecycle.needsReopening`.
+    func needsReopening(_ batch: Batch, mayHaveRestarted: Bool) async throws -> Bool {
+        guard let sink = batch.sink else { return false }
+        return try await SinkShell.run(self, batch.id, in: sink) {
+            $0.needsReopening(mayHaveRestarted: mayHaveRestarted)
+        }
     }
 
     /// Adds the effect of `cancel`, `retry` or `relabel` to the sinks' journals, so that it outlives the jobs'
     /// replicas. The command takes effect even if this fails, because an operator must be able to cancel jobs while
     /// their sink is down.
     ///
-    /// - Parameter earlier: the `epochs()` before the command.
+    /// - Parameter hasRestarted: whether the command has restarted any job.
     /// - Returns: a warning for each sink that has not recorded it.
-    func journalJobCommands(for selection: ClusterModel.Operation.Selection, since earlier: [BatchID: ReportedSum])
+    func journalJobCommands(for selection: ClusterModel.Operation.Selection, hasRestarted: Bool)
         async throws -> [String]
     {
         let batches: [Batch] = try await own.batches(named: nil).filter { $0.sink != nil }
@@ -138,7 +141,6 @@ extension BatchSinks {
             }
         }
         var warnings: [String] = []
-        let latest: [BatchID: ReportedSum] = try await epochs()
         for batch in batches {
             guard let sink = batch.sink else { continue }
             var isReopened = false
@@ -159,12 +161,15 @@ extension BatchSinks {
                 case .batch, .allBatches: try await records(of: batch, outcomes: [.pending, .cancelled], append)
                 case .jobs:
                     let records: [Record] = named.compactMap { Record(command: $1, key: $0, in: batch.id) }
+                    if records.isEmpty { continue }
                     for start in stride(from: 0, to: records.count, by: Self.commandChunkCount) {
                         try await append(Array(records[start...].prefix(Self.commandChunkCount)))
                     }
                 }
                 // The restarted jobs may all have ended by now.
-                if !isReopened, latest[batch.id] != earlier[batch.id] { try await reopenSink(of: batch.id) }
+                if !isReopened, try await needsReopening(batch, mayHaveRestarted: hasRestarted) {
+                    try await reopenSink(of: batch.id)
+                }
             } catch {
                 let warning =
                     "this cancel, retry or relabel was not recorded in the sink of batch \(batch.id), so a repair or a new cluster may undo it: \(error)"

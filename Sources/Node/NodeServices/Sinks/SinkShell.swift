@@ -74,7 +74,8 @@ struct SinkShell: ClusterUser {
                 try await query {
                     SinkTotals(
                         counts: try $0.counts(), epochs: try $0.epochSum(), doneCount: try $0.doneCount(),
-                        hasDisplaced: try !$0.displaced(after: 0, limit: 1).lines.isEmpty)
+                        hasDisplaced: try !$0.displaced(after: 0, limit: 1).lines.isEmpty,
+                        writers: fresh.listing.writers)
                 })
         case .agrees(let profile, let language, let hasLabel, let reply):
             return reply(
@@ -146,11 +147,15 @@ struct SinkShell: ClusterUser {
             try await sinks.records(of: batch, outcomes: outcomes) { records in
                 let different: [Record] = try await select(records) {
                     SinkReconciler.isLost($0, among: $1) || SinkReconciler.isBehind($0, among: $1)
+                        || SinkReconciler.hasDiverged($0, among: $1)
                 }
                 let behind: [Record] = try await select(different, where: SinkReconciler.isBehind)
                 let lost: [Record] = try await select(different, where: SinkReconciler.isLost)
                 differences.lost += lost.prefix(SinkDifferences.lostLimit - differences.lost.count)
                 differences.behindCount += behind.count
+                if let record = try await select(different, where: SinkReconciler.hasDiverged).first {
+                    differences.diverged = record.specification.source
+                }
                 guard adopts, let index else { return }
                 try await sinks.restore(Array(Set(behind.map(\.specification.source))), of: batch, from: index)
             }
@@ -244,7 +249,9 @@ struct SinkShell: ClusterUser {
         var request = Ocr_V1_CheckSinkRequest()
         (request.batch, request.generation, request.check) = (id.name, id.generation, check.rawValue)
         let reply = try await peer.ask(PeerMethod.CheckSink.self, request, timeout: timeout)
-        if check == .export { sinks.keeper.remember(id) { $0.provedEpochs = Int(clamping: reply.sinkEpochs) } }
+        if let proved = SinkInventory.decoded(Array(reply.sinkInventory)) {
+            sinks.keeper.remember(id) { $0.exported = proved }
+        }
         return reply.value
     }
 }
