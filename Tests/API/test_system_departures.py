@@ -125,6 +125,18 @@ class Departures(APITest):
         self.submit()
         self.assertEqual(self.words(), ["anchor"])
 
+    def test_a_submission_sees_what_another_cluster_has_just_delivered(self) -> None:
+        sink = scratch(self.addCleanup)
+        first, second = self.node, self.start("second")
+        self.submit("--sink", sink)
+        self.node = second
+        self.add("barrel", name="anchor")
+        self.submit("--sink", sink)
+        self.node = first
+        (self.folder / "anchor").replace(self.inbox / "anchor.png")
+        self.submit()
+        self.assertEqual(self.words(), ["anchor"])
+
     def test_a_sink_that_was_rolled_back_is_repaired(self) -> None:
         sink = scratch(self.addCleanup)
         self.submit("--sink", sink)

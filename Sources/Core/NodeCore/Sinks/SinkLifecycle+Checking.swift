@@ -183,7 +183,8 @@ extension SinkLifecycle {
         }
         if let source = differences.diverged {
             return .refuted(
-                "\(location) has results of other versions of some files, such as \(source.text); submit them again",
+                "\(location) has results of other versions of some files, such as \(source.text); "
+                    + "submit them again, or to a new batch if this persists",
                 isFinal: true)
         }
         if !differences.lost.isEmpty {

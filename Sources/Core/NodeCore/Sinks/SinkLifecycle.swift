@@ -123,6 +123,10 @@ package struct SinkLifecycle: Sendable {
                     guard let changed = try ask(SinkRequest.readBatch) else { return }
                     state = changed
                 }
+                // Admission relies on a recent index, which may lack what another cluster has written.
+                if label != nil, let opening = header.proof.opening, opening.identity != state.batch.identity {
+                    try ask { .index(label, $0) }
+                }
                 let reasons: SinkMemory.Reasons = state.reasons
                 try writeOpening(of: state, ask)
                 try ask { .remember({ $0.opened = reasons }, $0) }
