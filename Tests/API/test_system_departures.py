@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import shutil
 import subprocess
 from pathlib import Path
@@ -136,6 +137,19 @@ class Departures(APITest):
         (self.folder / "anchor").replace(self.inbox / "anchor.png")
         self.submit()
         self.assertEqual(self.words(), ["anchor"])
+
+    def test_a_relabel_wins_over_the_same_text_in_a_later_epoch(self) -> None:
+        sink = scratch(self.addCleanup)
+        self.submit("--sink", sink)
+        first, self.node = self.node, self.start("second")
+        for seconds in 2_000_000_000, 2_000_000_001:
+            os.utime(self.inbox / "anchor.png", (seconds, seconds))
+            self.submit("--sink", sink)
+        self.node.run("stop")
+        self.node = first
+        self.ocr("relabel", "--batch", "b", "--match", "*", "--language", "deu", "--redo")
+        self.ocr("wait")
+        self.assertEqual(json.loads(self.node.run("export", "--batch", "b"))["language"], "deu")
 
     def test_a_sink_that_was_rolled_back_is_repaired(self) -> None:
         sink = scratch(self.addCleanup)

@@ -80,7 +80,7 @@ extension SinkLifecycle {
         var (token, earlier): (String, SinkSurvey?) = (header.proof.token, earlier)
         // Without an opening, the inventory would also cover a later submission whose opening is lost in turn.
         if header.proof.opening == nil, state.isRecorded, check.writes {
-            (token, earlier) = (try writeOpening(of: state, ask), nil)
+            (token, earlier) = (try writeOpening(of: state, after: nil, ask).token, nil)
         }
 
         let proved: Finding = .proved("\(location) has every result and is \(closes ? "closed" : "open for more")")
@@ -259,7 +259,7 @@ extension SinkLifecycle {
                     opening.identity.map { $0 != state.batch.identity } ?? !own.isSuperset(of: opening.submissions)
                 } ?? state.isRecorded
             let isShared: Bool = isForeign || isForCommand && (header.label == nil || header.label?.resumed == true)
-            let token: String = isForeign ? header.proof.token : ""
+            let token: String = isForeign ? header.proof.token : header.proof.opening?.term ?? ""
             guard isShared, state.memory.adoptedToken != token else { return }
             // Only the label keeps the jobs of removed batches out of the index.
             let label: SinkLabel =

@@ -123,13 +123,13 @@ package struct SinkLifecycle: Sendable {
                     guard let changed = try ask(SinkRequest.readBatch) else { return }
                     state = changed
                 }
+                let reasons: SinkMemory.Reasons = state.reasons
+                let opening: SinkOpening = try writeOpening(of: state, after: header.proof.opening, ask)
                 // Admission relies on a recent index, which may lack what another cluster has written.
-                if label != nil, let opening = header.proof.opening, opening.identity != state.batch.identity {
+                if label != nil, header.proof.opening != nil, state.memory.indexedTerm != opening.term {
                     try ask { .index(label, $0) }
                 }
-                let reasons: SinkMemory.Reasons = state.reasons
-                try writeOpening(of: state, ask)
-                try ask { .remember({ $0.opened = reasons }, $0) }
+                try ask { .remember({ ($0.opened, $0.indexedTerm) = (reasons, opening.term) }, $0) }
                 // A submission on another node may have written before this one, and must stay listed.
                 guard let latest = try ask(SinkRequest.readBatch) else { return }
                 state = latest
@@ -155,14 +155,14 @@ package struct SinkLifecycle: Sendable {
         }
     }
 
-    /// Returns the token.
-    @discardableResult
-    func writeOpening(of state: SinkBatchState, _ ask: SinkSteps) throws -> String {
+    /// Writes an opening with a new token, which continues the term of the one that it replaces if that is this cluster's.
+    func writeOpening(of state: SinkBatchState, after found: SinkOpening?, _ ask: SinkSteps) throws -> SinkOpening {
+        let prefix: String = found.flatMap { $0.identity == state.batch.identity ? $0.term + "/" : nil } ?? ""
         let opening = SinkOpening(
-            token: try ask(SinkRequest.makeToken), submissions: state.reasons.submissions,
+            token: try prefix + ask(SinkRequest.makeToken), submissions: state.reasons.submissions,
             identity: state.batch.identity)
         try ask { .write(opening, $0) }
-        return opening.token
+        return opening
     }
 
     /// What another cluster left unfinished and this one has not been given.
@@ -227,6 +227,11 @@ package struct SinkLifecycle: Sendable {
         try ask { .begin(label, $0) }
         return label
     }
+}
+
+extension SinkOpening {
+    /// The same for all openings that a cluster writes until another cluster opens the sink.
+    var term: String { String(token.prefix { $0 != "/" }) }
 }
 
 extension Batch {

@@ -11,12 +11,9 @@ package enum SinkReconciler {
     }
 
     /// Whether the sink has a later state of a job, which another cluster has written.
+    /// That counts even if its text is the same, because a change on top of the earlier epoch would lose to it.
     package static func isBehind(_ record: Record, among states: [SinkEntry]) -> Bool {
-        !hasDiverged(record, among: states)
-            && states.contains { state in
-                state.supersedes(record)
-                    && (record.outcome != .done || state.record.resultDigest != record.resultDigest)
-            }
+        states.contains { $0.supersedes(record) } && !hasDiverged(record, among: states)
     }
 
     /// Whether an export would give the result of another version of the file, which is not known to be the later one. The

@@ -98,8 +98,10 @@ package struct SinkMemory: Hashable, Sendable {
     var verified: SinkInventory?
     /// The token of the opening during which it last repeated lost results.
     var repeatedToken: String?
-    /// The token of the other cluster's opening whose jobs it has adopted; empty for a sink that this cluster has opened.
+    /// The token of the other cluster's opening whose jobs it has adopted, or the term of this cluster's.
     var adoptedToken: String?
+    /// The `SinkOpening.term` in which it has last indexed the sink for admission.
+    var indexedTerm: String?
     /// At least this many results were lost beyond repair when it last reported such a loss.
     package var unrecoverableCount: Int = 0
     /// What the sink held when it was last proved for an export.
