@@ -151,6 +151,20 @@ class Departures(APITest):
         self.ocr("wait")
         self.assertEqual(json.loads(self.node.run("export", "--batch", "b"))["language"], "deu")
 
+    def test_a_watch_offers_a_file_again_of_which_another_cluster_has_read_another_version(self) -> None:
+        sink = scratch(self.addCleanup)
+        self.watch("--sink", sink)
+        first, self.node = self.node, self.start("second")
+        self.add("barrel", name="anchor")
+        self.submit("--sink", sink)
+        self.node.run("stop")
+        self.node = first
+        (self.inbox / "anchor.png").unlink()
+        (self.inbox / "anchor.png").hardlink_to(self.folder / "anchor")
+        self.ocr("wait")
+        self.ocr("watch", "stop", "--batch", "b")
+        self.assertEqual(self.words(), ["anchor"])
+
     def test_a_sink_that_was_rolled_back_is_repaired(self) -> None:
         sink = scratch(self.addCleanup)
         self.submit("--sink", sink)

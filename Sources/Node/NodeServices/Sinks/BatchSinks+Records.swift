@@ -113,6 +113,13 @@ extension BatchSinks {
         JobSpecification.origin(origin, movedTo: loop.snapshot?.servingNodes.first { $0 == origin } ?? facts.id)
     }
 
+    /// Whether the sink of a batch has segments of another cluster or of an earlier release.
+    func hasOtherWriters(_ id: BatchID) async throws -> Bool {
+        guard let batch = try await state(of: id)?.batch, let sink = batch.sink else { return false }
+        let storage = try Sink.storage(sink, stores).child(id.name)
+        return try await !storage.jobFiles(storage.label()).writers.isSubset(of: [batch.identity])
+    }
+
     // MARK: From the cluster to the journal
 
     /// See `SinkLifecycle.needsReopening`.

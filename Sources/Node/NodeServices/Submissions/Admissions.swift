@@ -181,7 +181,11 @@ package struct Admissions: ClusterUser {
                 }
                 continue
             }
-            let before = detail?.fingerprint ?? submission.sinkEntry?.record.specification.fingerprint
+            // An admission would first adopt a later state from the sink.
+            let later = submission.sinkEntry.flatMap { $0.record.epoch > detail?.line.epoch ?? 0 ? $0.record : nil }
+            let before =
+                later?.specification.fingerprint ?? detail?.fingerprint
+                ?? submission.sinkEntry?.record.specification.fingerprint
             let after = submission.specification.fingerprint
             if let before, let after, after.isOther(than: before) {
                 admission.changed += 1

@@ -52,8 +52,8 @@ final class WatchRecorder: ClusterUser {
         return await admissions.submit(entries, of: watch, isDryRun: false)
     }
 
-    /// Whether another submission, watch or restore has reached the batch since the last call. It may have given a job
-    /// another version of its file than the runner remembers.
+    /// Whether another submission, watch or restore has reached the batch since the last call, or another cluster has
+    /// written to its sink. That may have given a job another version of its file than the runner remembers.
     func haveOthersSubmitted() async throws -> Bool {
         let records = try await changes.inventory(of: watch.batch).submissions.values
         let all: [Watch] = admissions.sinks.watches(of: watch.batch)
@@ -63,7 +63,9 @@ final class WatchRecorder: ClusterUser {
         .map { WatchRecords($0, among: all).id }
         let others: Set<Int> = Set(
             records.filter { $0.isWatch ? overlapping.contains($0.id) : $0.kind != .repair }.map(\.hashValue))
-        return !others.isSubset(of: state.withLock { exchange(&$0.others, with: others) })
+        guard others.isSubset(of: state.withLock { exchange(&$0.others, with: others) }) else { return true }
+        // A watch must be able to stop while its sink is down, which keeps the batch from being complete anyway.
+        return (try? await admissions.sinks.hasOtherWriters(watch.batch)) ?? false
     }
 
     /// Brings the record up to date with the runner, without waiting.
