@@ -23,10 +23,14 @@ mkdir -p "$output"
 protoc -I Protos Protos/*.proto \
     --plugin=protoc-gen-swift="$PLUGIN_DIR/protoc-gen-swift" \
     --swift_out="$output" --swift_opt=Visibility=Package --swift_opt=UseAccessLevelOnImports=true
-# Only the files with a service have gRPC code.
-protoc -I Protos Protos/admin.proto Protos/peer.proto \
-    --plugin=protoc-gen-grpc-swift-2="$PLUGIN_DIR/protoc-gen-grpc-swift-2" \
-    --grpc-swift-2_out="$output" --grpc-swift-2_opt=Visibility=Package --grpc-swift-2_opt=UseAccessLevelOnImports=true
+generate_service() {
+    protoc -I Protos "Protos/$1.proto" \
+        --plugin=protoc-gen-grpc-swift-2="$PLUGIN_DIR/protoc-gen-grpc-swift-2" --grpc-swift-2_out="$output" \
+        --grpc-swift-2_opt="Visibility=Package,UseAccessLevelOnImports=true,Client=$2,Server=$2"
+}
+generate_service admin true
+# Nodes call each other through the descriptors of the methods, without stubs.
+generate_service peer false
 # The calls between nodes, for the one path that serves them all (Sources/Network/Wire/PeerCall.swift).
 {
     echo "// DO NOT EDIT."
