@@ -44,6 +44,7 @@ class Cluster(APITest):
         }
         for name, content in files.items():
             (scans / name).write_bytes(content)
+        (scans / "Thumbs.db").write_bytes(b"not a scan")
         first.run("pause", "--cluster")
 
         example = subprocess.Popen(
@@ -73,6 +74,7 @@ class Cluster(APITest):
 
         messages = example.communicate(timeout=LIMIT_SECONDS)[1]
         self.assertEqual(example.returncode, 0, messages)
+        self.assertIn(b"skipped Thumbs.db", messages)
         texts = {path.stem: path.read_text() for path in (folder / "text").iterdir()}
         self.assertEqual(
             {name: (text.count(SCAN_WORD), text.count(NOTICE_WORD)) for name, text in texts.items()},

@@ -4,7 +4,7 @@
     NODE_TOKEN=... submit_scans.py scans text letters https://ocr-1:7480 https://ocr-2:7480 https://ocr-3:7480
 
 Every request can be repeated, on any node, so the script continues when a node dies. Exits with status 1 if a scan
-has no text.
+has no text. Files that the node skips, such as Thumbs.db, are no failure.
 """
 
 from __future__ import annotations
@@ -66,6 +66,8 @@ def main() -> int:
         )
         if response.ok:
             jobs[scan] = response.json()["jobs"][0]["id"]
+        elif response.json()["code"] == "skipped":
+            print(response.json()["detail"], file=sys.stderr)
         else:
             failures[scan] = response.json()["detail"]
 
