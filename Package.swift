@@ -261,7 +261,8 @@ let package = Package(
             "Sources/Data/ResultDatabases",
             uses: "CCompression ClusterModel Results SQLite SearchWords SystemPackage SystemSupport Wire", settings: hot
         ),
-        library("Sources/Data/Reports", uses: "ClusterModel Results Wire"),
+        library("Sources/Data/Reports", uses: "ClusterModel Results"),
+        library("Sources/Data/AdminCodec", uses: "ClusterModel Reports Results Submission Wire"),
 
         // Node
         library("Sources/Node/ClusterConfiguration", uses: "CToml ClusterModel SystemPackage SystemSupport"),
@@ -269,15 +270,15 @@ let package = Package(
             "Sources/Node/NodeSupport",
             uses:
                 """
-                CShims CloudMetadata ClusterModel Coordination GRPCCore GRPCNIOTransportHTTP2 Logging ObjectStorage
-                Readers ServiceLifecycle SystemPackage SystemSupport Wire WorkerPool
+                CShims CloudMetadata ClusterModel Coordination Logging ObjectStorage Readers ServiceLifecycle
+                SystemPackage SystemSupport WorkerPool
                 """),
         library(
             "Sources/Node/NodeCluster",
             uses:
                 """
-                CloudMetadata ClusterModel Coordination Ledger Logging Membership NodeCore NodeSupport ObjectStorage
-                Reports SystemPackage SystemSupport Transport Wire
+                AdminCodec CloudMetadata ClusterModel Coordination Ledger Logging Membership NodeCore NodeSupport
+                ObjectStorage Reports SystemPackage SystemSupport Transport Wire
                 """),
         library(
             "Sources/Node/NodeEngine",
@@ -290,8 +291,8 @@ let package = Package(
             "Sources/Node/NodeServices",
             uses:
                 """
-                CloudMetadata ClusterModel Coordination GRPCCore ImageSources Ledger Logging Membership NodeCluster
-                NodeCore NodeEngine NodeSupport ObjectStorage Reports ResultDatabases Results SearchWords
+                AdminCodec CloudMetadata ClusterModel Coordination GRPCCore ImageSources Ledger Logging Membership
+                NodeCluster NodeCore NodeEngine NodeSupport ObjectStorage Reports ResultDatabases Results SearchWords
                 ServiceLifecycle Submission SystemPackage SystemSupport Transport Wire WorkerMain WorkerPool
                 """),
         library(
@@ -308,8 +309,9 @@ let package = Package(
             "Sources/Interfaces/OCRClient",
             uses:
                 """
-                AsyncHTTPClient ClusterConfiguration ClusterModel GRPCCore GRPCNIOTransportHTTP2 ImageSources NIOCore
-                NIOHTTP1 ObjectStorage Reports Results Submission SystemPackage SystemSupport Wire
+                AdminCodec AsyncHTTPClient ClusterConfiguration ClusterModel GRPCCore GRPCNIOTransportHTTP2
+                ImageSources NIOCore NIOHTTP1 ObjectStorage Reports Results Submission SwiftProtobuf SystemPackage
+                SystemSupport Wire
                 """),
         library(
             "Sources/Interfaces/Dashboard",
@@ -318,31 +320,36 @@ let package = Package(
                 ClusterModel HTTPTypes Hummingbird HummingbirdCore HummingbirdTLS Logging NIOCore NIOHTTPTypes NIOSSL
                 Results ServiceLifecycle SystemSupport
                 """, resources: webFiles.map { .embedInCode("Web/\($0)") }),
-        library("Sources/Interfaces/Terminal", uses: "ClusterModel Reports Results Wire"),
+        library("Sources/Interfaces/Terminal", uses: "ClusterModel Reports Results"),
         library(
             "Sources/Interfaces/Operations",
             uses:
                 """
-                CloudMetadata ClusterConfiguration ClusterModel Dashboard GRPCCore GRPCNIOTransportHTTP2
-                ImageSources NodeCluster NodeEngine NodeServices NodeSupport OCR OCRClient
-                ObjectStorage Readers Reports ResultDatabases Results Submission SystemPackage SystemSupport Transport
-                Wire WorkerPool
+                CloudMetadata ClusterConfiguration ClusterModel Dashboard ImageSources NodeCluster NodeEngine
+                NodeServices NodeSupport OCR OCRClient ObjectStorage Readers Reports ResultDatabases Results
+                Submission SystemPackage SystemSupport Transport Wire WorkerPool
+                """),
+        library(
+            "Sources/Interfaces/Backups",
+            uses:
+                """
+                AdminCodec CCompression ClusterModel GRPCCore NodeServices OCRClient Operations Reports Results
+                Submission SystemPackage SystemSupport Wire
                 """),
         library(
             "Sources/Interfaces/NodeWeb",
             uses:
                 """
-                ClusterConfiguration ClusterModel Crypto Dashboard GRPCCore GRPCNIOTransportHTTP2 HTTPTypes Hummingbird
-                HummingbirdCore ImageSources Logging NIOCore NodeCluster NodeCore NodeEngine NodeRuntime NodeServices
-                NodeSupport OCRClient ObjectStorage Operations Reports Results Submission SwiftProtobuf SystemPackage
-                SystemSupport Wire WorkerPool
+                ClusterConfiguration ClusterModel Crypto Dashboard HTTPTypes Hummingbird HummingbirdCore ImageSources
+                Logging NIOCore NodeCluster NodeCore NodeEngine NodeRuntime NodeServices NodeSupport OCRClient
+                ObjectStorage Operations Reports Results Submission SystemPackage SystemSupport Wire WorkerPool
                 """),
         program(
             "Sources/Interfaces/node",
             uses:
                 """
-                ArgumentParser CloudMetadata ClusterConfiguration ClusterModel Dashboard GRPCCore Logging
-                NodeRuntime NodeServices NodeSupport NodeWeb OCR OCRClient Operations Readers Reports Results Submission
+                ArgumentParser Backups CloudMetadata ClusterConfiguration ClusterModel Dashboard Logging NodeRuntime
+                NodeServices NodeSupport NodeWeb OCR OCRClient Operations Readers Reports Results Submission
                 SystemPackage SystemSupport Terminal Wire WorkerMain WorkerPool
                 """, linking: [skipValidation]),
 
@@ -385,7 +392,8 @@ let package = Package(
         program("Tests/Support/ledger-crasher", uses: "ClusterModel Ledger LedgerWorkload"),
         library("Tests/Support/LedgerWorkload", uses: "ClusterModel"),
         library("Tests/Support/MetadataFixture", uses: "NIOCore NIOHTTP1 NIOPosix"),
-        library("Tests/Support/NodeObservation", uses: "GRPCCore GRPCNIOTransportHTTP2 Reports Results Wire"),
+        library(
+            "Tests/Support/NodeObservation", uses: "AdminCodec GRPCCore GRPCNIOTransportHTTP2 Reports Results Wire"),
         library("Tests/Support/PageFiles"),
         .target(
             name: "WireDecoders", dependencies: dependencies("ClusterModel SwiftProtobuf Wire"), path: "Fuzz/Decoders",
@@ -407,11 +415,11 @@ let package = Package(
             "Tests/NodeTests",
             uses:
                 """
-                ArgumentParser CloudMetadata ClusterConfiguration ClusterModel Coordination Dashboard HTTPTypes
-                HummingbirdTesting ImageSources Logging Membership MetadataFixture NIOCore NodeCluster NodeCore
-                NodeEngine NodeObservation NodeServices NodeSupport NodeWeb OCRClient ObjectStorage Operations PageFiles
-                Readers ResultDatabases Results ServiceLifecycle Submission SystemSupport Terminal Transport Wire
-                WorkerPool bare-loop bench-cluster node
+                AdminCodec ArgumentParser Backups CloudMetadata ClusterConfiguration ClusterModel Coordination
+                Dashboard HTTPTypes HummingbirdTesting ImageSources Logging Membership MetadataFixture NIOCore
+                NodeCluster NodeCore NodeEngine NodeObservation NodeServices NodeSupport NodeWeb OCRClient
+                ObjectStorage Operations PageFiles Readers Reports ResultDatabases Results ServiceLifecycle Submission
+                SystemSupport Terminal Transport Wire WorkerPool bare-loop bench-cluster node
                 """, linking: [skipValidation, keepValidation]),
         tests(
             "Tests/OCRTests",
@@ -424,7 +432,8 @@ let package = Package(
         tests("Tests/ObjectStorageTests", uses: "ClusterModel Crypto MetadataFixture NIOHTTP1 ObjectStorage"),
         tests("Tests/PageLayoutTests", uses: "ClusterModel PageLayout"),
         tests("Tests/ReadersTests", uses: "ClusterModel MetadataFixture ObjectStorage Readers"),
-        tests("Tests/ResultsTests", uses: "ClusterModel Reports ResultDatabases Results SQLite Terminal Wire"),
+        tests(
+            "Tests/ResultsTests", uses: "AdminCodec ClusterModel Reports ResultDatabases Results SQLite Terminal Wire"),
         tests("Tests/SearchWordsTests", uses: "CSQLite ClusterModel SearchWords"),
         tests(
             "Tests/SimulatorTests", uses: "ClusterModel Coordination Membership NodeCore Simulator simulate",

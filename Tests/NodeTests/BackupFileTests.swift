@@ -2,7 +2,7 @@
 
 import ClusterModel
 import Foundation
-@testable import Operations
+@testable import Backups
 import Results
 import TestHarness
 import Testing

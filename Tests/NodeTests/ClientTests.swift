@@ -3,6 +3,7 @@
 import ClusterModel
 import Foundation
 import PageFiles
+import Reports
 import Results
 import Synchronization
 import TestHarness
@@ -12,7 +13,8 @@ import Wire
 @testable import OCRClient
 
 extension OCRCluster {
-    fileprivate func files() async throws -> [RecognisedFile] {
+    /// The results of the batch "b".
+    func files() async throws -> [RecognisedFile] {
         let files = Mutex<[RecognisedFile]>([])
         try await results(batch: "b") { file in files.withLock { $0.append(file) } }
         return files.withLock { $0 }
@@ -42,12 +44,17 @@ extension OCRCluster {
             #expect(try await cluster.wait(batch: "b").verdict == verdict)
             let files = try await cluster.files()
             #expect(files.map(\.source) == [path] && files.map(\.verdict) == [verdict])
+            let file = try await cluster.withNode {
+                try await $0.file(of: JobTarget(source: Array(path.utf8)), in: "b")
+            }
+            #expect(file?.result.verdict == verdict && file?.result.pageCount ?? 0 == count)
+            #expect(file?.jobs.count == 1 + PageSplit.furtherParts(pageCount: count).count)
             let pages = files.flatMap(\.pages)
             #expect(pages.map(\.number) == Array(1..<count + 1))
             #expect(pages.allSatisfy { $0.text.contains(PDFBuilder.line($0.number)) })
             #expect(try await cluster.search("document").hits.compactMap(\.page).sorted() == pages.map(\.number))
         }
-        #expect(node.command("cancel", "--batch", "b", "--failed").exitCode == 0)
+        #expect(try await cluster.withNode { try await $0.dismiss(JobSelection(batch: "b")) }.count == 1)
         #expect(try await cluster.wait(batch: "b").verdict == .whole)
         #expect(try await cluster.files().map(\.verdict) == [.lacksPages])
         withExtendedLifetime(node) {}
@@ -85,6 +92,19 @@ extension OCRCluster {
         #expect(await kind { _ = try await cluster.files() } == .unavailable)
     }
 
+    @Test(.systemTier) func `one connection serves a call beside more than a hundred that wait`() async throws {
+        let node = try RunningNode()
+        let cluster = OCRCluster(dataDirectory: node.dataDirectory)
+        _ = try await cluster.withNode { try await $0.setPaused(true, node: nil) }
+        try await cluster.submit([write(PDFBuilder.text(pageCount: 1), "a.pdf", for: node)], batch: "b")
+        @Sendable func status(_ admin: AdminClient, beside count: Int) async throws -> StatusReport {
+            guard count > 0 else { return try await admin.status() }
+            return try await admin.progress(of: "b") { _ in try await status(admin, beside: count - 1) }
+        }
+        #expect(try await cluster.withNode { try await status($0.within(.seconds(60)), beside: 112) }.work.pending == 1)
+        withExtendedLifetime(node) {}
+    }
+
     @Test func `results come from the sink, and throw once it is gone`() async throws {
         let node = try RunningNode()
         let sink = node.directory + "/sink"
@@ -109,7 +129,7 @@ extension OCRCluster {
         let assembler = FileAssembler { _ in Issue.record("an incomplete file was delivered") }
         var header = Ocr_V1_ExportHeader()
         header.counts.total = UInt64(total)
-        try assembler.begin(header)
+        try assembler.begin(ExportHeader(header))
         try await assembler.take(
             ExportRecord(
                 job: "", source: SourceReference(bytes: Array("/a".utf8)), batch: "b", outcome: outcome,

@@ -5,6 +5,7 @@ import ClusterConfiguration
 import Foundation
 import Glibc
 @testable import Operations
+import Reports
 import TestHarness
 import Testing
 import Wire
@@ -112,7 +113,7 @@ private struct ScriptedSeeds: SeedProbe {
         try withDirectory { directory in
             var configuration = NodeConfiguration()
             var asked: [String] = []
-            func check(_ state: PortState, running: Ocr_V1_NodeStatus? = nil) -> DoctorFinding {
+            func check(_ state: PortState, running: NodeStatus? = nil) -> DoctorFinding {
                 ClusterChecks.listen(configuration, directory: directory, running: running) { address in
                     asked.append(address)
                     return state
@@ -124,7 +125,7 @@ private struct ScriptedSeeds: SeedProbe {
             configuration.listen.address = "10.0.0.5:7500"
             #expect(check(.unusable("no such address")).verdict == .fail)
             #expect(asked == ["127.0.0.1:7400", "0.0.0.0:7400", "10.0.0.5:7500"])
-            var running = Ocr_V1_NodeStatus()
+            var running = NodeStatus()
             running.address = "10.0.0.5:7600"
             #expect(check(.taken("TCP"), running: running).message == "held by the running node: 10.0.0.5:7600")
             #expect(asked.count == 3)
@@ -132,11 +133,11 @@ private struct ScriptedSeeds: SeedProbe {
     }
 
     @Test func `a node that fails the jobs which others finish is named`() {
-        var status = Ocr_V1_StatusResponse()
-        status.nodes = [Ocr_V1_NodeStatus(), Ocr_V1_NodeStatus()]
+        var status = StatusReport()
+        status.nodes = [NodeStatus(), NodeStatus()]
         status.nodes[1].name = "scan-2"
         status.nodes[1].waits = [.init()]
-        status.nodes[1].waits[0].kind = "jobs"
+        status.nodes[1].waits[0].kind = .jobs
         status.nodes[1].waits[0].what = "timeout"
         status.nodes[1].waits[0].reason = "over 1 s"
         let findings = ClusterChecks.health(status)
@@ -145,14 +146,14 @@ private struct ScriptedSeeds: SeedProbe {
     }
 
     @Test func `dropped and blocked datagrams are named with their fix`() {
-        var status = Ocr_V1_StatusResponse()
+        var status = StatusReport()
         status.answeredBy = "1"
-        var own = Ocr_V1_NodeStatus()
+        var own = NodeStatus()
         own.id = "1"
         status.nodes = [own]
         #expect(ClusterChecks.datagrams(status).map(\.verdict) == [.ok])
         status.nodes[0].droppedDatagrams = ["wrong-key": 3, "replay": 1, "truncated": 0]
-        var other = Ocr_V1_NodeStatus()
+        var other = NodeStatus()
         other.name = "scan-2"
         other.address = "10.0.0.2:7400"
         other.datagramsBlocked = true

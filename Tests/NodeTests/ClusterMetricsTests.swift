@@ -3,17 +3,17 @@
 import Dashboard
 @testable import NodeEngine
 @testable import NodeWeb
+import Reports
 import TestHarness
 import Testing
-import Wire
 
 @Suite(.computes) struct ClusterMetricsTests {
     private let start = ContinuousClock.now
 
     @Test func `the cluster's cost includes machines that have left`() {
-        var own = Ocr_V1_NodeStatus()
+        var own = NodeStatus()
         own.costSoFar = 12
-        var status = Ocr_V1_StatusResponse()
+        var status = StatusReport()
         status.nodes = [own]
         status.work.costSoFar = 22
         let metrics = NodeMetrics(status, failures: FailureSummary(), MachineGauges(directory: "/") { 0 })
@@ -21,11 +21,11 @@ import Wire
     }
 
     @Test func `a node that fails the jobs which others finish is an unhealthy member`() {
-        var status = Ocr_V1_StatusResponse()
-        status.nodes = [Ocr_V1_NodeStatus(), Ocr_V1_NodeStatus()]
+        var status = StatusReport()
+        status.nodes = [NodeStatus(), NodeStatus()]
         status.nodes[1].name = "scan-2"
         status.nodes[1].waits = [.init()]
-        status.nodes[1].waits[0].kind = "jobs"
+        status.nodes[1].waits[0].kind = .jobs
         let metrics = NodeMetrics(status, failures: FailureSummary(), MachineGauges(directory: "/") { 0 })
         #expect(metrics.unhealthyMembers.map { [$0.0, $0.1] } == [["scan-2", "failing-jobs"]])
     }
@@ -33,10 +33,10 @@ import Wire
     @Test(arguments: [(1, 0.0), (4, 2), (300, 150)])
     func `the more nodes are scraped, the less often they ask each other`(count: Int, seconds: Double) {
         let metrics = ClusterMetrics()
-        var status = Ocr_V1_StatusResponse()
+        var status = StatusReport()
         status.nodes = (0..<count + 2).map { index in
-            var node = Ocr_V1_NodeStatus()
-            node.state = index < count ? "alive" : index == count ? "left" : "dead"
+            var node = NodeStatus()
+            node.state = index < count ? .alive : index == count ? .left : .dead
             return node
         }
         #expect(metrics.recent(at: start) == nil)

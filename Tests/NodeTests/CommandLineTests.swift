@@ -4,6 +4,7 @@ import ArgumentParser
 import ClusterConfiguration
 import ClusterModel
 import Foundation
+@testable import OCRClient
 @testable import Results
 import TestHarness
 import Testing
@@ -130,15 +131,15 @@ import Wire
         response.cluster = "ocr"
         response.through = "10.0.0.1:7400"
         response.members = 5
-        #expect(JoinText.text(response) == "joined cluster ocr through 10.0.0.1:7400: 5 members")
-        #expect(JoinText.json(response).line == #"{"cluster":"ocr","through":"10.0.0.1:7400","members":5}"#)
+        #expect(JoinText.text(JoinResult(response)) == "joined cluster ocr through 10.0.0.1:7400: 5 members")
+        #expect(JoinText.json(JoinResult(response)).line == #"{"cluster":"ocr","through":"10.0.0.1:7400","members":5}"#)
         response.members = 1
-        #expect(JoinText.text(response).hasSuffix(": 1 member"))
+        #expect(JoinText.text(JoinResult(response)).hasSuffix(": 1 member"))
     }
 }
 
 @Suite(.computes) struct KeysReportTests {
-    private func response(changed: UInt64, failures: [String] = []) -> Ocr_V1_KeysResponse {
+    private func response(changed: UInt64, failures: [String] = []) -> KeysResult {
         var response = Ocr_V1_KeysResponse()
         response.members = 3
         response.changed = changed
@@ -156,7 +157,7 @@ import Wire
             failure.reason = "does not answer"
             return failure
         }
-        return response
+        return KeysResult(response)
     }
 
     @Test func `the table says how many members accept and use each key`() {

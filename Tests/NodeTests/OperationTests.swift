@@ -3,6 +3,7 @@
 import ClusterModel
 import Foundation
 import OCRClient
+import Reports
 import Results
 import Submission
 import Synchronization

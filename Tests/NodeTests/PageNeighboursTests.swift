@@ -3,6 +3,7 @@
 import ClusterModel
 import Dashboard
 import Foundation
+@testable import OCRClient
 @testable import NodeWeb
 import TestHarness
 import Testing
@@ -27,8 +28,8 @@ import Wire
             job.line.firstPage = UInt32(first)
             job.line.lastPage = UInt32(last)
         }
-        var answer = try PageAnswer(job, page: page)
-        answer.findNeighbours(of: job, in: batch, others: others)
+        var answer = try PageAnswer(JobDetail(job), page: page)
+        answer.findNeighbours(of: JobDetail(job), in: batch, others: others)
         return answer
     }
 

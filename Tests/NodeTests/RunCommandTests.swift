@@ -1,10 +1,12 @@
 // `node run` as a user types it: no node, no configuration, no data directory of one's own.
 
+import AdminCodec
 import ArgumentParser
 import ClusterModel
 import Foundation
 import Glibc
 @testable import Operations
+import Reports
 import TestHarness
 import Testing
 import Wire
@@ -168,7 +170,7 @@ import Wire
             var status = Ocr_V1_StatusResponse()
             status.nodes = [node]
             status.work.running = running
-            var obstacle = RunObstacle(status, profile: Profile())
+            var obstacle = RunObstacle(StatusReport(status), profile: Profile())
             return sources.allSatisfy { obstacle.add(SourceReference(path: $0), language: "eng") } ? obstacle : nil
         }
         let down = obstacle("http://down/a.png", "http://down/b.png", running: 1)
@@ -191,7 +193,7 @@ import Wire
                 return node
             }
             (status.work.running, status.work.pending) = (running, 100)
-            var obstacle = RunObstacle(status, profile: Profile())
+            var obstacle = RunObstacle(StatusReport(status), profile: Profile())
             guard languages.allSatisfy({ obstacle.add(SourceReference(path: "/a.png"), language: $0) }) else {
                 return nil
             }

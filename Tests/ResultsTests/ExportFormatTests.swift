@@ -1,3 +1,4 @@
+import AdminCodec
 import ClusterModel
 import Foundation
 import Glibc

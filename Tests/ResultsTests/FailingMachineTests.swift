@@ -1,6 +1,7 @@
 // A node that fails jobs which others finish is named.
 
 @testable import Reports
+import AdminCodec
 import TestHarness
 import Testing
 import Wire
@@ -11,7 +12,7 @@ import Wire
         (fault.kind, fault.what, fault.reason) = ("jobs", "source-unreadable", "AccessDenied")
         var (degraded, healthy) = (Ocr_V1_NodeStatus(), Ocr_V1_NodeStatus())
         (degraded.name, degraded.waits, healthy.name) = ("b", [fault], "a")
-        let problems = StatusReport.failingMachines(on: [healthy, degraded])
+        let problems = StatusReport.failingMachines(on: [healthy, degraded].map(NodeStatus.init))
         #expect(problems.map(\.text) == ["b fails jobs that other nodes finish: source-unreadable: AccessDenied"])
         #expect(problems.first?.sentence.contains("permissions") == true)
     }

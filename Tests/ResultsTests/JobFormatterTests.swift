@@ -1,5 +1,6 @@
 // How `JobFormatter` formats the lines of `node jobs`.
 
+import AdminCodec
 import ClusterModel
 import Foundation
 @testable import Reports
@@ -23,7 +24,7 @@ import Wire
 
     private func line(_ form: JobFormatter.Form, _ record: Record, running: Set<JobKey> = []) -> String {
         var bytes: [UInt8] = []
-        JobFormatter(form, running: running).print(record, to: &bytes)
+        JobFormatter(form, running: running).format(record, to: &bytes)
         return String(decoding: bytes, as: UTF8.self)
     }
 
@@ -57,7 +58,7 @@ import Wire
         (sent.outcome, sent.language, sent.priority, sent.attempts, sent.epoch) = ("failed", "deu", -12, 3, 2)
         (sent.failure.code, sent.failure.detail) = ("undecodable", "no \u{1B}[31mimage")
         var bytes: [UInt8] = []
-        JobFormatter(form).print(sent, to: &bytes)
+        JobFormatter(form).format(JobLine(sent), to: &bytes)
         let same = record(Array("/a b".utf8), pages: .pages(first: 5, last: 8), .failed)
         #expect(String(decoding: bytes, as: UTF8.self) == line(form, same))
     }

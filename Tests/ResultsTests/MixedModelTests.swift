@@ -3,11 +3,10 @@
 @testable import Reports
 import TestHarness
 import Testing
-import Wire
 
 @Suite(.computes) struct MixedModelTests {
-    private func node(_ name: String, _ digests: [String: String]) -> Ocr_V1_NodeStatus {
-        var node = Ocr_V1_NodeStatus()
+    private func node(_ name: String, _ digests: [String: String]) -> NodeStatus {
+        var node = NodeStatus()
         (node.name, node.modelDigests) = (name, digests)
         return node
     }

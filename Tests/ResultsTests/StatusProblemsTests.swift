@@ -1,6 +1,7 @@
 // The problems listed at the top of the status: what is wrong, on which node, and the command that fixes it.
 
 @testable import Reports
+import AdminCodec
 import TestHarness
 import Testing
 import Wire

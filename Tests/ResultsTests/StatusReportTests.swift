@@ -1,3 +1,4 @@
+import AdminCodec
 import FoundationEssentials
 @testable import Reports
 import Results
@@ -59,7 +60,7 @@ import Wire
                 [##########------------------------------] 26.0 %  12.3 jobs/s  ETA 3 d 4 h
 
                 BATCH        PENDING  RUNNING  DONE  FAILED  CANCELLED  TOTAL  FILES  PAGES
-                letters\u{FFFD}[2J        –        –     5       –          –      5      –      –
+                letters\u{FFFD}[2J        0        0     5       0          0      5      –      –
 
                 NODE  ADDRESS  STATE  BUSY  PENDING  DONE  FAILED  JOBS/S  AGE  STARTS
                 box            alive   1/2        –     –       –       –    –       –
@@ -86,7 +87,7 @@ import Wire
         response.batches[0].completeness.state = "short"
         response.batches[0].completeness.missing = 2
         let report = try StatusReport(response).restricted(toBatch: "b")
-        let work = report.response.work
+        let work = report.work
         #expect(work.total == 5 && work.failed == 0 && !work.complete && work.completeness.missing == 2)
         #expect(report.problems.map(\.text) == ["batch b: 2 jobs are lost"])
         #expect(throws: (any Error).self) { try StatusReport(response).restricted(toBatch: "c") }
@@ -103,7 +104,8 @@ import Wire
         let json = StatusReport(Self.response).json.line
         #expect(json.contains(#""jobs_per_second":12.34,"eta_seconds":275526.0,"duplicates":null,"divergent":null"#))
         #expect(json.contains(#""stolen_in":null"#))
-        #expect(json.contains(#""name":"letters\u001b[2J","pending":null,"running":null,"done":5"#))
+        #expect(json.contains(#""name":"letters\u001b[2J","pending":0,"running":0,"done":5"#))
+        #expect(json.contains(#""busy":1,"pending":null,"running":null"#))
     }
 
     @Test func `a bar is full only when all is finished`() {

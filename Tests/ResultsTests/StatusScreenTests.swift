@@ -3,6 +3,7 @@
 @testable import Reports
 @testable import Results
 @testable import Terminal
+import AdminCodec
 import TestHarness
 import Testing
 import Wire
@@ -91,7 +92,7 @@ import Wire
             StatusReport(Self.five).screen(width: 120) == """
                 ocr: 2 of 5 nodes alive, 1 draining, 1 suspect, 1 dead, 1 left, 1,024 shards, replication factor 3
                 ! gone\u{FFFD}[31m is DEAD: nothing is lost, other nodes have taken over → restart the node, or terminate the machine
-                10 pending, – running, – done, – failed, – cancelled, – total
+                10 pending, 0 running, 0 done, 0 failed, 0 cancelled, 0 total
                 PAUSED: 1 of 4 nodes: no jobs start until `node resume`
 
                 NODE       ADDRESS        STATE     BUSY  PENDING   DONE  FAILED  JOBS/S  AGE  ZONE  STARTS  NOTES
@@ -111,7 +112,7 @@ import Wire
             lines.prefix(11).joined(separator: "\n") == """
                 ocr: 57 of 60 nodes alive, 1 draining, 1 suspect, 1 dead, 1 left
                 ! scan-58 is DEAD: nothing is lost, other nodes have taken over → restart the node, or terminate the machine
-                10 pending, – running, – done, – failed, – cancelled, – total
+                10 pending, 0 running, 0 done, 0 failed, 0 cancelled, 0 total
 
                 NODE     ADDRESS         STATE     BUSY  PENDING    DONE  FAILED  JOBS/S  AGE  STARTS  NOTES
                 scan-57  10.0.0.57:7400  SUSPECT    3/8        0  57,000       0    28.5  1 s      57

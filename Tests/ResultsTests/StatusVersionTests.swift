@@ -2,6 +2,7 @@
 
 @testable import Reports
 @testable import Terminal
+import AdminCodec
 import TestHarness
 import Testing
 import Wire

@@ -89,15 +89,29 @@ import Testing
                 == ["FileResult.swift", "OperationError.swift", "OperationError+RPC.swift"])
     }
 
-    @Test func `protobuf types spread to no further target`() throws {
+    @Test func `protobuf types stay in the wire, transport and adapter targets`() throws {
         let adapters: Set<String> = [
-            "NodeCluster", "NodeEngine", "NodeServices", "NodeSupport", "NodeWeb", "OCRClient", "Operations", "Results",
-            "Transport", "Wire",
+            "Wire", "Transport", "AdminCodec",
+            // They answer the calls of clients and peers.
+            "NodeCluster", "NodeEngine", "NodeServices",
+            // They make the calls. A backup file consists of the messages of its call.
+            "OCRClient", "Backups",
         ]
-        // These should use typed values instead.
-        let remaining: Set<String> = ["Reports", "Terminal", "node"]
-        let naming = Set(try SourceTree.swift().filter { $0.mentions("Ocr_V1_") }.map(\.target))
-        #expect(naming == adapters.union(remaining))
+        let files: [SourceTree.File] = try SourceTree.swift()
+        #expect(Set(files.filter { $0.mentions("Ocr_V1_") }.map(\.target)) == adapters)
+        for file in files {
+            for (line, module) in Self.imports(of: file) {
+                let location: Comment = "\(file.path):\(line): imports \(module)"
+                if ["OCRClient", "Backups"].contains(file.target), module == "Wire" {
+                    // The compiler then keeps messages out of their interfaces.
+                    #expect(file.code[line - 1].hasPrefix("internal "), location)
+                }
+                guard !adapters.contains(file.target), file.target != "NodeRuntime" else { continue }
+                #expect(!module.hasPrefix("GRPC") && !["SwiftProtobuf", "AdminCodec"].contains(module), location)
+                // Without the import, no member of an inferred message is visible. Others need Wire for keys and results.
+                #expect(module != "Wire" || !["Reports", "Terminal", "NodeSupport"].contains(file.target), location)
+            }
+        }
     }
 
     @Test func `the diagram of ARCHITECTURE.md has each layer with its Swift targets`() throws {

@@ -38,7 +38,7 @@ import Testing
             "rate of checks whether the cluster is idle"
         ),
         ("Sources/Node/NodeServices/Admin/AdminService+Shutdown.swift", "Task.sleep", "rate of checks of the sinks"),
-        ("Sources/Interfaces/Operations/Backup/BackupOperation.swift", "Task.sleep", "polls an unsettled batch"),
+        ("Sources/Interfaces/Backups/BackupOperation.swift", "Task.sleep", "polls an unsettled batch"),
         ("Sources/Interfaces/node/IdleCommand.swift", "Task.sleep", "pause before a failed command is run again"),
         ("Sources/Interfaces/OCRClient/Connection/RemoteServer.swift", "Task.sleep", "a stalled request has no event"),
         ("Sources/Node/NodeEngine/Sources/SpoolSweeper.swift", "Task.sleep", "rate of sweeps"),

@@ -3,34 +3,32 @@
 import ClusterModel
 import Results
 import Synchronization
-import Wire
 
 /// The queries from which a `BatchVerdict` is computed.
 package protocol JobQueries: Sendable {
-    func allBatches() async throws -> Ocr_V1_BatchesResponse
+    func allBatches() async throws -> BatchList
     /// Returns only if the list is complete.
-    func list(_ request: Ocr_V1_JobsRequest, to send: @escaping @Sendable (Ocr_V1_JobLine) async throws -> Void)
+    func list(_ query: JobQuery, to send: @escaping @Sendable (JobLine) async throws -> Void)
         async throws
     /// Whether a job is known to belong to an earlier version of its file.
-    func isSuperseded(_ line: Ocr_V1_JobLine, in batch: String) async throws -> Bool
+    func isSuperseded(_ line: JobLine, in batch: String) async throws -> Bool
 }
 
 /// The worst verdict on any file, with counts of the jobs that are done but damaged.
 package struct BatchVerdict: Sendable {
     /// All damaged jobs.
-    package private(set) var count: UInt64 = 0
+    package var count: UInt64 = 0
     /// Those of them with a page that could not be read at all.
-    package private(set) var incomplete: UInt64 = 0
+    package var incomplete: UInt64 = 0
     /// Those of them whose PDF the sink could not be given.
-    package private(set) var withoutPDF: UInt64 = 0
+    package var withoutPDF: UInt64 = 0
     /// Those of them that have kept their earlier text after a `relabel`.
-    private var notRelabelled: UInt64 = 0
+    package var notRelabelled: UInt64 = 0
     /// Those of them that have all their pages and outputs.
-    private var readInPart: UInt64 = 0
-    package private(set) var verdict: FileVerdict = .whole
+    package var readInPart: UInt64 = 0
+    package var verdict: FileVerdict = .whole
 
-    /// What a request for jobs names as their outcome to get the damaged ones.
-    package static let damagedOutcome: String = "damaged"
+    package init() {}
 
     /// The command that lists them.
     package static func command(batch: String?) -> String {
@@ -38,24 +36,25 @@ package struct BatchVerdict: Sendable {
     }
 
     /// Judges a batch, or all (nil), whose wait has ended with `progress`.
-    package static func of(_ batch: String?, after progress: Ocr_V1_WaitProgress, asking cluster: some JobQueries)
+    package static func of(_ batch: String?, after progress: WaitProgress, asking cluster: some JobQueries)
         async throws -> BatchVerdict
     {
-        let all: Ocr_V1_BatchesResponse = try await cluster.allBatches()
-        let batches: [Ocr_V1_BatchDetail] = batch.flatMap(all.batch(named:)).map { [$0] } ?? all.batches
+        let all: BatchList = try await cluster.allBatches()
+        let batches: [BatchDetail] = batch.flatMap(all.batch(named:)).map { [$0] } ?? all.batches
         let result = Mutex(BatchVerdict())
-        var request = Ocr_V1_JobsRequest()
-        if let batch { request.batch = batch }
         // A node that counts neither damage nor files may not know the question.
-        if batches.contains(where: { $0.counts.damaged > 0 || $0.counts.hasFiles && $0.counts.mayHaveSplitFiles }) {
-            request.outcome = damagedOutcome
-            try await cluster.list(request) { line in result.withLock { $0.add(damaged: line.part) } }
+        if batches.contains(where: {
+            $0.counts.damaged ?? 0 > 0 || $0.counts.files != nil && $0.counts.mayHaveSplitFiles
+        }) {
+            try await cluster.list(JobQuery(batch: batch, state: .damaged)) { line in
+                result.withLock { $0.add(damaged: line.part) }
+            }
         }
         var files: BatchVerdict = result.withLock { $0 }
-        for (outcome, count) in [(Outcome.failed, progress.failed), (.cancelled, progress.cancelled)]
+        for (state, count) in [(JobQuery.State.failed, progress.failed), (.cancelled, progress.cancelled)]
         where count > 0 && files.verdict.hasAllText {
-            request.outcome = outcome.name
-            if try await !cluster.areHarmless(request, count: count) { files.verdict = .lacksPages }
+            let query = JobQuery(batch: batch, state: state)
+            if try await !cluster.areHarmless(query, count: count) { files.verdict = .lacksPages }
         }
         return files
     }
@@ -85,31 +84,13 @@ package struct BatchVerdict: Sendable {
     }
 }
 
-extension BatchVerdict {
-    /// Nil if the node has sent no verdict, or one of a later version.
-    package init?(_ message: Ocr_V1_BatchVerdictMessage) {
-        guard message.hasVerdict, let verdict = FileVerdict(rawValue: Int(message.verdict)) else { return nil }
-        self.init(
-            count: message.damaged, incomplete: message.incomplete, withoutPDF: message.withoutPdf,
-            notRelabelled: message.notRelabelled, readInPart: message.readInPart, verdict: verdict)
-    }
-
-    /// The form in which a node sends it.
-    package var message: Ocr_V1_BatchVerdictMessage {
-        var message = Ocr_V1_BatchVerdictMessage()
-        (message.verdict, message.damaged, message.incomplete) = (UInt32(verdict.rawValue), count, incomplete)
-        (message.withoutPdf, message.notRelabelled, message.readInPart) = (withoutPDF, notRelabelled, readInPart)
-        return message
-    }
-}
-
 extension JobQueries {
     /// Whether all `count` jobs of a list are withdrawn or superseded. Stops at the first that is neither.
-    fileprivate func areHarmless(_ request: Ocr_V1_JobsRequest, count: UInt64) async throws -> Bool {
+    fileprivate func areHarmless(_ query: JobQuery, count: UInt64) async throws -> Bool {
         let seen = Mutex<(harmless: UInt64, hasLoss: Bool)>((0, false))
         do {
-            try await list(request) { line in
-                let batch: String = request.hasBatch ? request.batch : line.batch
+            try await list(query) { line in
+                let batch: String = query.batch ?? line.batch
                 if line.part.verdict != .whole, try await !isSuperseded(line, in: batch) {
                     seen.withLock { $0.hasLoss = true }
                     throw CancellationError()
@@ -121,9 +102,4 @@ extension JobQueries {
         }
         return seen.withLock { $0.harmless } >= count
     }
-}
-
-extension Ocr_V1_BatchStatus {
-    /// False only if the batch is known to have as many files as jobs.
-    package var mayHaveSplitFiles: Bool { !hasFiles || files < total }
 }

@@ -2,14 +2,19 @@
 
 import ClusterModel
 import Results
-import Wire
 
-extension Ocr_V1_CompletenessStatus {
+extension CompletenessReport {
     /// Commands that one message has room for.
     private static let commandCount: Int = 2
 
     package var json: JSONValue {
-        guard !state.isEmpty else { return .null }
+        guard let value else { return .null }
+        let (state, reason): (String, String?) =
+            switch value {
+            case .complete: ("complete", nil)
+            case .unknown(let why): ("unknown", why.rawValue)
+            case .short: ("short", nil)
+            }
         let submissions = unfinished.map { submission in
             JSONValue.object([
                 ("command", .text(submission.command)), ("active", .bool(submission.active)),
@@ -17,21 +22,19 @@ extension Ocr_V1_CompletenessStatus {
             ])
         }
         return .object([
-            ("state", .text(state)), ("reason", .known(!reason.isEmpty, reason)), ("missing", .unsigned(missing)),
-            ("unfinished", .array(submissions)), ("repair", .known(!repair.isEmpty, repair)),
-            ("repair_problem", .known(!repair.isEmpty && !repairProblem.isEmpty, repairProblem)),
-            ("source_problem", .known(sourceProblem != nil, repairProblem)),
+            ("state", .text(state)), ("reason", JSONValue(reason)), ("missing", .unsigned(missing)),
+            ("unfinished", .array(submissions)), ("repair", JSONValue(repair?.rawValue)),
+            ("repair_problem", JSONValue(repair == nil ? nil : repairProblem)),
+            ("source_problem", JSONValue(repair == nil ? repairProblem : nil)),
             ("commands", .array(commands.map { .text($0) })),
         ])
     }
 
     /// Whether the cluster is listing sources again to restore lost jobs, or is about to.
-    package var isRepairing: Bool { repair == "due" || unfinished.contains { $0.repair && $0.active } }
+    package var isRepairing: Bool { repair == .due || unfinished.contains { $0.repair && $0.active } }
 
     /// Why a watch or a listing is failing, as a clause; nil if none is. It shares its field with the problem of a repair.
-    package var sourceProblem: String? {
-        repair.isEmpty && !repairProblem.isEmpty ? HumanText.printable(repairProblem) : nil
-    }
+    package var sourceProblem: String? { repair == nil ? repairProblem.map(HumanText.printable) : nil }
 
     /// How far the repair has come and what hinders it, in parentheses; empty if there is nothing to say.
     private var repairNote: String {
@@ -43,7 +46,7 @@ extension Ocr_V1_CompletenessStatus {
             notes.append(
                 "including \(HumanText.count(unproven)) that were resubmitted to shards that still lack others")
         }
-        if !repairProblem.isEmpty { notes.append(HumanText.printable(repairProblem)) }
+        if let repairProblem { notes.append(HumanText.printable(repairProblem)) }
         return notes.isEmpty ? "" : " (\(notes.joined(separator: "; ")))"
     }
 
@@ -96,24 +99,10 @@ extension Ocr_V1_CompletenessStatus {
     }
 }
 
-extension Ocr_V1_BatchStatus {
-    /// How a command names this batch.
-    package var label: String { selector.isEmpty ? name : selector }
-}
-
-extension Ocr_V1_BatchesResponse {
-    /// The batch that a command means by NAME or NAME#GENERATION. Only the node checks the generation of a unique name.
-    package func batch(named text: String) -> Ocr_V1_BatchDetail? {
-        if let named = batches.first(where: { $0.counts.name == text || $0.counts.selector == text }) { return named }
-        guard let mark = text.lastIndex(of: "#"), UInt32(text[mark...].dropFirst()) != nil else { return nil }
-        return batches.first { $0.counts.selector.isEmpty && $0.counts.name == text[..<mark] }
-    }
-}
-
 extension StatusReport {
     /// The problems of batches that lack jobs, have an interrupted or failing submission, or share a name.
     var batchProblems: [StatusProblem] {
-        let incomplete = response.batches.compactMap { batch -> StatusProblem? in
+        let incomplete = batches.compactMap { batch -> StatusProblem? in
             guard batch.completeness.value?.isFinal == true, let problem = batch.completeness.problem else {
                 return nil
             }
@@ -121,21 +110,22 @@ extension StatusReport {
                 text: "batch \(HumanText.printable(batch.label)): \(problem)",
                 fix: batch.completeness.remedy(batch: batch.label))
         }
-        let failing = response.batches.compactMap { batch -> StatusProblem? in
+        let failing = batches.compactMap { batch -> StatusProblem? in
             let name: String = HumanText.printable(batch.label)
             return batch.completeness.sourceProblem.map {
-                StatusProblem(text: "batch \(name): \($0)", fix: Ocr_V1_CompletenessStatus.sourceRemedy(batch: name))
+                StatusProblem(text: "batch \(name): \($0)", fix: CompletenessReport.sourceRemedy(batch: name))
             }
         }
-        let twins = Dictionary(grouping: response.batches.filter { !$0.selector.isEmpty }, by: \.name)
-        let sinks: [StatusProblem] = response.batches.filter { !$0.sinkTrouble.isEmpty }.map {
-            StatusProblem(
-                text: HumanText.printable("batch \($0.label): \($0.sinkTrouble)"),
+        let twins = Dictionary(grouping: batches.filter { $0.selector != nil }, by: \.name)
+        let sinks: [StatusProblem] = batches.compactMap { batch in
+            guard let problem = batch.sinkProblem else { return nil }
+            return StatusProblem(
+                text: HumanText.printable("batch \(batch.label): \(problem)"),
                 fix: "fix the sink; `node status --why` shows what is not proved")
         }
         return incomplete + failing + sinks
             + twins.sorted { $0.key < $1.key }.map { name, batches in
-                let labels = batches.map { HumanText.printable($0.selector) }.joined(separator: " and ")
+                let labels = batches.map { HumanText.printable($0.label) }.joined(separator: " and ")
                 return StatusProblem(
                     text: "\(batches.count) batches are named \(HumanText.printable(name)), since clusters have merged",
                     fix: "name them as \(labels); `node batches --json` shows their options")

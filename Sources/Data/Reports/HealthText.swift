@@ -2,22 +2,21 @@
 
 import ClusterModel
 import Results
-import Wire
 
 extension StatusProblem {
     /// The node, its symptom and what to check; nil for a healthy node.
-    package init?(health node: Ocr_V1_NodeStatus) {
-        guard node.hasHealth, node.state != "dead", node.state != "left" else { return nil }
-        let (health, name) = (node.health, HumanText.printable(node.name))
+    package init?(health node: NodeStatus) {
+        guard let health = node.health, node.isPresent else { return nil }
+        let name = HumanText.printable(node.name)
         let peers = health.silentPeers.map { HumanText.printable($0) }
-        let rest = Int(health.silentCount) - peers.count
+        let rest = health.silentCount - peers.count
         let listed = peers.joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
         let network =
             "allow TCP to \(HumanText.printable(node.address)) and from it to its peers; "
             + "check firewalls, the advertised address and the MTU"
         let symptom: String
         let check: String
-        switch MemberSymptom.allCases.first(where: { $0.name == health.symptom }) {
+        switch health.symptom {
         case .unwritableLedger:
             (symptom, check) = ("cannot write its ledger", "free up disk space there")
         case .stalledLedger:
@@ -47,12 +46,12 @@ extension StatusProblem {
     package var sentence: String { "\(text) → \(fix)" }
 }
 
-extension Ocr_V1_NodeStatus {
+extension NodeStatus {
     /// The `health` object of `status --json`; null for a healthy node.
     var healthJSON: JSONValue {
-        guard hasHealth else { return .null }
+        guard let health else { return .null }
         return .object([
-            ("passed_over", .bool(health.passedOver)), ("symptom", .known(!health.symptom.isEmpty, health.symptom)),
+            ("passed_over", .bool(health.passedOver)), ("symptom", JSONValue(health.symptom?.name)),
             ("silent_peers", .array(health.silentPeers.map { .text($0) })),
         ])
     }

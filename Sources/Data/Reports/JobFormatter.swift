@@ -3,7 +3,6 @@
 
 import ClusterModel
 import Results
-import Wire
 
 /// Formats jobs as the lines of `node jobs`, one line per job.
 package struct JobFormatter: Sendable {
@@ -19,7 +18,7 @@ package struct JobFormatter: Sendable {
     }
 
     /// Appends the line for a job's record to `output`, including the newline.
-    package func print(_ record: Record, to output: inout [UInt8]) {
+    package func format(_ record: Record, to output: inout [UInt8]) {
         let specification = record.specification
         let isRunning = record.outcome == .pending && !running.isEmpty && running.contains(record.key)
         var job = FormattedJob(
@@ -29,23 +28,21 @@ package struct JobFormatter: Sendable {
         if case .pages(let first, let last) = specification.pages { job.pages = (first, last) }
         if let reason = record.reason { job.reason = "\(reason.code.name): \(reason.detail)" }
         job.damage = record.damage
-        print(job, to: &output)
+        format(job, to: &output)
     }
 
     /// Appends the line for a job that a node sent without formatting it, including the newline.
-    package func print(_ line: Ocr_V1_JobLine, to output: inout [UInt8]) {
+    package func format(_ line: JobLine, to output: inout [UInt8]) {
         var job = FormattedJob(
-            key: Bits128(hex: line.job) ?? Bits128(high: 0, low: 0), source: SourceText.text(line.source),
-            batch: line.batch, outcome: line.outcome, isRunning: line.running, language: line.language,
-            priority: Int(line.priority), attempts: line.attempts, epoch: line.epoch)
-        if line.hasFirstPage { job.pages = (Int(line.firstPage), Int(line.lastPage)) }
-        if line.hasFailure { job.reason = "\(line.failure.code): \(line.failure.detail)" }
-        if line.hasDamage { job.damage = line.damage }
-        if line.hasConfidence { job.review = PageReview(line) }
-        print(job, to: &output)
+            key: Bits128(hex: line.job) ?? Bits128(high: 0, low: 0), source: line.source.text,
+            batch: line.batch, outcome: line.part.outcome.name, isRunning: line.running, language: line.part.language,
+            priority: line.priority, attempts: UInt32(clamping: line.attempts), epoch: line.part.epoch)
+        if case .pages(let first, let last) = line.part.pages { job.pages = (first, last) }
+        (job.reason, job.damage, job.review) = (line.failure?.text, line.damage, line.review)
+        format(job, to: &output)
     }
 
-    private func print(_ job: FormattedJob, to output: inout [UInt8]) {
+    private func format(_ job: FormattedJob, to output: inout [UInt8]) {
         switch form {
         case .text: job.appendText(to: &output)
         case .json: job.appendJSON(to: &output)

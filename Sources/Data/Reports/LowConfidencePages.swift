@@ -2,7 +2,6 @@
 
 import ClusterModel
 import Results
-import Wire
 
 /// Builds the note about low-confidence pages, and chooses the option that is most likely to improve them.
 package enum LowConfidencePages {
@@ -39,37 +38,33 @@ package enum LowConfidencePages {
     package static func nextOption(after quality: String?) -> String { steps[rank(quality)].option }
 
     /// The lowest quality level among the batches that have pages to review.
-    package static func quality(of batches: [Ocr_V1_BatchStatus]) -> String? {
-        batches.filter { $0.poorPages > 0 && $0.hasQuality }.map(\.quality).min { rank($0) < rank($1) }
+    package static func quality(of batches: [BatchStatus]) -> String? {
+        batches.filter { $0.lowConfidencePages ?? 0 > 0 }.compactMap(\.quality).min { rank($0) < rank($1) }
     }
 }
 
-/// Why `jobs --below` lists a job, and what to try.
-package struct PageReview {
-    private let line: Ocr_V1_JobLine
-
-    package init(_ line: Ocr_V1_JobLine) { self.line = line }
+extension PageReview {
 
     /// The option to try. Nil from a node that does not tell the quality level, and if only the layout is in doubt.
     package var advice: String? {
-        line.hasQuality && line.ambiguousPages.count < max(line.poorPages.count, 1)
-            ? LowConfidencePages.nextOption(after: line.quality) : nil
+        quality != nil && ambiguousPages.count < max(lowConfidencePages.count, 1)
+            ? LowConfidencePages.nextOption(after: quality) : nil
     }
 
     /// "confidence 41, pages 2, 3; try --quality better".
     var text: String {
-        func listed(_ pages: [UInt32]) -> String {
+        func listed(_ pages: [Int]) -> String {
             pages.isEmpty
                 ? "" : (pages.count == 1 ? ", page " : ", pages ") + pages.map(String.init).joined(separator: ", ")
         }
         var parts: [String] = [
-            ("large unrecognised areas", line.unreadInkPages), ("ambiguous layout", line.ambiguousPages),
+            ("large unrecognised areas", unreadInkPages), ("ambiguous layout", ambiguousPages),
         ]
-        .filter { !$1.isEmpty }.map { $0 + listed(line.poorPages.isEmpty ? [] : $1) }
+        .filter { !$1.isEmpty }.map { $0 + listed(lowConfidencePages.isEmpty ? [] : $1) }
         if parts.isEmpty {
-            parts.append("confidence \(Int(line.confidence))" + listed(line.poorPages))
+            parts.append("confidence \(Int(confidence))" + listed(lowConfidencePages))
         } else {
-            let others: [UInt32] = line.poorPages.filter { !(line.unreadInkPages + line.ambiguousPages).contains($0) }
+            let others: [Int] = lowConfidencePages.filter { !(unreadInkPages + ambiguousPages).contains($0) }
             if !others.isEmpty { parts.append("low confidence" + listed(others)) }
         }
         return (parts + [advice.map { "try \($0)" }].compactMap(\.self)).joined(separator: "; ")
@@ -77,10 +72,10 @@ package struct PageReview {
 
     /// Members of the job's JSON.
     package var members: [(String, JSONValue)] {
-        func array(_ pages: [UInt32]) -> JSONValue { .array(pages.map { .unsigned(UInt64($0)) }) }
+        func array(_ pages: [Int]) -> JSONValue { .array(pages.map { JSONValue($0) }) }
         return [
-            ("confidence", .float(line.confidence)), ("poor_pages", array(line.poorPages)),
-            ("unread_ink_pages", array(line.unreadInkPages)), ("ambiguous_pages", array(line.ambiguousPages)),
+            ("confidence", .float(confidence)), ("poor_pages", array(lowConfidencePages)),
+            ("unread_ink_pages", array(unreadInkPages)), ("ambiguous_pages", array(ambiguousPages)),
             ("advice", JSONValue(advice)),
         ]
     }

@@ -3,7 +3,6 @@
 
 import ClusterModel
 import Results
-import Wire
 
 /// A problem of the cluster that needs an operator's attention, with its fix.
 package struct StatusProblem: Hashable, Sendable {
@@ -57,28 +56,25 @@ extension StatusReport {
     package func obstacle(to language: String, _ profile: Profile) -> (problem: StatusProblem, isFault: Bool)? {
         let options: [String] = profile.laterPairs.map { "\($0.name)=\($0.value)" }.filter { option in
             // Until every node has said that it lacks an option, a busy one may have it.
-            option == Ocr_V1_WaitingStatus.bestQuality || response.work.running == 0
+            option == WaitingStatus.bestQuality || work.running == 0
                 || present.allSatisfy { $0.waits.contains { $0.what == option } }
         }
         let detectsOrientation: Bool = profile.needsDetector || [1, 12].contains(profile.pageSegmentationMode)
-        var own: Ocr_V1_StatusResponse = response
+        var own: StatusReport = self
         for index in own.nodes.indices {
             own.nodes[index].waits.removeAll { wait in
-                if wait.kind == "option" { return !options.contains(wait.what) }
-                guard wait.kind == "language", wait.what != "osd" || !detectsOrientation else { return false }
+                if wait.kind == .option { return !options.contains(wait.what) }
+                guard wait.kind == .language, wait.what != "osd" || !detectsOrientation else { return false }
                 return wait.what != language || wait.best != (profile.models == .best)
             }
         }
         if let fault = Self.machineObstacle(on: own.nodes) { return (fault, true) }
-        let report = StatusReport(own)
-        return (report.languages + report.options).first.map { ($0, false) }
+        return (own.languages + own.options).first.map { ($0, false) }
     }
 
-    private var present: [Ocr_V1_NodeStatus] {
-        response.nodes.filter { $0.state != "dead" && $0.state != "left" }
-    }
+    var present: [NodeStatus] { nodes.filter(\.isPresent) }
 
-    static func names(_ nodes: [Ocr_V1_NodeStatus]) -> [String] {
+    static func names(_ nodes: [NodeStatus]) -> [String] {
         nodes.map { HumanText.printable($0.name) }.sorted()
     }
 
@@ -95,9 +91,10 @@ extension StatusReport {
     // MARK: Nodes
 
     private var disks: [StatusProblem] {
-        present.filter { !$0.ledger.isEmpty }.map { node in
-            StatusProblem(
-                text: "\(HumanText.printable(node.name)) cannot write its ledger: \(HumanText.printable(node.ledger))",
+        present.compactMap { node in
+            guard let problem = node.ledgerProblem else { return nil }
+            return StatusProblem(
+                text: "\(HumanText.printable(node.name)) cannot write its ledger: \(HumanText.printable(problem))",
                 fix: "free up disk space there: it resumes automatically, and other nodes do its work meanwhile",
                 nodes: Self.names([node]))
         }
@@ -106,15 +103,15 @@ extension StatusReport {
     /// The problems of unhealthy nodes. If any node has a symptom or is passed over, only such nodes are reported. A
     /// node that says why it cannot write its ledger is reported by `disks` instead.
     package var healthProblems: [StatusProblem] {
-        let nodes = present.filter { $0.hasHealth && $0.ledger.isEmpty }.sorted { $0.name < $1.name }
-        let degraded = nodes.filter { $0.health.passedOver || !$0.health.symptom.isEmpty }
+        let nodes = present.filter { $0.health != nil && $0.ledgerProblem == nil }.sorted { $0.name < $1.name }
+        let degraded = nodes.filter { $0.isDegraded }
         // Silent peers explain nothing once the cause is known.
         return (degraded.isEmpty ? nodes : degraded).compactMap { StatusProblem(health: $0) }
     }
 
     /// Those that are not full yet.
     private var fillingDisks: [StatusProblem] {
-        present.filter { $0.ledger.isEmpty && $0.hasDiskFreeBytes && $0.diskFreeBytes < Self.lowDiskBytes }.map {
+        present.filter { $0.ledgerProblem == nil && ($0.diskFreeBytes ?? .max) < Self.lowDiskBytes }.map {
             node in
             let name = HumanText.printable(node.name)
             return StatusProblem(
@@ -125,9 +122,9 @@ extension StatusReport {
 
     private var absences: [StatusProblem] {
         // A node that was stopped on purpose is a problem only while its data is needed.
-        let dead = Self.names(response.nodes.filter { $0.state == "dead" && !($0.stopped && response.work.complete) })
+        let dead = Self.names(nodes.filter { $0.state == .dead && !($0.stopped && work.complete) })
         guard !dead.isEmpty else { return [] }
-        let isSafe = response.work.complete
+        let isSafe = work.complete
         return [
             StatusProblem(
                 text: "\(Self.listed(dead)) \(dead.count == 1 ? "is" : "are") DEAD"
@@ -139,8 +136,7 @@ extension StatusReport {
     }
 
     private var unanswered: [StatusProblem] {
-        let work = response.work
-        guard !work.complete, work.unknownShards > 0, !response.nodes.contains(where: { $0.state == "dead" }) else {
+        guard !work.complete, work.unknownShards > 0, !nodes.contains(where: { $0.state == .dead }) else {
             return []
         }
         return [
@@ -153,7 +149,7 @@ extension StatusReport {
     // MARK: What waits
 
     private var pause: [StatusProblem] {
-        guard response.work.clusterPaused else { return [] }
+        guard work.clusterPaused else { return [] }
         return [StatusProblem(text: "the cluster is paused: no jobs start", fix: "run `node resume --cluster`")]
     }
 
@@ -162,8 +158,10 @@ extension StatusReport {
         let isBest: Bool
     }
 
-    private func waits(_ kind: String) -> [(wait: Wait, jobs: UInt64, hasMore: Bool, longest: Ocr_V1_WaitingStatus)] {
-        var found: [Wait: (jobs: UInt64, hasMore: Bool, longest: Ocr_V1_WaitingStatus)] = [:]
+    private func waits(_ kind: WaitingStatus.Kind) -> [(
+        wait: Wait, jobs: UInt64, hasMore: Bool, longest: WaitingStatus
+    )] {
+        var found: [Wait: (jobs: UInt64, hasMore: Bool, longest: WaitingStatus)] = [:]
         for waiting in present.flatMap(\.waits) where waiting.kind == kind {
             let wait = Wait(what: waiting.what, isBest: waiting.best)
             let before = found[wait] ?? (0, false, waiting)
@@ -179,11 +177,11 @@ extension StatusReport {
 
     /// Languages that no node has. A language that some nodes have is no problem, because its jobs go to them.
     private var languages: [StatusProblem] {
-        waits("language").compactMap { found in
+        waits(.language).compactMap { found in
             let names = found.wait.what.split(separator: "+").map(String.init).filter { $0 != "auto" }
             let hasReader = present.contains { node in
                 !node.waits.contains {
-                    $0.kind == "language" && $0.what == found.wait.what && $0.best == found.wait.isBest
+                    $0.kind == .language && $0.what == found.wait.what && $0.best == found.wait.isBest
                 }
                     && (found.wait.isBest || names.allSatisfy { node.languages.contains($0) })
             }
@@ -201,15 +199,15 @@ extension StatusReport {
     }
 
     /// Returns why the named fallback engine is unavailable on all of `nodes`, or nil if it works on at least one.
-    package static func problem(ofReader name: String, on nodes: [Ocr_V1_NodeStatus]) -> String? {
-        let problems = nodes.flatMap(\.readers).filter { $0.name == name }.map(\.trouble)
-        return problems.contains("") ? nil : HumanText.printable(problems.min() ?? "no node has it")
+    package static func problem(ofReader name: String, on nodes: [NodeStatus]) -> String? {
+        let problems = nodes.flatMap(\.readers).filter { $0.name == name }.map(\.problem)
+        return problems.contains(nil) ? nil : HumanText.printable(problems.compactMap(\.self).min() ?? "no node has it")
     }
 
     /// Options of a later release that nodes do not know, and the line model if no node has it.
     private var options: [StatusProblem] {
-        waits("option").compactMap { found in
-            if found.wait.what == Ocr_V1_WaitingStatus.bestQuality {
+        waits(.option).compactMap { found in
+            if found.wait.what == WaitingStatus.bestQuality {
                 guard !present.contains(where: \.hasLineModel) else { return nil }
                 return StatusProblem(
                     text:
@@ -225,7 +223,7 @@ extension StatusReport {
 
     /// Fallback engines that jobs wait for, and that no node has or that are unavailable.
     private var readers: [StatusProblem] {
-        waits("reader").compactMap { found in
+        waits(.reader).compactMap { found in
             let known = present.flatMap(\.readers).filter { $0.name == found.wait.what }
             guard let problem = Self.problem(ofReader: found.wait.what, on: present) else { return nil }
             let name = HumanText.printable(found.wait.what)
@@ -239,7 +237,7 @@ extension StatusReport {
 
     /// Origins of files, such as servers and mounted folders, that jobs have waited for at least `shortWait`.
     private var origins: [StatusProblem] {
-        waits("place").compactMap { found in
+        waits(.origin).compactMap { found in
             guard found.longest.seconds >= Self.shortWait else { return nil }
             let reason =
                 found.longest.reason.isEmpty ? "it is not responding" : HumanText.printable(found.longest.reason)
@@ -257,18 +255,18 @@ extension StatusReport {
         present.flatMap { node -> [StatusProblem] in
             let name = HumanText.printable(node.name)
             var problems: [StatusProblem] = []
-            if !node.joinTrouble.isEmpty {
+            if let joinProblem = node.joinProblem {
                 problems.append(
                     StatusProblem(
                         text: "\(name) has not joined its cluster: "
-                            + HumanText.printable(node.joinTrouble),
+                            + HumanText.printable(joinProblem),
                         fix: "run `node doctor` there; until it joins, that node processes its submissions alone",
                         nodes: [name]))
             }
-            if !node.addressTrouble.isEmpty {
+            if let addressProblem = node.addressProblem {
                 problems.append(
                     StatusProblem(
-                        text: "\(name): \(HumanText.printable(node.addressTrouble))",
+                        text: "\(name): \(HumanText.printable(addressProblem))",
                         fix: "start it with --advertise HOST:PORT, an address that other nodes can reach",
                         nodes: [name]))
             }
@@ -286,9 +284,9 @@ extension StatusReport {
 
     /// Nodes that would keep another number of copies than most.
     private var settings: [StatusProblem] {
-        let known = present.filter(\.hasReplicas)
+        let known = present.filter { $0.replicas != nil }
         var counts: [UInt64: Int] = [:]
-        for node in known { counts[node.replicas, default: 0] += 1 }
+        for replicas in known.compactMap(\.replicas) { counts[replicas, default: 0] += 1 }
         guard counts.count > 1, let usual = counts.max(by: { ($0.value, $0.key) < ($1.value, $1.key) })?.key else {
             return []
         }
@@ -304,8 +302,8 @@ extension StatusReport {
     }
 
     private var failures: [StatusProblem] {
-        guard response.work.hasFailed, response.work.failed > 0 else { return [] }
-        let count = response.work.failed
+        guard work.failed > 0 else { return [] }
+        let count = work.failed
         return [
             StatusProblem(
                 text: "\(HumanText.count(count)) \(count == 1 ? "job has" : "jobs have") failed permanently",

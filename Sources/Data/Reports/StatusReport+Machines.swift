@@ -1,29 +1,23 @@
 // Models that a node cannot use, workers that cannot start and jobs that fail only there, as `status`, `wait` and `run` name them.
 
 import Results
-import Wire
 
-extension Ocr_V1_NodeStatus {
-    /// Whether the node can run jobs of `--quality best`.
-    package var hasLineModel: Bool { modelDigests["lines"] != nil }
-}
-
-extension Ocr_V1_WaitingStatus {
+extension WaitingStatus {
     /// What jobs wait for on a node without the line model.
     static let bestQuality: String = "quality=best"
 
-    fileprivate var isForModel: Bool { kind == "language" || kind == "option" && what == Self.bestQuality }
+    fileprivate var isForModel: Bool { kind == .language || kind == .option && what == Self.bestQuality }
 }
 
 extension StatusReport {
     /// Returns a problem for each unusable model file on each of `nodes`, and for each node whose workers cannot start.
-    package static func machineProblems(on nodes: [Ocr_V1_NodeStatus]) -> [StatusProblem] {
+    package static func machineProblems(on nodes: [NodeStatus]) -> [StatusProblem] {
         var problems: [StatusProblem] = []
         for node in nodes.sorted(by: { $0.name < $1.name }) {
             let name = HumanText.printable(node.name)
-            for fault in node.waits where fault.kind == "model" || fault.kind == "workers" {
+            for fault in node.waits where fault.kind == .model || fault.kind == .workers {
                 let (what, reason) = (HumanText.printable(fault.what), HumanText.printable(fault.reason))
-                let isModel = fault.kind == "model"
+                let isModel = fault.kind == .model
                 problems.append(
                     StatusProblem(
                         text: isModel
@@ -37,9 +31,9 @@ extension StatusReport {
     }
 
     /// One problem for each node that fails jobs which other nodes finish.
-    package static func failingMachines(on nodes: [Ocr_V1_NodeStatus]) -> [StatusProblem] {
+    package static func failingMachines(on nodes: [NodeStatus]) -> [StatusProblem] {
         nodes.sorted { $0.name < $1.name }.compactMap { node in
-            guard let fault = node.waits.first(where: { $0.kind == "jobs" }) else { return nil }
+            guard let fault = node.waits.first(where: { $0.kind == .jobs }) else { return nil }
             let name: String = HumanText.printable(node.name)
             return StatusProblem(
                 text: "\(name) fails jobs that other nodes finish: "
@@ -51,7 +45,7 @@ extension StatusReport {
 
     /// One problem for each name under which nodes have recognised pages with different model files. It names the nodes that
     /// differ from the most common file.
-    package static func mixedModels(on nodes: [Ocr_V1_NodeStatus]) -> [StatusProblem] {
+    package static func mixedModels(on nodes: [NodeStatus]) -> [StatusProblem] {
         Set(nodes.flatMap(\.modelDigests.keys)).sorted().compactMap { model in
             let users = nodes.filter { $0.modelDigests[model] != nil }
             let byDigest = Dictionary(grouping: users) { $0.modelDigests[model] ?? "" }
@@ -67,13 +61,13 @@ extension StatusReport {
     }
 
     /// The fault that keeps jobs waiting which no other node can take; nil if there is none.
-    package static func machineObstacle(on nodes: [Ocr_V1_NodeStatus]) -> StatusProblem? {
-        let present = nodes.filter { $0.state != "dead" && $0.state != "left" }
+    package static func machineObstacle(on nodes: [NodeStatus]) -> StatusProblem? {
+        let present = nodes.filter { $0.isPresent }
         guard let first = machineProblems(on: present).first else { return nil }
         guard present.flatMap(\.waits).contains(where: \.isForModel) else { return nil }
         let hasTaker = present.contains { node in
             let isFaulty = node.waits.contains { fault in
-                fault.kind == "model" || fault.kind == "workers" && fault.what.hasPrefix("\(node.workers) of")
+                fault.kind == .model || fault.kind == .workers && fault.what.hasPrefix("\(node.workers ?? 0) of")
             }
             return !isFaulty && !node.waits.contains(where: \.isForModel)
         }
@@ -83,10 +77,10 @@ extension StatusReport {
 
 extension StatusReport {
     /// Datagrams that a node dropped, the most frequent reason first; nil when there are none.
-    package static func droppedText(_ node: Ocr_V1_NodeStatus) -> String? { reasonText(node.droppedDatagrams) }
+    package static func droppedText(_ node: NodeStatus) -> String? { reasonText(node.droppedDatagrams) }
 
     /// Connections that were refused or failed, the most frequent reason first; nil when there are none.
-    package static func refusedText(_ node: Ocr_V1_NodeStatus) -> String? { reasonText(node.refusedConnections) }
+    package static func refusedText(_ node: NodeStatus) -> String? { reasonText(node.refusedConnections) }
 
     private static func reasonText(_ counts: [String: UInt64]) -> String? {
         let reasons = counts.filter { $0.value > 0 }.sorted { ($1.value, $0.key) < ($0.value, $1.key) }

@@ -1,15 +1,15 @@
 // `status --why`: each claim of success with its evidence.
 
+import ClusterModel
 import Results
-import Wire
 
 extension StatusReport {
     /// One paragraph for each claim, with one line for each piece of evidence.
     package var verdictText: String {
-        response.verdicts.map { verdict in
+        verdicts.map { verdict in
             let claim: String =
                 switch verdict.claim {
-                case "batch": "batch \(HumanText.printable(verdict.batch)) is complete"
+                case "batch": "batch \(HumanText.printable(verdict.batch ?? "")) is complete"
                 case "shutdown": "the cluster may be terminated, disks included"
                 case "idle": "the fleet is idle"
                 default: HumanText.printable(verdict.claim)
@@ -17,7 +17,8 @@ extension StatusReport {
             let width: Int = verdict.evidence.map(\.subject.count).reduce(0, max)
             let lines: [String] = verdict.evidence.map { item in
                 let subject: String = item.subject + String(repeating: " ", count: width - item.subject.count)
-                let state: String = item.state + String(repeating: " ", count: max(0, 7 - item.state.count))
+                let state: String =
+                    item.state.rawValue + String(repeating: " ", count: max(0, 7 - item.state.rawValue.count))
                 return HumanText.printable("  \(subject)  \(state)  \(item.detail)")
             }
             return (["\(claim): \(verdict.proved ? "proved" : "NOT proved")"] + lines).joined(separator: "\n")
@@ -26,12 +27,14 @@ extension StatusReport {
 
     /// The member `verdicts`, if they were asked for.
     var verdictMembers: [(String, JSONValue)] {
-        let verdicts: [JSONValue] = response.verdicts.map { verdict in
+        let verdicts: [JSONValue] = verdicts.map { verdict in
             let evidence: [JSONValue] = verdict.evidence.map {
-                .object([("subject", .text($0.subject)), ("state", .text($0.state)), ("detail", .text($0.detail))])
+                .object([
+                    ("subject", .text($0.subject)), ("state", .text($0.state.rawValue)), ("detail", .text($0.detail)),
+                ])
             }
             return .object([
-                ("claim", .text(verdict.claim)), ("batch", .known(!verdict.batch.isEmpty, verdict.batch)),
+                ("claim", .text(verdict.claim)), ("batch", JSONValue(verdict.batch)),
                 ("proved", .bool(verdict.proved)), ("evidence", .array(evidence)),
             ])
         }

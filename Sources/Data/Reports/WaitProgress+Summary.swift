@@ -1,32 +1,39 @@
 // The progress of some batches, for people.
 
+import ClusterModel
 import Results
-import Wire
 
-extension Ocr_V1_WaitProgress {
+extension WaitProgress {
     /// The counts in one line.
     package var summary: String {
         var parts = [
             "\(HumanText.count(done)) done", "\(HumanText.count(failed)) failed",
         ]
         if cancelled > 0 { parts.append("\(HumanText.count(cancelled)) cancelled") }
-        if pending + running > 0 {
-            let obstacle = obstacle.isEmpty ? "" : " (\(HumanText.printable(obstacle)))"
-            parts.append("\(HumanText.count(pending + running)) remaining\(obstacle)")
+        if remaining > 0 {
+            let obstacle = obstacle.map { " (\(HumanText.printable($0)))" } ?? ""
+            parts.append("\(HumanText.count(remaining)) remaining\(obstacle)")
         }
         if outbox > 0 { parts.append("\(HumanText.count(outbox)) awaiting replication") }
-        if unsunk > 0 {
-            let sinkProblem = sinkTrouble.isEmpty ? "" : " (\(HumanText.printable(sinkTrouble)))"
-            parts.append("\(HumanText.count(unsunk)) not in their sink yet\(sinkProblem)")
+        if undelivered > 0 {
+            let sinkProblem = sinkProblem.map { " (\(HumanText.printable($0)))" } ?? ""
+            parts.append("\(HumanText.count(undelivered)) not in their sink yet\(sinkProblem)")
         }
         if unknownShards > 0 {
             parts.append("\(HumanText.count(unknownShards)) shards are unavailable")
-        } else if hasUnproved {
+        } else if let unproved {
             parts.append(HumanText.printable(unproved.detail))
         } else if let problem = completeness.problem {
             parts.append(problem)
         }
         if paused { parts.append("paused") }
         return parts.joined(separator: ", ")
+    }
+
+    /// The error for a wait that cannot finish without an operator.
+    package func stall(of batch: String?) -> OperationError {
+        let hint: String =
+            unproved == nil ? completeness.remedy(batch: batch) : "`node status --why` shows the evidence"
+        return OperationError(summary, hint: hint, kind: .incomplete)
     }
 }

@@ -1,7 +1,6 @@
 // One job as exports write it: the columns of docs/reference/json.md#jobs, whatever the format.
 
 import ClusterModel
-package import Wire
 
 /// A job and, when it is done, its result.
 package struct ExportRecord: Hashable, Sendable {
@@ -47,20 +46,6 @@ package struct ExportRecord: Hashable, Sendable {
         self.failure = failure
         self.node = node
         self.result = result
-    }
-
-    /// Reads what the node sent. Throws when the result's bytes are damaged.
-    package init(_ row: Ocr_V1_ExportRow) throws(ResultCodecError) {
-        let result = row.hasResult ? try ResultCodec.decode(Array(row.result)) : nil
-        self.init(
-            job: row.job, source: SourceReference(bytes: Array(row.source)), batch: row.batch,
-            page: row.hasFirstPage ? Int(row.firstPage) : nil, lastPage: row.hasLastPage ? Int(row.lastPage) : nil,
-            outcome: Outcome(name: row.outcome) ?? .pending, language: result?.textLanguage ?? row.language,
-            attempts: Int(row.attempts),
-            failure: row.hasFailure ? Failure(row.failure) : nil,
-            node: row.hasNode ? row.node : nil,
-            result: result)
-        (epoch, version) = (row.epoch, row.hasVersion ? row.version : nil)
     }
 
     /// The columns of docs/reference/json.md#jobs in their order. The metrics of a job without a result are null.

@@ -16,6 +16,9 @@ package enum JSONValue: Sendable {
 
     package init(_ value: Int?) { self = value.map { .integer(Int64($0)) } ?? .null }
     package init(_ value: String?) { self = value.map { .text($0) } ?? .null }
+    package init(_ value: UInt64?) { self = value.map { .unsigned($0) } ?? .null }
+    package init(_ value: Double?) { self = value.map { .double($0) } ?? .null }
+    package init(_ value: Bool?) { self = value.map { .bool($0) } ?? .null }
 
     /// The document on one line.
     package var line: String {

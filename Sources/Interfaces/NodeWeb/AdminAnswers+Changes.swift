@@ -2,11 +2,11 @@
 
 import ClusterModel
 import Dashboard
-import GRPCCore
 import NodeRuntime
+import OCRClient
 import Operations
+import Reports
 import Results
-import Wire
 
 extension AdminAnswers {
     func change(_ change: Change) async throws(OperationError) -> ChangeAnswer {
@@ -14,12 +14,9 @@ extension AdminAnswers {
         return try await Self.asking {
             switch change {
             case .retry(let job): try await retry(JobSelection(ids: [job]))
-            case .redo(let job, let reading): try await redo(reading) { $0.jobs = [job] }
+            case .redo(let job, let reading): try await redo(reading, ids: [job])
             case .redoLowConfidence(let batch, let below, let reading):
-                try await redo(reading) {
-                    if let batch { $0.batch = batch }
-                    $0.belowConfidence = below
-                }
+                try await redo(reading, batch: batch, below: below)
             case .retryFailed(let batch, nil): try await retry(JobSelection(batch: batch), onlyFailed: true)
             case .retryFailed(let batch, let reason?):
                 try await retry(try await failedJobs(in: batch).filter { $0.reason == reason }.map(\.job))
@@ -27,7 +24,8 @@ extension AdminAnswers {
             case .cancel(let batch): try await cancel(JobSelection(batch: batch))
             case .cancelFile(let job): try await cancel(try await file(of: job))
             case .dismiss(let batch, let reason):
-                Self.answer("Dismissed", try await client.dismiss(JobSelection(batch: batch), reason: reason))
+                Self.answer(
+                    "Dismissed", try await client.within(nil).dismiss(JobSelection(batch: batch), reason: reason))
             case .remove(let batch): try await remove(batch)
             case .pause(let node): try await pause(node)
             case .resume(let node): try await resume(node)
@@ -45,44 +43,37 @@ extension AdminAnswers {
     }
 
     private func retry(_ selection: JobSelection, onlyFailed: Bool = false) async throws -> ChangeAnswer {
-        Self.answer("Requeued", try await client.retry(selection, onlyFailed: onlyFailed, options: Self.options))
+        Self.answer("Requeued", try await client.retry(selection, onlyFailed: onlyFailed))
     }
 
     private func cancel(_ selection: JobSelection) async throws -> ChangeAnswer {
-        Self.answer("Cancelled", try await client.cancel(selection, options: Self.options))
+        Self.answer("Cancelled", try await client.cancel(selection))
     }
 
     private func file(of job: String) async throws -> JobSelection {
         let line = try await self.job(PageQuestion(job: job, page: nil), withResult: false).line
-        return JobSelection(batch: line.batch, sources: [Array(line.source)])
+        return JobSelection(batch: line.batch, sources: [line.source.bytes])
     }
 
     private func remove(_ batch: String) async throws -> ChangeAnswer {
         ChangeAnswer(
-            "Deleted the batch and its results.", count: try await client.remove(batch: batch, options: Self.options))
+            "Deleted the batch and its results.", count: try await client.remove(batch: batch))
     }
 
-    private static func answer(_ verb: String, _ changed: Ocr_V1_CountResponse) -> ChangeAnswer {
+    private static func answer(_ verb: String, _ changed: ChangeResult) -> ChangeAnswer {
         let done: String = "\(verb) \(HumanText.count(changed.count)) \(changed.count == 1 ? "job" : "jobs")."
         let gap: [String] = changed.gap.map { ["\($0.message). Try again later."] } ?? []
         return ChangeAnswer(
             ([done] + gap + changed.warnings.map { "Warning: \($0)." }).joined(separator: " "), count: changed.count)
     }
 
-    private func redo(
-        _ reading: Change.Reading, _ fill: (inout Ocr_V1_RedoRequest) -> Void
-    ) async throws -> ChangeAnswer {
-        var request = Ocr_V1_RedoRequest()
-        fill(&request)
-        if let language = reading.language { request.language = language }
-        request.asked = reading.options
+    private func redo(_ reading: Change.Reading, batch: String? = nil, below: Float = 0, ids: [String] = [])
+        async throws -> ChangeAnswer
+    {
         // No deadline: scanning the results of a million jobs takes a long time.
-        let passes = try await client.redo(request) { response in
-            var passes: [Ocr_V1_RedoProgress] = []
-            for try await progress in response.messages where progress.finished { passes.append(progress) }
-            return passes
-        }
-        func sum(_ count: KeyPath<Ocr_V1_RedoProgress, UInt64>) -> UInt64 {
+        let passes: [RedoProgress] = try await client.within(nil).redo(
+            batch: batch, below: below, ids: ids, language: reading.language, asked: reading.options)
+        func sum(_ count: KeyPath<RedoProgress, UInt64>) -> UInt64 {
             passes.reduce(0) { $0 + $1[keyPath: count] }
         }
         func jobs(_ count: UInt64) -> String { "\(HumanText.count(count)) \(count == 1 ? "job" : "jobs")" }
@@ -104,9 +95,7 @@ extension AdminAnswers {
 
     /// - Parameter node: nil for the cluster.
     private func resume(_ node: String?) async throws -> ChangeAnswer {
-        var request = Ocr_V1_PauseRequest()
-        if let node { request.node = node } else { request.cluster = true }
-        let answer = try await client.resume(request, options: Self.options)
+        let answer = try await client.setPaused(false, node: node, isCluster: node == nil)
         guard node != nil else { return ChangeAnswer("Cluster resumed.") }
         return ChangeAnswer(
             answer.paused
@@ -115,26 +104,17 @@ extension AdminAnswers {
     }
 
     private func pause(_ node: String) async throws -> ChangeAnswer {
-        var request = Ocr_V1_PauseRequest()
-        request.node = node
-        let answer = try await client.pause(request, options: Self.options)
+        let answer = try await client.setPaused(true, node: node)
         return ChangeAnswer("Node paused; \(answer.running) jobs still running.")
     }
 
     private func drain(_ node: String, isTrial: Bool, allowsFewerReplicas: Bool) async throws -> ChangeAnswer {
-        var request = Ocr_V1_DrainRequest()
-        request.node = node
-        request.dryRun = isTrial
-        request.allowFewerReplicas = allowsFewerReplicas
-        request.detach = !isTrial
-        request.reason = "requested from the dashboard"
-        let last = try await client.drain(request, options: Self.options) { response in
-            var last = Ocr_V1_DrainProgress()
-            for try await progress in response.messages { last = progress }
-            return last
-        }
-        if last.refused { throw OperationError(last.message, kind: .refused) }
+        var drain = DrainOptions(nodes: [node], reason: "requested from the dashboard")
+        (drain.mode, drain.allowFewerReplicas) = (isTrial ? .dryRun : .detach, allowsFewerReplicas)
+        let last: DrainUpdate? = try await client.drain(drain)
+        let message: String = last?.message ?? ""
+        if last?.refused == true { throw OperationError(message, kind: .refused) }
         return ChangeAnswer(
-            last.message.isEmpty ? "Drain started: the node hands over its data and leaves the cluster." : last.message)
+            message.isEmpty ? "Drain started: the node hands over its data and leaves the cluster." : message)
     }
 }

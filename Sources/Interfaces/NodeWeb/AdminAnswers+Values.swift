@@ -6,27 +6,26 @@ import FoundationEssentials
 import OCRClient
 import Reports
 import Results
-import Wire
 
 extension Overview {
-    init(_ status: Ocr_V1_StatusResponse, failures: FailureSummary) {
+    init(_ status: StatusReport, failures: FailureSummary) {
         let readers = status.nodes.flatMap(\.readers).map { ReaderRow(name: $0.name, spent: $0.spent) }
         self.init(
             cluster: status.cluster.name,
-            answeredBy: status.nodes.first { $0.id == status.answeredBy }?.name ?? status.answeredBy,
+            answeredBy: status.own?.name ?? status.answeredBy,
             work: WorkRow(status.work, status.batches),
-            troubles: StatusReport(status).problems.map { ProblemRow(text: $0.text, cure: $0.fix, nodes: $0.nodes) }
+            troubles: status.problems.map { ProblemRow(text: $0.text, cure: $0.fix, nodes: $0.nodes) }
                 + Self.warnings(status),
             failures: failures, batches: status.batches.map { BatchRow($0) },
-            nodes: status.nodes.filter { $0.state != "left" }.map { NodeRow($0) },
+            nodes: status.nodes.filter { $0.state != .left }.map { NodeRow($0) },
             readers: ReaderRow.sums(of: readers))
         departed = Set(status.nodes.map(\.name)).subtracting(nodes.map(\.name)).sorted()
     }
 
     /// Problem rows for under-replicated shards and divergent jobs, which `node status` shows among its statistics.
-    private static func warnings(_ status: Ocr_V1_StatusResponse) -> [ProblemRow] {
+    private static func warnings(_ status: StatusReport) -> [ProblemRow] {
         var warnings: [ProblemRow] = []
-        let (shards, jobs) = (status.cluster.underReplicatedShards, status.work.divergent)
+        let (shards, jobs) = (status.cluster.underReplicatedShards ?? 0, status.work.divergent ?? 0)
         if shards > 0 {
             warnings.append(
                 ProblemRow(
@@ -46,108 +45,108 @@ extension Overview {
 }
 
 extension WorkRow {
-    fileprivate init(_ work: Ocr_V1_WorkStatus, _ batches: [Ocr_V1_BatchStatus]) {
+    fileprivate init(_ work: WorkStatus, _ batches: [BatchStatus]) {
         self.init(
-            jobs: JobCounts(
-                pending: work.pending, running: work.running, done: work.done, failed: work.failed,
-                cancelled: work.cancelled, total: work.total, damaged: work.damaged),
+            jobs: JobCounts(work, damaged: work.damaged),
             isComplete: work.complete, unknownShards: work.unknownShards)
         incompleteReason = work.completeness.problem ?? batches.lazy.compactMap(\.sinkShortfall).first ?? ""
         isPaused = work.clusterPaused
-        files = work.hasFiles ? work.files : nil
-        pages = work.hasPages ? work.pages : nil
-        pagesPerSecond = work.hasPagesPerSecond ? work.pagesPerSecond : nil
-        jobsPerSecond = work.hasJobsPerSecond ? work.jobsPerSecond : nil
-        etaSeconds = work.hasEtaSeconds ? work.etaSeconds : nil
+        files = work.files
+        pages = work.pages
+        pagesPerSecond = work.pagesPerSecond
+        jobsPerSecond = work.jobsPerSecond
+        etaSeconds = work.etaSeconds
         // It grows while nothing else changes: pages need not hear of less than a cent.
-        costSoFar = work.hasCostSoFar ? (work.costSoFar * 100).rounded() / 100 : nil
-        costToFinish = work.hasCostToFinish ? work.costToFinish : nil
-        poorPages = work.hasPoorPages ? work.poorPages : nil
+        costSoFar = work.costSoFar.map { ($0 * 100).rounded() / 100 }
+        costToFinish = work.costToFinish
+        poorPages = work.lowConfidencePages
     }
 }
 
-extension Ocr_V1_BatchStatus {
+extension BatchStatus {
     /// Why a batch whose jobs have all ended has not finished.
     fileprivate var sinkShortfall: String? {
-        guard pending + running == 0 else { return nil }
-        return !sinkTrouble.isEmpty ? sinkTrouble : unsunk > 0 ? "some results are not in their sink yet" : nil
+        guard remaining == 0 else { return nil }
+        return sinkProblem ?? (undelivered > 0 ? "some results are not in their sink yet" : nil)
     }
 }
 
 extension JobCounts {
-    fileprivate init(_ batch: Ocr_V1_BatchStatus) {
+    fileprivate init(_ jobs: some JobCounting, damaged: UInt64?) {
         self.init(
-            pending: batch.pending, running: batch.running, done: batch.done, failed: batch.failed,
-            cancelled: batch.cancelled, total: batch.total, damaged: batch.damaged)
+            pending: jobs.pending, running: jobs.running, done: jobs.done, failed: jobs.failed,
+            cancelled: jobs.cancelled, total: jobs.remaining + jobs.ended, damaged: damaged ?? 0)
     }
 }
 
 extension BatchRow {
-    init(_ batch: Ocr_V1_BatchStatus) {
-        self.init(name: batch.label, jobs: JobCounts(batch), poorPages: batch.hasPoorPages ? batch.poorPages : nil)
-        files = batch.hasFiles ? batch.files : nil
-        pages = batch.hasPages ? batch.pages : nil
+    init(_ batch: BatchStatus) {
+        self.init(
+            name: batch.label, jobs: JobCounts(batch, damaged: batch.damaged), poorPages: batch.lowConfidencePages)
+        files = batch.files
+        pages = batch.pages
         incompleteReason = batch.completeness.problem ?? ""
     }
 }
 
 extension FileRow {
-    init(_ line: Ocr_V1_JobLine) {
+    init(_ line: JobLine, _ counts: BatchStatus) {
         self.init(
-            job: JobRow(line), jobs: JobCounts(line.file.jobs), pages: line.hasFilePages ? Int(line.filePages) : nil,
-            damage: line.hasDamage ? line.damage : nil)
+            job: JobRow(line), jobs: JobCounts(counts, damaged: counts.damaged), pages: line.part.filePageCount,
+            damage: line.damage)
     }
 }
 
 extension NodeRow {
-    init(_ node: Ocr_V1_NodeStatus) {
-        self.init(name: node.name, id: node.id, state: node.state)
+    init(_ node: NodeStatus) {
+        self.init(name: node.name, id: node.id, state: node.state.rawValue)
         isStopped = node.stopped
-        isPaused = node.paused
-        zone = node.hasZone ? node.zone : nil
-        workers = node.hasWorkers ? node.workers : nil
-        busy = node.hasBusy ? node.busy : nil
-        pending = node.hasPending ? node.pending : nil
-        jobsPerSecond = node.hasJobsPerSecond ? node.jobsPerSecond : nil
-        pagesPerSecond = node.hasPagesPerSecond ? node.pagesPerSecond : nil
-        stolenIn = node.hasStolenIn ? node.stolenIn : nil
-        stolenOut = node.hasStolenOut ? node.stolenOut : nil
-        drainDeadline = node.hasDrainDeadline ? node.drainDeadline.rounded() : nil
-        drainReason = node.hasDrainReason ? node.drainReason : nil
-        cloudNotice = node.hasCloudNotice ? node.cloudNotice : nil
-        if node.hasAgeSeconds, ["suspect", "dead"].contains(node.state) {
-            ageSeconds = node.ageSeconds < 60 ? node.ageSeconds.rounded() : (node.ageSeconds / 60).rounded() * 60
+        isPaused = node.paused == true
+        zone = node.zone
+        workers = node.workers
+        busy = node.busy
+        pending = node.pending
+        jobsPerSecond = node.jobsPerSecond
+        pagesPerSecond = node.pagesPerSecond
+        stolenIn = node.stolenIn
+        stolenOut = node.stolenOut
+        drainDeadline = node.drainDeadline?.rounded()
+        drainReason = node.drainReason
+        cloudNotice = node.cloudNotice
+        if let age = node.ageSeconds, [.suspect, .dead].contains(node.state) {
+            ageSeconds = age < 60 ? age.rounded() : (age / 60).rounded() * 60
         }
         slots = node.slots.map { slot in
             SlotRow(
-                state: slot.state, language: slot.hasLanguage ? slot.language : nil,
-                runningSeconds: slot.hasRunningSeconds ? Int(exactly: slot.runningSeconds.rounded()) : nil)
+                state: slot.state, language: slot.language,
+                runningSeconds: slot.runningSeconds.flatMap { Int(exactly: $0.rounded()) })
         }
     }
 }
 
 extension NodeAnswer {
-    init(_ node: Ocr_V1_NodeStatus) {
-        let known: [(String, Bool, String)] = [
-            ("Address", !node.address.isEmpty, node.address), ("Version", !node.version.isEmpty, node.version),
-            ("Uptime", node.hasUptimeSeconds, HumanText.duration(node.uptimeSeconds)),
-            ("Engine", node.hasEngine, node.engine), ("Engine mode", node.hasEngineMode, node.engineMode),
-            ("Languages", !node.languages.isEmpty, node.languages.joined(separator: ", ")),
-            ("Sandbox", node.hasSandbox, node.sandbox), ("Memory", node.hasRssBytes, HumanText.bytes(node.rssBytes)),
-            ("Data directory", node.hasDataDir, node.dataDir),
-            (
-                "Free disk", node.hasDiskFreeBytes,
-                "\(HumanText.bytes(node.diskFreeBytes)) of \(HumanText.bytes(node.diskBytes))"
-            ), ("Ledger", !node.ledger.isEmpty, node.ledger),
-            ("Done since startup", node.hasDone, HumanText.count(node.done)),
-            ("Failed since startup", node.hasFailed, HumanText.count(node.failed)),
-            ("Images fetched", node.hasFetchedImages, HumanText.count(node.fetchedImages)),
-            ("Replication backlog", node.hasOutbox, HumanText.count(node.outbox)),
-            ("Primary shards", node.hasShardsPrimary, HumanText.count(node.shardsPrimary)),
-            ("Total shards", node.hasShardsHeld, HumanText.count(node.shardsHeld)),
-            ("Waiting for images", node.hasWaitingShare, HumanText.percent(node.waitingShare)),
-            ("Cost so far", node.hasCostSoFar, "$" + HumanText.amount(node.costSoFar)),
+    init(_ node: NodeStatus) {
+        let known: [(String, String?)] = [
+            ("Address", node.address), ("Version", node.version),
+            ("Uptime", node.uptimeSeconds.map(HumanText.duration)),
+            ("Engine", node.engine), ("Engine mode", node.engineMode),
+            ("Languages", node.languages.joined(separator: ", ")),
+            ("Sandbox", node.sandbox), ("Memory", node.rssBytes.map(HumanText.bytes)),
+            ("Data directory", node.dataDir),
+            ("Free disk", node.diskFreeBytes.map { "\(HumanText.bytes($0)) of \(HumanText.bytes(node.diskBytes))" }),
+            ("Ledger", node.ledgerProblem),
+            ("Done since startup", node.done.map(HumanText.count)),
+            ("Failed since startup", node.failed.map(HumanText.count)),
+            ("Images fetched", node.fetchedImages.map(HumanText.count)),
+            ("Replication backlog", node.outbox.map(HumanText.count)),
+            ("Primary shards", node.shardsPrimary.map(HumanText.count)),
+            ("Total shards", node.shardsHeld.map(HumanText.count)),
+            ("Waiting for images", node.waitingShare.map(HumanText.percent)),
+            ("Cost so far", node.costSoFar.map { "$" + HumanText.amount($0) }),
         ]
+        func facts(_ pairs: [(String, String?)]) -> [Fact] {
+            pairs.compactMap { name, text in text.flatMap { $0.isEmpty ? nil : Fact(name, $0) } }
+        }
         let reasons = [
             ("Dropped datagrams", StatusReport.droppedText(node)),
             ("Refused connections", StatusReport.refusedText(node)),
@@ -158,27 +157,24 @@ extension NodeAnswer {
         }
         self.init(
             node: NodeRow(node),
-            facts: known.filter(\.1).map { Fact($0.0, $0.2) } + readers
-                + reasons.compactMap { name, text in text.map { Fact(name, $0) } },
+            facts: facts(known) + readers + facts(reasons),
             workers: node.slots.map { slot in
                 WorkerRow(
-                    state: slot.state, language: slot.hasLanguage ? slot.language : nil,
-                    runningSeconds: slot.hasRunningSeconds ? slot.runningSeconds : nil,
-                    job: slot.hasJob ? slot.job : nil, source: slot.hasSource ? SourceText.text(slot.source) : nil)
+                    state: slot.state, language: slot.language,
+                    runningSeconds: slot.runningSeconds,
+                    job: slot.job, source: slot.source?.text)
             })
     }
 }
 
 extension JobRow {
-    init(_ line: Ocr_V1_JobLine) {
+    init(_ line: JobLine) {
         self.init(
-            job: line.job, source: SourceText.text(line.source), batch: line.batch,
-            page: line.hasFirstPage ? Int(line.firstPage) : nil, reason: line.hasFailure ? line.failure.code : nil,
-            detail: line.hasFailure ? line.failure.detail : nil, confidence: line.hasConfidence ? line.confidence : nil,
-            poorPages: line.poorPages.map { Int($0) })
-        unreadInkPages = line.unreadInkPages.map { Int($0) }
-        ambiguousPages = line.ambiguousPages.map { Int($0) }
-        advice = PageReview(line).advice
+            job: line.job, source: line.source.text, batch: line.batch,
+            page: line.firstPage, reason: line.failure?.code, detail: line.failure?.detail,
+            confidence: line.review?.confidence, poorPages: line.review?.lowConfidencePages ?? [])
+        guard let review = line.review else { return }
+        (unreadInkPages, ambiguousPages, advice) = (review.unreadInkPages, review.ambiguousPages, review.advice)
     }
 }
 
@@ -193,23 +189,23 @@ extension FoundPage {
 
 extension PageAnswer {
     /// Throws `OperationError` for a page that the job does not have, and for a result that cannot be read.
-    init(_ job: Ocr_V1_JobDetail, page wanted: Int?) throws {
+    init(_ job: JobDetail, page wanted: Int?) throws {
         let line = job.line
-        let first = line.hasFirstPage ? Int(line.firstPage) : 1
-        guard line.outcome == Outcome.done.name, job.hasResult else {
-            self.init(
-                job: JobRow(line), outcome: line.running ? "running" : line.outcome, language: line.language,
-                page: wanted ?? first, firstPage: first, lastPage: line.hasLastPage ? Int(line.lastPage) : first)
-            return
-        }
-        guard let result = try? ResultCodec.decode(Array(job.result)) else {
+        let first = line.firstPage ?? 1
+        guard case .success(let record) = job.record else {
             throw OperationError("the result of the job cannot be read", kind: .unavailable)
+        }
+        guard record.outcome == .done, let result = record.result else {
+            self.init(
+                job: JobRow(line), outcome: line.stateName, language: line.part.language,
+                page: wanted ?? first, firstPage: first, lastPage: line.lastPage ?? first)
+            return
         }
         try self.init(line, result, firstPage: first, page: wanted)
     }
 
     /// One page of a result.
-    init(_ line: Ocr_V1_JobLine, _ result: JobResult, firstPage first: Int, page wanted: Int?) throws {
+    init(_ line: JobLine, _ result: JobResult, firstPage first: Int, page wanted: Int?) throws {
         let last = first + result.pages.count - 1
         let number = wanted ?? first
         guard (first...last).contains(number) else {
@@ -219,7 +215,8 @@ extension PageAnswer {
         }
         let page = result.pages[number - first]
         self.init(
-            job: JobRow(line), outcome: line.outcome, language: page.findings?.language ?? line.language, page: number,
+            job: JobRow(line), outcome: line.stateName, language: page.findings?.language ?? line.part.language,
+            page: number,
             firstPage: first, lastPage: last, text: page.text, confidence: page.confidence, width: page.width,
             height: page.height, rotation: page.rotationDegrees, skew: page.findings?.skewDegrees ?? 0,
             words: Self.words(result, at: number - first) ?? Self.tableWords(result, page: number),

@@ -2,14 +2,14 @@
 
 import ClusterModel
 import Dashboard
+import Reports
 import Synchronization
-import Wire
 
 /// A cache of the cluster-wide values of `/metrics`. Every node is scraped, and each has to query all the others, so
 /// the cache lasts longer the more nodes there are.
 final class ClusterMetrics: Sendable {
     private struct Known {
-        let status: Ocr_V1_StatusResponse
+        let status: StatusReport
         let failures: FailureSummary
         let at: ContinuousClock.Instant
     }
@@ -20,16 +20,16 @@ final class ClusterMetrics: Sendable {
     private let known = Mutex<Known?>(nil)
 
     /// Returns the cached values, or nil if they have expired. Always nil on a single node, which queries only itself.
-    func recent(at now: ContinuousClock.Instant) -> (status: Ocr_V1_StatusResponse, failures: FailureSummary)? {
+    func recent(at now: ContinuousClock.Instant) -> (status: StatusReport, failures: FailureSummary)? {
         known.withLock { known in
             guard let known else { return nil }
-            let count = known.status.nodes.count { $0.state != "left" && $0.state != "dead" }
+            let count = known.status.nodes.count { $0.isPresent }
             guard count > 1, now - known.at < Self.agePerNode * count else { return nil }
             return (known.status, known.failures)
         }
     }
 
-    func keep(_ status: Ocr_V1_StatusResponse, _ failures: FailureSummary, at now: ContinuousClock.Instant) {
+    func keep(_ status: StatusReport, _ failures: FailureSummary, at now: ContinuousClock.Instant) {
         known.withLock { $0 = Known(status: status, failures: failures, at: now) }
     }
 }

@@ -4,6 +4,8 @@ import ClusterModel
 import Dashboard
 import NodeEngine
 import NodeServices
+import OCRClient
+import Reports
 import Wire
 
 extension PageAnswer {
@@ -13,11 +15,11 @@ extension PageAnswer {
     ///   - job: the job of this page.
     ///   - batch: the one that the job names.
     ///   - others: the other parts of its file, where the job itself cannot tell how many pages there are: it has no result.
-    mutating func findNeighbours(of job: Ocr_V1_JobDetail, in batch: BatchID, others: FileParts = FileParts()) {
+    mutating func findNeighbours(of job: JobDetail, in batch: BatchID, others: FileParts = FileParts()) {
         if pageCount == nil {
             pageCount = others.pageCount
             let end = others.pageCount ?? others.lastPage
-            if let end, !job.line.hasFirstPage, case .pages(_, let last) = PageSplit.firstPart(pageCount: end) {
+            if let end, job.line.firstPage == nil, case .pages(_, let last) = PageSplit.firstPart(pageCount: end) {
                 lastPage = last
             }
             lastPage = max(firstPage, min(lastPage, end ?? lastPage))
@@ -27,9 +29,9 @@ extension PageAnswer {
     }
 
     /// Returns the location of a page of this file, or nil if no job has such a page. Valid after `findNeighbours`.
-    func location(of page: Int, from job: Ocr_V1_JobDetail, in batch: BatchID, others: FileParts) -> PageLocation? {
+    func location(of page: Int, from job: JobDetail, in batch: BatchID, others: FileParts) -> PageLocation? {
         if (firstPage...lastPage).contains(page) { return PageLocation(job: self.job.job, page: page) }
-        let specification = JobSpecification(job, batch: batch)
+        let specification = job.specification(in: batch)
         // Whoever submits pages of a file by their numbers has no jobs for the others.
         guard let end = pageCount ?? others.lastPage, page >= 1, page <= end,
             PageSplit.part(with: firstPage, pageCount: end) == specification.pages

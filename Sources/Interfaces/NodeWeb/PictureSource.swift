@@ -5,6 +5,9 @@ import Dashboard
 import ImageSources
 import NodeEngine
 import NodeServices
+import OCRClient
+import Reports
+import Results
 import SystemSupport
 import Wire
 import WorkerPool
@@ -48,8 +51,8 @@ struct PictureSource: Sendable {
 
     /// - Parameter page: as in the whole file, from 1; nil: the first of the job.
     /// - Throws: `OperationError` where the file is gone or cannot be shown, `OperationError` where nobody makes pictures now.
-    func picture(of job: Ocr_V1_JobDetail, page: Int?, profile: Profile = .standard) async throws -> Picture {
-        let specification = JobSpecification(job, batch: try await batch(job.line.batch).id)
+    func picture(of job: JobDetail, page: Int?, profile: Profile = .standard) async throws -> Picture {
+        let specification = job.specification(in: try await batch(job.line.batch).id)
         let bytes: [UInt8] = try await Self.body(
             of: specification, page: page, profile, by: workers, otherwise: "the image cannot be shown")
         guard let format = Picture.Format(firstBytes: bytes) else {
@@ -59,7 +62,7 @@ struct PictureSource: Sendable {
     }
 
     /// The same, small.
-    func thumbnail(of job: Ocr_V1_JobDetail, page: Int?) async throws -> Picture {
+    func thumbnail(of job: JobDetail, page: Int?) async throws -> Picture {
         try await Self.remembered(in: thumbnails, job, page: page) {
             try await picture(of: job, page: page, profile: Profile(reader: Self.thumbnailReader))
         }
@@ -68,7 +71,7 @@ struct PictureSource: Sendable {
     /// Recognises a page again with the options of its batch, and with word boxes.
     ///
     /// - Parameter job: with its result.
-    func words(of job: Ocr_V1_JobDetail, page: Int?) async throws -> PageWords {
+    func words(of job: JobDetail, page: Int?) async throws -> PageWords {
         let stored = try PageAnswer(job, page: page)
         guard stored.outcome == Outcome.done.name else {
             throw OperationError("the page has not been recognised", kind: .notFound)
@@ -78,14 +81,14 @@ struct PictureSource: Sendable {
             var profile: Profile = named.profile
             (profile.outputs, profile.reader, profile.coordinates) = ([.text, .words], nil, .upright)
             // A second pass may have had a higher quality level, or have rotated the page.
-            let engine: String = try ResultCodec.decode(Array(job.result), withOutputs: false).engine
+            let engine: String = try job.record.get().result?.engine ?? ""
             if profile.quality == .plain, engine.contains(" rules-") { profile.quality = .better }
             if profile.quality == .plain {
                 profile.rotatesPages = profile.rotatesPages || stored.rotation != 0
                 profile.deskews = profile.deskews || stored.skew != 0
             }
             let body: [UInt8] = try await Self.body(
-                of: JobSpecification(job, batch: named.id), page: stored.page, profile, by: recognisers,
+                of: job.specification(in: named.id), page: stored.page, profile, by: recognisers,
                 otherwise: "the words cannot be located")
             let reading = try PageAnswer(job.line, try ResultCodec.decode(body), firstPage: stored.page, page: nil)
             return PageWords(reading, storedText: stored.text)
@@ -93,10 +96,10 @@ struct PictureSource: Sendable {
     }
 
     private static func remembered<Value>(
-        in memory: AnswerCache<Value>, _ job: Ocr_V1_JobDetail, page: Int?, make: () async throws -> Value
+        in memory: AnswerCache<Value>, _ job: JobDetail, page: Int?, make: () async throws -> Value
     ) async rethrows -> Value {
         // A changed file or a better result has a higher epoch.
-        let name: String = "\(job.line.job) \(job.line.epoch) \(page ?? 0)"
+        let name: String = "\(job.line.job) \(job.line.part.epoch) \(page ?? 0)"
         if let known = memory.value(of: name, with: 0, at: .now) { return known }
         let value: Value = try await make()
         memory.keep(value, of: name, with: 0, at: .now)

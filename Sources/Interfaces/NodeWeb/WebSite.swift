@@ -2,8 +2,6 @@
 
 import ClusterModel
 import Dashboard
-import GRPCCore
-import GRPCNIOTransportHTTP2
 import Logging
 import NodeEngine
 import NodeServices
@@ -11,7 +9,6 @@ import NodeSupport
 import OCRClient
 import ObjectStorage
 import Operations
-import Wire
 
 /// The front end of a running node.
 package struct WebSite: FrontEnd {
@@ -52,30 +49,20 @@ package struct WebSite: FrontEnd {
         let pictures = PictureSource(
             beside: node.options.workers, node: engine.facts.id, resolver: engine.sources.resolver,
             batch: { try await own.batch(named: $0) })
-        let service = MethodConfig(
-            names: [MethodConfig.Name(service: Ocr_V1_Admin.descriptor.fullyQualifiedService)], waitForReady: true,
-            maxResponseMessageBytes: NodeClient.messageByteLimit)
-        let socket = try HTTP2ClientTransport.Posix(
-            target: .unixDomainSocket(path: node.socketPath), transportSecurity: .plaintext,
-            config: .defaults {
-                $0.http2.targetWindowSize = 1 << 20
-                // The admin socket comes later than the page.
-                $0.backoff.max = .seconds(2)
-            },
-            serviceConfig: ServiceConfig(methodConfig: [service]))
-        let client = GRPCClient(transport: NodeTransport.socket(socket))
+        let (admin, connection) = try NodeClient.attach(toSocket: node.socketPath)
+        var isServing: Bool = false
+        defer { if !isServing { connection.cancel() } }
         let answers = AdminAnswers(
-            client: .init(wrapping: client), machine: engine.gauges, pictures: pictures,
+            client: admin.within(AdminAnswers.timeout), machine: engine.gauges, pictures: pictures,
             service: node.service, context: context, own: { try await own.ownStatus() })
-        let api = try await API(node, rules: rules, context: context, client: client, answers: answers)
-        let connection = Task { _ = try? await client.runConnections() }
+        let api = try await API(node, rules: rules, context: context, admin: admin, answers: answers)
         do {
             let server = try await DashboardServer.start(
                 settings, answers, api: api.routes, meter: api.meter, logger: node.logger)
             node.logger.info("the dashboard is at \(server.address)")
+            isServing = true
             return Served(server: server, connection: connection, pictures: pictures, api: api)
         } catch {
-            connection.cancel()
             throw OperationError(error.message, hint: error.hint, kind: .configuration)
         }
     }

@@ -12,7 +12,6 @@ import ObjectStorage
 import Operations
 import Results
 import SystemSupport
-import Wire
 
 /// The webhook loop of one node.
 struct WebhookSender: Sendable {

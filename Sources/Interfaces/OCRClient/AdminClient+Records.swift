@@ -1,69 +1,93 @@
 // Reading jobs and their results from a node.
 
+import AdminCodec
 import ClusterModel
 import FoundationEssentials
 import GRPCCore
+import Reports
 import Results
-import Wire
+internal import Wire
 
-/// A job by its id, or a file by its source. With both, the source is tried if there is no such job.
-package struct JobTarget: Sendable {
-    package let id: String?
-    package let source: [UInt8]?
+/// Selects the records of a batch.
+package struct RecordQuery: Sendable {
+    let batch: String
+    let acceptsPartial: Bool
+    /// Sorts sources by the numbers in their names.
+    package var isNatural: Bool = false
+    /// The checkpoint of an interrupted export, after which it resumes.
+    package var after: ExportState?
+    /// Only this file, with its texts wherever those are. A node before 0.3 sends the rest of the batch too.
+    package var file: SourceReference?
+    /// The node reads the sink, instead of naming it in the header. Nodes up to 0.3 ignore it.
+    var readsSink: Bool = false
 
-    package init(id: String? = nil, source: [UInt8]? = nil) { (self.id, self.source) = (id, source) }
+    package init(batch: String, acceptsPartial: Bool) { (self.batch, self.acceptsPartial) = (batch, acceptsPartial) }
+
+    fileprivate var message: Ocr_V1_ExportRequest {
+        var request = Ocr_V1_ExportRequest()
+        (request.batch, request.partial) = (batch, acceptsPartial)
+        (request.natural, request.readsSink) = (isNatural, readsSink)
+        if let file { (request.file, request.after.source) = (Data(file.bytes), Data(file.bytes)) }
+        if let after {
+            (request.after.source, request.after.job) = (Data(after.source), after.job)
+            request.after.firstPage = UInt32(clamping: after.firstPage)
+            request.after.lastPage = UInt32(clamping: after.lastPage)
+        }
+        return request
+    }
+}
+
+/// A batch at the start of its export.
+package struct ExportHeader: Sendable {
+    package let counts: BatchStatus
+    package let unknownShards: UInt64
+    package let generation: UInt32
+    package let createdSeconds: Int64
+    package let outputs: [String]
+    /// Where the records are, if none follow.
+    package let sink: String?
+    package let undelivered: UInt64
+    /// Why the sink is not proved to have every result; empty if it is.
+    package let sinkLoss: String
+    /// What the sink must hold at least. A node of an earlier release gives only its count.
+    package let sinkInventory: SinkInventory
+
+    init(_ message: Ocr_V1_ExportHeader) {
+        counts = BatchStatus(message.counts)
+        unknownShards = message.unknownShards
+        generation = message.generation
+        createdSeconds = message.createdSeconds
+        outputs = message.outputs
+        sink = message.hasSink ? message.sink : nil
+        undelivered = message.unsunk
+        sinkLoss = message.sinkLoss
+        sinkInventory =
+            SinkInventory.decoded(Array(message.sinkInventory))
+            ?? SinkInventory(
+                token: "", generation: 0, jobs: Int(clamping: message.counts.total), checksum: nil, submissions: [])
+    }
 }
 
 /// Takes the records of a batch in source order. Used by one task at a time.
 package protocol NodeRecordConsumer: AnyObject, Sendable {
     /// Takes the cluster's account of the batch, first of all. Throws to refuse it.
-    func begin(_ header: Ocr_V1_ExportHeader) throws
+    func begin(_ header: ExportHeader) throws
     func take(_ record: ExportRecord) async throws
 }
 
 extension AdminClient {
-    /// The jobs of a target, by batch and in page order. Throws if there is none.
-    package func jobs(
-        of target: JobTarget, in batch: String? = nil, withResults: Bool, options: CallOptions = .defaults
-    ) async throws -> [Ocr_V1_JobDetail] {
-        var request = Ocr_V1_ShowRequest()
-        if let id = target.id { request.job = id }
-        if let source = target.source { request.source = Data(source) }
-        if let batch { request.batch = batch }
-        request.withResult = withResults
-        let jobs: [Ocr_V1_JobDetail] = try await show(request, options: options).jobs
-        guard !jobs.isEmpty else { throw OperationError.notFound("there is no such job", hint: "see `node jobs`") }
-        return jobs
-    }
-
-    /// The job that was submitted for a source, with the result that the cluster has; nil if there is none.
-    private func firstPart(of source: Data, in batch: String) async throws -> ExportRecord? {
-        do {
-            let parts = try await jobs(of: JobTarget(source: Array(source)), in: batch, withResults: false)
-            guard let first = parts.first(where: { !$0.line.hasFirstPage }) else { return nil }
-            let job = try await jobs(of: JobTarget(id: first.line.job), withResults: true)[0]
-            return try ExportRecord(checking: Ocr_V1_ExportRow(job))
-        } catch  where OperationError(from: error).kind == .notFound {
-            return nil
-        }
-    }
-
-    /// Whether a part is known to belong to an earlier version of its file.
-    package func isSuperseded(_ part: FilePart, of source: Data, in batch: String) async throws -> Bool {
-        guard part.pages != .all, let first = try await firstPart(of: source, in: batch) else { return false }
-        return FileResult([first.part, part]).parts.count == 1
-    }
 
     /// Passes every job of a batch to `consumer`, through a `StalePageFilter`. Throws if the stream breaks off.
     ///
     /// - Returns: the header, if it names a sink from which the caller must read the jobs instead.
-    package func readRecords(_ request: Ocr_V1_ExportRequest, into consumer: some NodeRecordConsumer) async throws
-        -> Ocr_V1_ExportHeader?
+    package func readRecords(_ query: RecordQuery, into consumer: some NodeRecordConsumer) async throws
+        -> ExportHeader?
     {
+        let request: Ocr_V1_ExportRequest = query.message
         let first: ExportRecord? =
             request.after.firstPage > 0 || !request.after.job.isEmpty
-            ? try await firstPart(of: request.after.source, in: request.batch) : nil
-        return try await export(request) { response in
+            ? try await firstPart(of: SourceReference(bytes: Array(request.after.source)), in: request.batch) : nil
+        return try await stub.export(request, options: options) { response in
             var staleFilter = StalePageFilter()
             // A stream that resumes within a file does not repeat the part that tells its version.
             if let first { _ = staleFilter.pass(first) }
@@ -71,9 +95,10 @@ extension AdminClient {
             var (hasBegun, isComplete) = (false, false)
             for try await message in response.messages {
                 switch message.kind {
-                case .header(let header):
+                case .header(let sent):
+                    let header = ExportHeader(sent)
                     try consumer.begin(header)
-                    if header.hasSink { return header }
+                    if header.sink != nil { return header }
                     hasBegun = true
                 case .row(let row):
                     guard hasBegun, !isComplete else { throw OperationError("the node's export is out of order") }
@@ -97,7 +122,7 @@ extension AdminClient {
 
 extension ExportRecord {
     /// Throws an error for the user if the result is damaged.
-    package init(checking row: Ocr_V1_ExportRow) throws {
+    init(checking row: Ocr_V1_ExportRow) throws {
         do { try self.init(row) } catch {
             throw OperationError("the result of job \(row.job) is damaged: \(error)")
         }

@@ -1,8 +1,8 @@
 // The results of a batch, one file at a time.
 
 import ClusterModel
+import Reports
 import Results
-import Wire
 
 /// The current version of a submitted file, however many jobs the cluster has made of it.
 public struct RecognisedFile: Sendable {
@@ -32,12 +32,12 @@ extension OCRCluster {
     /// Returns only if all files have arrived. One file is in memory at a time. An error from `body` ends the stream.
     public func results(batch: String, _ body: @escaping @Sendable (RecognisedFile) async throws -> Void) async throws {
         try await call { admin in
-            var request = Ocr_V1_ExportRequest()
-            (request.batch, request.readsSink) = (batch, true)
+            var query = RecordQuery(batch: batch, acceptsPartial: false)
+            query.readsSink = true
             let files = FileAssembler(body)
-            if let header = try await admin.readRecords(request, into: files) {
+            if let sink = try await admin.readRecords(query, into: files)?.sink {
                 throw OperationError.refused(
-                    "older-node", "the node cannot send the results in \(header.sink)", hint: "upgrade it")
+                    "older-node", "the node cannot send the results in \(sink)", hint: "upgrade it")
             }
             try await files.finish()
         }
@@ -57,8 +57,8 @@ final class FileAssembler: NodeRecordConsumer, @unchecked Sendable {
 
     init(_ deliver: @escaping (RecognisedFile) async throws -> Void) { self.deliver = deliver }
 
-    func begin(_ header: Ocr_V1_ExportHeader) throws {
-        guard header.counts.pending + header.counts.running == 0 else { throw Self.incomplete }
+    func begin(_ header: ExportHeader) throws {
+        guard header.counts.remaining == 0 else { throw Self.incomplete }
         awaitedCount = Int(clamping: header.counts.total)
     }
 

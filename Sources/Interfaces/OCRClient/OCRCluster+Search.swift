@@ -2,8 +2,7 @@
 
 import ClusterModel
 import GRPCCore
-import Results
-import Wire
+internal import Wire
 
 /// A page that matches a query.
 public struct SearchHit: Sendable {
@@ -24,7 +23,7 @@ public struct SearchHit: Sendable {
     public var snippet: String { markedSnippet.replacing("\u{2}", with: "[").replacing("\u{3}", with: "]") }
 
     fileprivate init(_ hit: Ocr_V1_SearchHit) {
-        (job, batch, source) = (hit.job, hit.batch, SourceText.text(hit.source))
+        (job, batch, source) = (hit.job, hit.batch, SourceReference(bytes: Array(hit.source)).text)
         (page, pageCount) = (hit.hasPage ? Int(hit.page) : nil, hit.hasPages ? Int(hit.pages) : nil)
         (markedSnippet, isExact) = (hit.snippet, hit.distance == 0)
     }
@@ -61,13 +60,13 @@ extension AdminClient {
     ///
     /// - Parameter whileIndexing: gets the number of results that the search is waiting for.
     package func search(
-        _ query: String, in batch: String?, limit: Int, options: CallOptions = .defaults,
+        _ query: String, in batch: String?, limit: Int,
         whileIndexing: @escaping @Sendable (UInt64) -> Void = { _ in }
     ) async throws -> SearchResult {
         var request = Ocr_V1_SearchRequest()
         (request.query, request.limit, request.wantsSummary) = (query, UInt32(clamping: limit), true)
         if let batch { request.batch = batch }
-        return try await search(request, options: options) { response in
+        return try await stub.search(request, options: options) { response in
             var result = SearchResult()
             do {
                 var hasSummary: Bool = false

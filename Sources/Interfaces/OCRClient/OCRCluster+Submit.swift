@@ -4,7 +4,6 @@ import ClusterModel
 import Reports
 import Results
 import Submission
-import Wire
 
 /// The counts of a finished submission.
 public struct SubmitResult: Sendable {
@@ -32,8 +31,8 @@ extension OCRCluster {
     {
         guard !batch.isEmpty else { throw OperationError.badUsage("the batch needs a name") }
         let tally: SubmissionTally = try await call { admin in
-            var header = Ocr_V1_SubmitHeader()
-            (header.batch, header.language, header.profile.asked) = (batch, language ?? "", options)
+            var header = SubmitHeader(language: language, options: options)
+            header.batch = batch
             // A library must not read the standard input of its program.
             let feed = try SourceFeed(
                 sources: sources.map { Array(($0 == "-" ? "./-" : $0).utf8) }, manifest: nil, isNullSeparated: false,

@@ -5,7 +5,7 @@ import ClusterModel
 import GRPCCore
 import Results
 import Submission
-import Wire
+internal import Wire
 
 extension OperationError {
     /// What a user is told of any error that an operation meets.
@@ -18,6 +18,11 @@ extension OperationError {
         case let error as ConfigurationError: self.init(error.message, hint: error.hint, kind: .configuration)
         default: self.init("\(error)")
         }
+    }
+
+    /// Whether an error comes from a broken connection, and not from the node.
+    package static func isLostConnection(_ error: any Error) -> Bool {
+        (error as? RPCError).map { $0.code == .unavailable && OperationError(sent: $0) == nil } ?? false
     }
 
     private static func connection(_ error: RPCError) -> OperationError {

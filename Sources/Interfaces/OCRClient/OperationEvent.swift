@@ -1,6 +1,6 @@
 // Progress and messages, which a front end may show.
 
-import Wire
+import Reports
 
 /// What an operation reports while it runs.
 package enum OperationEvent: Sendable {
@@ -13,9 +13,9 @@ package enum OperationEvent: Sendable {
     /// Running totals of a submission.
     case submitting(accepted: UInt64, skipped: UInt64)
     /// Watches that were started, after their first scan.
-    case watching([Ocr_V1_WatchDetail])
+    case watching([WatchDetail])
     /// The state of the jobs that are waited for.
-    case progress(Ocr_V1_WaitProgress)
+    case progress(WaitProgress)
     case exporting(rows: UInt64, total: UInt64)
     /// Images that a plan has found so far.
     case listing(found: Int)

@@ -30,7 +30,7 @@ extension OperationContext {
         } catch {
             throw OperationError("the node could not be started: \(error)")
         }
-        while await AdminProbe.processID(dataDirectory: dataDirectory) != UInt32(process.id) {
+        while await NodeClient.processID(dataDirectory: dataDirectory) != UInt32(process.id) {
             if Task.isCancelled {
                 // In a task that nobody has cancelled.
                 await Task { await process.end(within: SpawnedProcess.endTimeout) }.value

@@ -7,7 +7,6 @@ import OCRClient
 import Results
 import Submission
 import SystemSupport
-import Wire
 
 /// The environment in which operations run.
 package struct OperationContext: Sendable {
@@ -109,11 +108,9 @@ package struct RecognitionRequest: Sendable {
         self.options = options
     }
 
-    package func header(_ rules: LanguageRules) -> Ocr_V1_SubmitHeader {
-        var header = Ocr_V1_SubmitHeader()
-        header.language = language ?? ""
+    package func header(_ rules: LanguageRules) -> SubmitHeader {
+        var header = SubmitHeader(language: language, options: options)
         header.ruleLanguages = rules.languages
-        header.profile.asked = options
         return header
     }
 }

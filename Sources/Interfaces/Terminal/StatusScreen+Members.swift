@@ -2,11 +2,10 @@
 
 import Reports
 import Results
-import Wire
 
 /// Members of a cluster as rows.
 package struct MemberTable {
-    private let response: Ocr_V1_StatusResponse
+    private let status: StatusReport
 
     /// Rows above which the rest is summed up.
     static let rowCount = 40
@@ -20,24 +19,24 @@ package struct MemberTable {
     /// Rows that dead nodes get when there are many.
     private static let deadRowCount: Int = 3
 
-    init(_ response: Ocr_V1_StatusResponse) { self.response = response }
+    init(_ status: StatusReport) { self.status = status }
 
     /// - Parameter room: lines that there are for the table; nil: no limit but `rowCount`.
     func lines(width: Int, room: Int?, usesColor: Bool) -> [String] {
-        let replaced = response.nodes.count(where: Self.isReplaced)
+        let replaced = status.nodes.count(where: Self.isReplaced)
         guard replaced > Self.deadRowCount else {
-            return lines(of: response.nodes, width: width, room: room, usesColor: usesColor)
+            return lines(of: status.nodes, width: width, room: room, usesColor: usesColor)
         }
-        let others = response.nodes.filter { !Self.isReplaced($0) }
+        let others = status.nodes.filter { !Self.isReplaced($0) }
         return lines(of: others, width: width, room: room.map { $0 - 1 }, usesColor: usesColor)
             + ["and \(HumanText.count(UInt64(replaced))) dead nodes that were replaced: node status --json"]
     }
 
-    private static func isReplaced(_ node: Ocr_V1_NodeStatus) -> Bool {
-        node.state == "dead" && node.ageSeconds >= replacementSeconds
+    private static func isReplaced(_ node: NodeStatus) -> Bool {
+        node.state == .dead && node.ageSeconds ?? 0 >= replacementSeconds
     }
 
-    private func lines(of nodes: [Ocr_V1_NodeStatus], width: Int, room: Int?, usesColor: Bool) -> [String] {
+    private func lines(of nodes: [NodeStatus], width: Int, room: Int?, usesColor: Bool) -> [String] {
         let total = nodes.count
         var limit = Self.rowCount
         // Headings, and the line that sums up the rest.
@@ -56,16 +55,16 @@ package struct MemberTable {
     // MARK: Order
 
     /// Present members by name, then those that died, then those that left.
-    private func byName(_ nodes: [Ocr_V1_NodeStatus]) -> [Ocr_V1_NodeStatus] {
+    private func byName(_ nodes: [NodeStatus]) -> [NodeStatus] {
         nodes.sorted { left, right in
             (Self.departure(left), left.name, left.id) < (Self.departure(right), right.name, right.id)
         }
     }
 
     /// Moves a few dead nodes into the last of `limit` rows, so that live nodes do not crowd them all out.
-    private static func withDeadRows(_ ordered: [Ocr_V1_NodeStatus], limit: Int) -> [Ocr_V1_NodeStatus] {
+    private static func withDeadRows(_ ordered: [NodeStatus], limit: Int) -> [NodeStatus] {
         let live = ordered.prefix { departure($0) == 0 }
-        let dead = ordered.dropFirst(live.count).prefix(min(deadRowCount, limit / 3)).prefix { $0.state == "dead" }
+        let dead = ordered.dropFirst(live.count).prefix(min(deadRowCount, limit / 3)).prefix { $0.state == .dead }
         let liveRows = limit - dead.count
         var rows = Array(live.prefix(liveRows))
         rows += dead
@@ -75,49 +74,49 @@ package struct MemberTable {
     }
 
     /// Live members with a problem first, then the busiest; then the dead, and those that left.
-    private func byUrgency(_ nodes: [Ocr_V1_NodeStatus]) -> [Ocr_V1_NodeStatus] {
+    private func byUrgency(_ nodes: [NodeStatus]) -> [NodeStatus] {
         nodes.sorted { left, right in
             let (first, second) = (Self.urgency(left), Self.urgency(right))
             if first != second { return first < second }
-            if left.pending != right.pending { return left.pending > right.pending }
-            if left.busy != right.busy { return left.busy > right.busy }
+            let loads: [(UInt64, UInt64)] = [left, right].map { ($0.pending ?? 0, $0.busy ?? 0) }
+            if loads[0] != loads[1] { return loads[0] > loads[1] }
             return (left.name, left.id) < (right.name, right.id)
         }
     }
 
-    private static func departure(_ node: Ocr_V1_NodeStatus) -> Int {
+    private static func departure(_ node: NodeStatus) -> Int {
         switch node.state {
-        case "dead": 1
-        case "left": 2
+        case .dead: 1
+        case .left: 2
         default: 0
         }
     }
 
-    private static func urgency(_ node: Ocr_V1_NodeStatus) -> Int {
+    private static func urgency(_ node: NodeStatus) -> Int {
         switch node.state {
-        case "suspect": 0
-        case "draining": 3
-        case "dead": 6
-        case "left": 7
+        case .suspect: 0
+        case .draining: 3
+        case .dead: 6
+        case .left: 7
         default:
-            if !node.ledger.isEmpty || node.hasHealth || (node.hasDatagramsBlocked && node.datagramsBlocked) {
+            if node.ledgerProblem != nil || node.health != nil || node.datagramsBlocked == true {
                 2
             } else {
-                node.hasPaused && node.paused ? 4 : 5
+                node.paused == true ? 4 : 5
             }
         }
     }
 
-    private static func style(_ node: Ocr_V1_NodeStatus) -> StyledLine.Style {
+    private static func style(_ node: NodeStatus) -> StyledLine.Style {
         switch node.shownState {
-        case "dead": .bad
-        case "suspect", "draining": .warning
-        case "left", "stopped": .gone
+        case .dead: .bad
+        case .suspect, .draining: .warning
+        case .left, .stopped: .gone
         default:
-            if !node.ledger.isEmpty || node.health.passedOver {
+            if node.ledgerProblem != nil || node.isPassedOver {
                 .bad
             } else {
-                node.hasDatagramsBlocked && node.datagramsBlocked ? .warning : .plain
+                node.datagramsBlocked == true ? .warning : .plain
             }
         }
     }
@@ -128,13 +127,13 @@ package struct MemberTable {
         let column: TextTable.Column
         /// Left out on a narrow screen, the lowest first; nil: never.
         let droppedAt: Int?
-        let text: (Ocr_V1_NodeStatus) -> String
+        let text: (NodeStatus) -> String
     }
 
     private var columns: [Column] {
-        let answeredBy = response.answeredBy
-        let isAlone = response.nodes.count == 1
-        let twins = Dictionary(grouping: response.nodes, by: \.name).filter { $1.count > 1 }
+        let answeredBy = status.answeredBy
+        let isAlone = status.nodes.count == 1
+        let twins = Dictionary(grouping: status.nodes, by: \.name).filter { $1.count > 1 }
         var columns = [
             Column(column: .text("NODE"), droppedAt: nil) { node in
                 HumanText.printable(node.name)
@@ -145,64 +144,62 @@ package struct MemberTable {
             Column(column: .text("ADDRESS"), droppedAt: 3) { HumanText.printable($0.address) },
             Column(column: .text("STATE"), droppedAt: nil) { Self.state($0) },
             Column(column: .number("BUSY"), droppedAt: nil) { node in
-                HumanText.count(node.hasBusy ? node.busy : nil) + "/"
-                    + HumanText.count(node.hasWorkers ? node.workers : nil)
+                HumanText.count(node.busy) + "/"
+                    + HumanText.count(node.workers)
             },
-            Column(column: .number("PENDING"), droppedAt: nil) { HumanText.count($0.hasPending ? $0.pending : nil) },
-            Column(column: .number("DONE"), droppedAt: 5) { HumanText.count($0.hasDone ? $0.done : nil) },
-            Column(column: .number("FAILED"), droppedAt: 4) { HumanText.count($0.hasFailed ? $0.failed : nil) },
+            Column(column: .number("PENDING"), droppedAt: nil) { HumanText.count($0.pending) },
+            Column(column: .number("DONE"), droppedAt: 5) { HumanText.count($0.done) },
+            Column(column: .number("FAILED"), droppedAt: 4) { HumanText.count($0.failed) },
             Column(column: .number("JOBS/S"), droppedAt: 6) {
-                HumanText.rate($0.hasJobsPerSecond ? $0.jobsPerSecond : nil)
+                HumanText.rate($0.jobsPerSecond)
             },
             Column(column: .number("AGE"), droppedAt: 2) {
-                HumanText.duration($0.hasAgeSeconds ? $0.ageSeconds : nil)
+                HumanText.duration($0.ageSeconds)
             },
         ]
-        if response.nodes.contains(where: { $0.hasZone && !$0.zone.isEmpty }) {
+        if status.nodes.contains(where: { $0.zone != nil }) {
             columns.append(
-                Column(column: .text("ZONE"), droppedAt: 1) { node in
-                    node.hasZone && !node.zone.isEmpty ? HumanText.printable(node.zone) : "–"
-                })
+                Column(column: .text("ZONE"), droppedAt: 1) { HumanText.printable($0.zone ?? "–") })
         }
         columns.append(
-            Column(column: .number("STARTS"), droppedAt: 0) { $0.hasBoot ? String($0.boot) : "–" })
-        if response.nodes.contains(where: { !Self.notes($0).isEmpty }) {
+            Column(column: .number("STARTS"), droppedAt: 0) { $0.boot?.description ?? "–" })
+        if status.nodes.contains(where: { !Self.notes($0).isEmpty }) {
             columns.append(Column(column: .text("NOTES"), droppedAt: nil) { Self.notes($0) })
         }
         return columns
     }
 
     /// Capitals for what needs somebody: seen without colour, and found by `grep`.
-    private static func state(_ node: Ocr_V1_NodeStatus) -> String {
+    private static func state(_ node: NodeStatus) -> String {
         switch node.shownState {
-        case "suspect", "dead": node.state.uppercased()
-        default: HumanText.printable(node.shownState)
+        case .suspect, .dead: node.state.rawValue.uppercased()
+        default: node.shownState.rawValue
         }
     }
 
     /// The part of the slots' time from which on waiting for images is a problem: they shall be busy for 98 % of it.
     private static let worthwhileWaiting = 0.02
 
-    private static func notes(_ node: Ocr_V1_NodeStatus) -> String {
+    private static func notes(_ node: NodeStatus) -> String {
         var notes: [String] = []
-        if !node.ledger.isEmpty { notes.append("LEDGER CANNOT BE WRITTEN") }
-        if node.health.passedOver, node.ledger.isEmpty { notes.append("PASSED OVER") }
-        if node.hasDatagramsBlocked, node.datagramsBlocked { notes.append("udp blocked") }
+        if node.ledgerProblem != nil { notes.append("LEDGER CANNOT BE WRITTEN") }
+        if node.isPassedOver, node.ledgerProblem == nil { notes.append("PASSED OVER") }
+        if node.datagramsBlocked == true { notes.append("udp blocked") }
         // Its pages cost several times as much.
-        if node.engineMode.hasPrefix("library") { notes.append("standard Tesseract engine") }
-        if node.hasWaitingShare, node.waitingShare >= worthwhileWaiting {
-            notes.append("\(HumanText.percent(node.waitingShare)) waiting for images")
+        if node.engineMode?.hasPrefix("library") == true { notes.append("standard Tesseract engine") }
+        if let waitingShare = node.waitingShare, waitingShare >= worthwhileWaiting {
+            notes.append("\(HumanText.percent(waitingShare)) waiting for images")
         }
-        let lacked = node.waits.filter { $0.kind == "language" }.map { HumanText.printable($0.what) }
+        let lacked = node.waits.filter { $0.kind == .language }.map { HumanText.printable($0.what) }
         if !lacked.isEmpty { notes.append("missing \(lacked.prefix(3).joined(separator: ", "))") }
-        if node.hasPaused, node.paused { notes.append("paused") }
-        if node.hasDrainDeadline { notes.append("stops within \(HumanText.duration(node.drainDeadline))") }
-        if node.hasCloudNotice { notes.append(HumanText.printable(node.cloudNotice)) }
+        if node.paused == true { notes.append("paused") }
+        if let drainDeadline = node.drainDeadline { notes.append("stops within \(HumanText.duration(drainDeadline))") }
+        if let cloudNotice = node.cloudNotice { notes.append(HumanText.printable(cloudNotice)) }
         return notes.joined(separator: ", ")
     }
 
     /// The headings and a line for each node; columns that a narrow screen has no room for are left out.
-    private func table(of nodes: [Ocr_V1_NodeStatus], width: Int) -> [String] {
+    private func table(of nodes: [NodeStatus], width: Int) -> [String] {
         var columns = columns
         while true {
             var table = TextTable(columns.map(\.column))
@@ -217,8 +214,8 @@ package struct MemberTable {
     }
 
     /// "and 23 more: 20 alive, 3 left; 46/60 busy, 1,200 pending".
-    private static func summary(_ nodes: [Ocr_V1_NodeStatus]) -> String {
-        var states: [(state: String, count: Int)] = []
+    private static func summary(_ nodes: [NodeStatus]) -> String {
+        var states: [(state: NodeState, count: Int)] = []
         for node in nodes {
             if let position = states.firstIndex(where: { $0.state == node.state }) {
                 states[position].count += 1
@@ -226,13 +223,13 @@ package struct MemberTable {
                 states.append((node.state, 1))
             }
         }
-        let counts = states.map { "\($0.count) \(HumanText.printable($0.state))" }.joined(separator: ", ")
+        let counts = states.map { "\($0.count) \($0.state.rawValue)" }.joined(separator: ", ")
         // What those that died or left last said is no work that is being done.
         let present = nodes.filter { departure($0) == 0 }
-        let sum = { (value: (Ocr_V1_NodeStatus) -> UInt64) in
-            present.reduce(UInt64(0)) { $0.addingReportingOverflow(value($1)).partialValue }
+        let sum = { (value: (NodeStatus) -> UInt64?) in
+            present.reduce(UInt64(0)) { $0.addingReportingOverflow(value($1) ?? 0).partialValue }
         }
-        let isKnown = present.contains { $0.hasWorkers }
+        let isKnown = present.contains { $0.workers != nil }
         let load =
             isKnown
             ? "; \(HumanText.count(sum(\.busy)))/\(HumanText.count(sum(\.workers))) busy, "

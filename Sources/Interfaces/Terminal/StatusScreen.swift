@@ -2,7 +2,6 @@
 
 import Reports
 import Results
-import Wire
 
 /// What the screen has room for.
 package struct ScreenSize: Hashable, Sendable {
@@ -35,10 +34,10 @@ extension StatusReport {
         let drops = droppedLines + webLines + versionLines
         let last = lowConfidenceLines.flatMap { Self.wrapped(spelled($0), width: edge) }.prefix(size.height ?? .max)
         let room = size.height.map { max(0, $0 - lines.count - drops.count - last.count - 1) }
-        lines += [""] + MemberTable(response).lines(width: size.width, room: room, usesColor: usesColor)
+        lines += [""] + MemberTable(self).lines(width: size.width, room: room, usesColor: usesColor)
         lines += drops
         // On a single node, the screen shows what its workers are doing. With more, `node status NODE` does.
-        if response.nodes.count == 1, let node = response.nodes.first {
+        if nodes.count == 1, let node = nodes.first {
             lines += machineLine(node)
             if !node.slots.isEmpty { lines += [""] + slotTable(node, width: size.width) }
         }
@@ -74,69 +73,65 @@ extension StatusReport {
     }
 
     private var heading: [String] {
-        let cluster = response.cluster
-        let alive = HumanText.count(cluster.hasNodesAlive ? cluster.nodesAlive : nil)
-        let total = HumanText.count(cluster.hasNodesTotal ? cluster.nodesTotal : nil)
+        let alive = HumanText.count(cluster.nodesAlive)
+        let total = HumanText.count(cluster.nodesTotal)
         var line = "\(HumanText.printable(cluster.name)): \(alive) of \(total) nodes alive"
-        for state in ["draining", "suspect", "stopped", "dead", "left"] {
-            let count = response.nodes.filter { $0.shownState == state }.count
-            if count > 0, response.nodes.count > 1 { line += ", \(count) \(state)" }
+        for state: NodeState in [.draining, .suspect, .stopped, .dead, .left] {
+            let count = nodes.filter { $0.shownState == state }.count
+            if count > 0, nodes.count > 1 { line += ", \(count) \(state.rawValue)" }
         }
-        let passedOver = response.nodes.count { $0.health.passedOver }
+        let passedOver = nodes.count { $0.isPassedOver }
         if passedOver > 0 { line += ", \(passedOver) passed over" }
-        if cluster.hasShards, cluster.hasReplicas {
-            line += ", \(HumanText.count(cluster.shards)) shards, replication factor \(cluster.replicas)"
+        if let shards = cluster.shards, let replicas = cluster.replicas {
+            line += ", \(HumanText.count(shards)) shards, replication factor \(replicas)"
         }
-        if cluster.hasUnderReplicatedShards, cluster.underReplicatedShards > 0 {
-            line += ", \(HumanText.count(cluster.underReplicatedShards)) shards under-replicated"
+        if let underReplicatedShards = cluster.underReplicatedShards, underReplicatedShards > 0 {
+            line += ", \(HumanText.count(underReplicatedShards)) shards under-replicated"
         }
         return [line]
     }
 
     private func workLines(width: Int) -> [String] {
-        let work = response.work
-        func count(_ isKnown: Bool, _ value: UInt64) -> String { HumanText.count(isKnown ? value : nil) }
-        let notes = [("reused", work.reused), ("damaged", work.damaged)].filter { $0.1 > 0 }
+        let notes = [("reused", work.reused), ("damaged", work.damaged)].filter { $0.1 ?? 0 > 0 }
             .map { "\(HumanText.count($0.1)) \($0.0)" }.joined(separator: ", ")
         var line =
-            "\(count(work.hasPending, work.pending)) pending, \(count(work.hasRunning, work.running)) running, "
-            + "\(count(work.hasDone, work.done)) done"
+            "\(HumanText.count(work.pending)) pending, \(HumanText.count(work.running)) running, "
+            + "\(HumanText.count(work.done)) done"
             + (notes.isEmpty ? "" : " (\(notes))")
-            + ", \(count(work.hasFailed, work.failed)) failed, "
-            + "\(count(work.hasCancelled, work.cancelled)) cancelled, \(count(work.hasTotal, work.total)) total"
+            + ", \(HumanText.count(work.failed)) failed, "
+            + "\(HumanText.count(work.cancelled)) cancelled, \(HumanText.count(work.total)) total"
         if !work.complete {
             let shards = "\(work.unknownShards) shards did not respond"
             line += " (\(work.unknownShards > 0 ? shards : work.completeness.problem ?? shards))"
         }
         var lines = [line] + fileLines
         // A share of an unknown total would read as progress that nobody has proven.
-        if work.hasTotal, work.total > 0, work.complete || work.pending + work.running > 0 {
-            let finished = work.done + work.failed + work.cancelled
-            let isMoving = work.hasPending && work.hasRunning && work.pending + work.running > 0
-            let pages = isMoving && work.hasPagesPerSecond ? "\(HumanText.rate(work.pagesPerSecond)) pages/s  " : ""
+        if work.total > 0, work.complete || work.remaining > 0 {
+            let isMoving = work.remaining > 0
+            let pages = isMoving && work.pagesPerSecond != nil ? "\(HumanText.rate(work.pagesPerSecond)) pages/s  " : ""
             let bar = ProgressText.bar(
-                finished: finished, total: work.total, width: min(40, max(0, width - 40 - pages.count)))
-            let rate = HumanText.rate(work.hasJobsPerSecond ? work.jobsPerSecond : nil)
-            let eta = HumanText.duration(work.hasEtaSeconds ? work.etaSeconds : nil)
+                finished: work.ended, total: work.total, width: min(40, max(0, width - 40 - pages.count)))
+            let rate = HumanText.rate(work.jobsPerSecond)
+            let eta = HumanText.duration(work.etaSeconds)
             lines.append(isMoving ? "\(bar)  \(pages)\(rate) jobs/s  ETA \(eta)" : bar)
         }
-        if work.hasCostSoFar {
-            var line = "$\(HumanText.amount(work.costSoFar)) so far"
-            if work.hasCostPerHour { line += ", $\(HumanText.amount(work.costPerHour)) per hour" }
-            if work.hasCostToFinish, work.pending + work.running > 0 {
-                line += ", $\(HumanText.amount(work.costToFinish)) to finish"
+        if let costSoFar = work.costSoFar {
+            var line = "$\(HumanText.amount(costSoFar)) so far"
+            if let costPerHour = work.costPerHour { line += ", $\(HumanText.amount(costPerHour)) per hour" }
+            if let costToFinish = work.costToFinish, work.remaining > 0 {
+                line += ", $\(HumanText.amount(costToFinish)) to finish"
             }
-            if work.hasImagesPerDollar {
-                line += ", \(HumanText.count(UInt64(work.imagesPerDollar))) images per dollar"
+            if let imagesPerDollar = work.imagesPerDollar {
+                line += ", \(HumanText.count(UInt64(imagesPerDollar))) images per dollar"
             }
             lines.append(line)
         }
         lines += readerLines
-        if work.hasWatches, work.watches > 0 {
-            lines.append("watches running: \(HumanText.count(work.watches)) (node watch ls)")
+        if let watches = work.watches, watches > 0 {
+            lines.append("watches running: \(HumanText.count(watches)) (node watch ls)")
         }
-        let members = response.nodes.filter { $0.state != "left" }
-        let paused = members.filter { $0.paused && $0.state != "dead" }
+        let members = nodes.filter { $0.state != .left }
+        let paused = members.filter { $0.paused == true && $0.state != .dead }
         // A paused cluster is among the problems, with another command.
         if !paused.isEmpty, !work.clusterPaused {
             let who = members.count == 1 ? "" : " \(paused.count) of \(members.count) nodes:"
@@ -147,19 +142,18 @@ extension StatusReport {
 
     /// "3 files in 7 jobs, 22 pages done"; nothing without jobs, or where no node counts either.
     private var fileLines: [String] {
-        let work = response.work
-        guard work.total > 0, work.hasFiles || work.hasPages else { return [] }
+        guard work.total > 0, work.files != nil || work.pages != nil else { return [] }
         func counted(_ value: UInt64?, _ noun: String) -> String {
             "\(HumanText.count(value)) \(noun)\(value == 1 ? "" : "s")"
         }
-        let jobs = work.hasFiles && work.files != work.total ? " in \(counted(work.total, "job"))" : ""
-        let pages = counted(work.hasPages ? work.pages : nil, "page")
-        return ["\(counted(work.hasFiles ? work.files : nil, "file"))\(jobs), \(pages) done"]
+        let jobs = work.files != nil && work.files != work.total ? " in \(counted(work.total, "job"))" : ""
+        let pages = counted(work.pages, "page")
+        return ["\(counted(work.files, "file"))\(jobs), \(pages) done"]
     }
 
     /// "reader qwen: 1,204 pages, $2.41 spent": of each that has been used, summed over the nodes.
     private var readerLines: [String] {
-        let readers = Dictionary(grouping: response.nodes.flatMap(\.readers), by: \.name)
+        let readers = Dictionary(grouping: nodes.flatMap(\.readers), by: \.name)
         return readers.sorted { $0.key < $1.key }.compactMap { name, metrics in
             let pages = metrics.reduce(UInt64(0)) { $0 &+ $1.pages }
             let spent = metrics.reduce(0.0) { $0 + $1.spent }
@@ -177,35 +171,35 @@ extension StatusReport {
     private static func batchRoom(height: Int) -> Int { max(3, height / 4) }
 
     private func batchLines(height: Int?) -> [String] {
-        guard !response.batches.isEmpty else { return [] }
-        guard let room = height.map(Self.batchRoom), response.batches.count > room else {
-            return Self.table(of: response.batches) + Self.sinkLines(of: response.batches)
+        guard !batches.isEmpty else { return [] }
+        guard let room = height.map(Self.batchRoom), batches.count > room else {
+            return Self.table(of: batches) + Self.sinkLines(of: batches)
         }
         // What still moves first.
-        let moving = response.batches.filter { $0.pending + $0.running > 0 }
-        let resting = response.batches.filter { $0.pending + $0.running == 0 }
+        let moving = batches.filter { $0.remaining > 0 }
+        let resting = batches.filter { $0.remaining == 0 }
         let shown = Array((moving + resting).prefix(room))
-        return Self.table(of: shown) + Self.sinkLines(of: shown.filter { !$0.sinkTrouble.isEmpty }) + [
-            "and \(response.batches.count - room) more: node batches"
+        return Self.table(of: shown) + Self.sinkLines(of: shown.filter { $0.sinkProblem != nil }) + [
+            "and \(batches.count - room) more: node batches"
         ]
     }
 
     /// The table of batches, as `node batches` shows it too.
-    package static func table(of batches: [Ocr_V1_BatchStatus]) -> [String] {
+    package static func table(of batches: [BatchStatus]) -> [String] {
         var table = TextTable([
             .text("BATCH"), .number("PENDING"), .number("RUNNING"), .number("DONE"), .number("FAILED"),
             .number("CANCELLED"), .number("TOTAL"), .number("FILES"), .number("PAGES"),
         ])
         for batch in batches {
             table.add([
-                HumanText.printable(batch.label), HumanText.count(batch.hasPending ? batch.pending : nil),
-                HumanText.count(batch.hasRunning ? batch.running : nil),
-                HumanText.count(batch.hasDone ? batch.done : nil),
-                HumanText.count(batch.hasFailed ? batch.failed : nil),
-                HumanText.count(batch.hasCancelled ? batch.cancelled : nil),
-                HumanText.count(batch.hasTotal ? batch.total : nil),
-                HumanText.count(batch.hasFiles ? batch.files : nil),
-                HumanText.count(batch.hasPages ? batch.pages : nil),
+                HumanText.printable(batch.label), HumanText.count(batch.pending),
+                HumanText.count(batch.running),
+                HumanText.count(batch.done),
+                HumanText.count(batch.failed),
+                HumanText.count(batch.cancelled),
+                HumanText.count(batch.total),
+                HumanText.count(batch.files),
+                HumanText.count(batch.pages),
             ])
         }
         return table.lines
@@ -213,29 +207,28 @@ extension StatusReport {
 
     /// An empty line and the note about low-confidence pages; no lines if there are no such pages.
     private var lowConfidenceLines: [String] {
-        let work = response.work
         return LowConfidencePages.note(
-            work.poorPages, quality: LowConfidencePages.quality(of: response.batches),
-            isComplete: work.poorPagesComplete
+            work.lowConfidencePages ?? 0, quality: LowConfidencePages.quality(of: batches),
+            isComplete: work.hasAllConfidences
         ).map { ["", $0] } ?? []
     }
 
     /// Where the web page of several nodes is: at the one that answered, else at another. One alone says it with its machine.
     private var webLines: [String] {
-        guard response.nodes.count > 1 else { return [] }
-        let own = response.nodes.first { $0.id == response.answeredBy && $0.hasWebAddress }
-        guard let node = own ?? response.nodes.first(where: \.hasWebAddress) else { return [] }
-        let location = own == nil ? " on \(HumanText.printable(node.name))" : ""
-        return ["dashboard \(HumanText.printable(node.webAddress))\(location)"]
+        guard nodes.count > 1 else { return [] }
+        let serving: NodeStatus? = own?.webAddress == nil ? nodes.first { $0.webAddress != nil } : own
+        guard let node = serving, let address = node.webAddress else { return [] }
+        let location = node.id != answeredBy ? " on \(HumanText.printable(node.name))" : ""
+        return ["dashboard \(HumanText.printable(address))\(location)"]
     }
 
     // MARK: Datagrams
 
     /// "dropped: 3 wrong-key, 1 replay", a line for each node that dropped some.
     private var droppedLines: [String] {
-        response.nodes.compactMap { node in
+        nodes.compactMap { node in
             Self.droppedText(node).map { text in
-                let who = node.id == response.answeredBy ? "" : "\(HumanText.printable(node.name)) "
+                let who = node.id == answeredBy ? "" : "\(HumanText.printable(node.name)) "
                 return "\(who)dropped: \(text)"
             }
         }

@@ -6,7 +6,6 @@ import ClusterModel
 import ClusterConfiguration
 import Dashboard
 import FoundationEssentials
-import GRPCCore
 import Glibc
 import OCR
 import Operations

@@ -3,14 +3,12 @@
 import ArgumentParser
 import ClusterModel
 import ClusterConfiguration
-import GRPCCore
 import Glibc
 import NodeSupport
 import OCRClient
 import Operations
 import Results
 import SystemSupport
-import Wire
 
 package struct JoinCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
@@ -63,7 +61,7 @@ package struct JoinCommand: AsyncParsableCommand {
             var ignored = startFlags
             if let service = SystemService(directory: directory), service.isManaged, service.caller == .root {
                 if try await prepare(service, configuration) { ignored.removeAll { $0 == "--key" } }
-            } else if await AdminProbe.processID(dataDirectory: directory) == nil {
+            } else if await NodeClient.processID(dataDirectory: directory) == nil {
                 return try await start(configuration, in: directory)
             }
             guard KeyFile.isLoaded(in: directory) else { throw missingKey(directory) }
@@ -98,7 +96,7 @@ package struct JoinCommand: AsyncParsableCommand {
         guard isLoaded || FileStatus(configured.isEmpty ? service.directory + "/cluster.key" : configured) != nil else {
             throw missingKey(service.directory)
         }
-        let isRunning = await AdminProbe.processID(dataDirectory: service.directory) != nil
+        let isRunning = await NodeClient.processID(dataDirectory: service.directory) != nil
         if !isRunning || !isLoaded || isNew == true {
             Output.message(isRunning ? "restarting the service with the cluster key" : "starting the service")
             try await service.restart()
@@ -127,17 +125,10 @@ package struct JoinCommand: AsyncParsableCommand {
     }
 
     /// Asks the node of the data directory to join.
-    private func tell(_ directory: String) async throws -> Ocr_V1_JoinResponse {
+    private func tell(_ directory: String) async throws -> JoinResult {
         let joinTimeout = timeout?.duration ?? Self.defaultTimeout
-        var request = Ocr_V1_JoinRequest()
-        request.seeds = seeds
-        // 0 would be the node's own default.
-        request.timeoutSeconds = max(0.001, joinTimeout.inSeconds)
-        var options = CallOptions.defaults
-        options.timeout = joinTimeout + Self.answerMargin
-        let (wanted, callOptions) = (request, options)
         return try await NodeClient.with(dataDirectory: Array(directory.utf8)) { admin in
-            try await admin.join(wanted, options: callOptions)
+            try await admin.within(joinTimeout + Self.answerMargin).join(seeds, timeout: joinTimeout)
         }
     }
 
@@ -168,19 +159,19 @@ package struct JoinCommand: AsyncParsableCommand {
         }
     }
 
-    private func report(_ response: Ocr_V1_JoinResponse) {
+    private func report(_ response: JoinResult) {
         Output.resultLine(json ? JoinText.json(response).line : JoinText.text(response))
     }
 }
 
 /// What was joined, for people and for programs.
 package enum JoinText {
-    package static func text(_ response: Ocr_V1_JoinResponse) -> String {
+    package static func text(_ response: JoinResult) -> String {
         "joined cluster \(HumanText.printable(response.cluster)) through \(HumanText.printable(response.through)): "
             + "\(HumanText.count(response.members)) \(response.members == 1 ? "member" : "members")"
     }
 
-    package static func json(_ response: Ocr_V1_JoinResponse) -> JSONValue {
+    package static func json(_ response: JoinResult) -> JSONValue {
         .object([
             ("cluster", .text(response.cluster)), ("through", .text(response.through)),
             ("members", .unsigned(response.members)),

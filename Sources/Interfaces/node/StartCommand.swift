@@ -90,7 +90,7 @@ package struct StartCommand: AsyncParsableCommand {
     /// Keeps this process from running a node that would displace the service, or leave files that it cannot use.
     static func yieldToService(in directory: String) async throws {
         guard let service = SystemService(directory: directory), service.caller != .owner else { return }
-        let isRunning = await AdminProbe.processID(dataDirectory: directory) != nil
+        let isRunning = await NodeClient.processID(dataDirectory: directory) != nil
         if let refusal = service.refusalToStart(isRunning: isRunning) { throw refusal }
         // Only the top level: below it, the service's user could redirect root through a link.
         for name in (try? Files.names(in: directory)) ?? [] {

@@ -9,11 +9,15 @@ package import Wire
 /// a command is answered beside any traffic of the nodes.
 package enum LocalServer {
     private static let threads = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+    /// The 256 connections of the HTTP server share one to this socket. With the default of 100, long calls would block the rest.
+    private static let streamCount: Int = 512
 
     /// - Parameter path: of the socket; nothing may be there.
     package static func transport(at path: String) -> HTTP2ServerTransport.Custom<LocalListener> {
-        HTTP2ServerTransport.Custom(
-            listenerFactory: LocalListener(path: path, eventLoopGroup: threads), config: .common)
+        var config: HTTP2ServerTransport.Custom<LocalListener>.Config = .common
+        config.http2.maxConcurrentStreams = streamCount
+        return HTTP2ServerTransport.Custom(
+            listenerFactory: LocalListener(path: path, eventLoopGroup: threads), config: config)
     }
 
     /// For one answer of many messages; their weight is in bytes.

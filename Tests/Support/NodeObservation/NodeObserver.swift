@@ -1,6 +1,7 @@
 // What a running node says of itself, asked over one connection that stays open. Tests poll a state until it
 // has come: to start the command each time would take more of the machine than what they wait for.
 
+import AdminCodec
 import GRPCCore
 import GRPCNIOTransportHTTP2
 import Glibc

@@ -33,7 +33,7 @@ package struct FilesAnswer: Encodable, Hashable, Sendable {
     /// Why files may be missing from the list; empty if none is.
     package var incompleteReason = ""
 
-    package init() { _next = Known(wrappedValue: nil) }
+    package init() {}
 }
 
 package struct FileRow: Encodable, Hashable, Sendable {

@@ -140,7 +140,6 @@ package struct SearchAnswer: Encodable, Hashable, Sendable {
     package init(hits: [FoundPage], hasMore: Bool = false) {
         self.hits = hits
         self.hasMore = hasMore
-        _suggestedQuery = Known(wrappedValue: nil)
     }
 }
 

@@ -106,14 +106,6 @@ package struct WorkRow: Encodable, Hashable, Sendable {
         self.jobs = jobs
         self.isComplete = isComplete
         self.unknownShards = unknownShards
-        _files = Known(wrappedValue: nil)
-        _pages = Known(wrappedValue: nil)
-        _pagesPerSecond = Known(wrappedValue: nil)
-        _jobsPerSecond = Known(wrappedValue: nil)
-        _etaSeconds = Known(wrappedValue: nil)
-        _costSoFar = Known(wrappedValue: nil)
-        _costToFinish = Known(wrappedValue: nil)
-        _poorPages = Known(wrappedValue: nil)
     }
 }
 
@@ -144,8 +136,6 @@ package struct BatchRow: Encodable, Hashable, Sendable {
     package init(name: String, jobs: JobCounts, poorPages: UInt64? = nil) {
         self.name = name
         self.jobs = jobs
-        _files = Known(wrappedValue: nil)
-        _pages = Known(wrappedValue: nil)
         _poorPages = Known(wrappedValue: poorPages)
     }
 }
@@ -179,18 +169,6 @@ package struct NodeRow: Encodable, Hashable, Sendable {
         self.name = name
         self.id = id
         self.state = state
-        _zone = Known(wrappedValue: nil)
-        _workers = Known(wrappedValue: nil)
-        _busy = Known(wrappedValue: nil)
-        _pending = Known(wrappedValue: nil)
-        _jobsPerSecond = Known(wrappedValue: nil)
-        _pagesPerSecond = Known(wrappedValue: nil)
-        _stolenIn = Known(wrappedValue: nil)
-        _stolenOut = Known(wrappedValue: nil)
-        _drainDeadline = Known(wrappedValue: nil)
-        _drainReason = Known(wrappedValue: nil)
-        _cloudNotice = Known(wrappedValue: nil)
-        _ageSeconds = Known(wrappedValue: nil)
     }
 }
 

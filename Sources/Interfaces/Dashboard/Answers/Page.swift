@@ -47,9 +47,6 @@ package struct PageAnswer: Encodable, Hashable, Sendable {
         self.page = page
         self.firstPage = firstPage
         self.lastPage = lastPage
-        _pageCount = Known(wrappedValue: nil)
-        _previous = Known(wrappedValue: nil)
-        _next = Known(wrappedValue: nil)
         self.text = text
         _confidence = Known(wrappedValue: confidence)
         self.width = width
@@ -57,7 +54,6 @@ package struct PageAnswer: Encodable, Hashable, Sendable {
         self.rotation = rotation
         self.skew = skew
         _words = Known(wrappedValue: words)
-        _reader = Known(wrappedValue: nil)
         _damage = Known(wrappedValue: damage)
         self.isElsewhere = isElsewhere
     }

@@ -2,14 +2,12 @@
 
 import ClusterModel
 import Dashboard
-import GRPCCore
 import Hummingbird
 import NodeServices
 import OCRClient
 import Operations
 import Reports
 import Results
-import Wire
 
 /// A request for one page of a list.
 struct Paging {
@@ -29,16 +27,6 @@ struct Paging {
 }
 
 extension Call {
-    /// The messages of an answer. One that ends as incomplete is a 409, unless the caller has asked for a partial one.
-    func all<Message: Sendable>(of response: StreamingClientResponse<Message>) async throws -> [Message] {
-        var messages: [Message] = []
-        do {
-            for try await message in response.messages { messages.append(message) }
-        } catch  where OperationError(from: error).kind == .incomplete {
-            try accept(OperationError(from: error))
-        }
-        return messages
-    }
 
     /// Throws for an answer with a gap, unless the caller has asked for a partial one.
     func accept(_ gap: OperationError?) throws {
@@ -50,22 +38,18 @@ extension Call {
 extension API {
     func listBatches(_ call: Call) async throws -> Response {
         let paging = Paging(call)
-        let rest = try await admin.batches(.init()).batches.map { (key: Array($0.counts.label.utf8), batch: $0) }
+        let rest = try await admin.batches().batches.map { (key: Array($0.counts.label.utf8), batch: $0) }
             .filter { paging.cursor?.lexicographicallyPrecedes($0.key) ?? true }
             .sorted { $0.key.lexicographicallyPrecedes($1.key) }
         let items: [JSONValue] = rest.prefix(paging.limit).map { _, batch in
-            let counts: Ocr_V1_BatchStatus = batch.counts
-            let jobs: JSONValue = .object([
-                ("pending", .unsigned(counts.pending + counts.running)), ("done", .unsigned(counts.done)),
-                ("failed", .unsigned(counts.failed)), ("cancelled", .unsigned(counts.cancelled)),
-            ])
+            let counts: BatchStatus = batch.counts
             return .object([
                 ("name", .text(counts.label)), ("created", .integer(batch.createdSeconds)),
                 ("language", .text(batch.language)),
                 ("outputs", .array(batch.outputs.map(JSONValue.text))),
-                ("sink", batch.hasSink ? .text(batch.sink) : .null),
-                ("files", counts.hasFiles ? .unsigned(counts.files) : .null),
-                ("jobs", jobs), ("counts_complete", .bool(!counts.completeness.isIncomplete)),
+                ("sink", JSONValue(batch.sink)),
+                ("files", JSONValue(counts.files)),
+                ("jobs", counts.outcomesJSON), ("counts_complete", .bool(!counts.completeness.isIncomplete)),
             ])
         }
         return paging.response(items, next: rest.count > paging.limit ? rest[paging.limit - 1].key : nil)
@@ -89,7 +73,7 @@ extension API {
         try Self.changed(try await call.flag("failed") ? admin.dismiss(selection) : admin.cancel(selection))
     }
 
-    private static func changed(_ answer: Ocr_V1_CountResponse) throws -> Response {
+    private static func changed(_ answer: ChangeResult) throws -> Response {
         if let gap = answer.gap {
             throw OperationError(
                 "\(answer.count) jobs were changed, but \(gap.message)", hint: "repeat the request", kind: .unavailable)

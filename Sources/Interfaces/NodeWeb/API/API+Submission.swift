@@ -133,11 +133,11 @@ private final class Receipt: Sendable {
         }
     }
 
-    func add(_ entries: [Ocr_V1_SubmitEntry], to batch: Batch, replicas: Int = .max) {
+    func add(_ entries: [SubmitEntry], to batch: Batch, replicas: Int = .max) {
         state.withLock { state in
             state.replicas = min(state.replicas, replicas)
             for entry in entries.prefix(Limits.submissionChunkCount - state.jobs.count) {
-                let source = SourceReference(bytes: Array(entry.source))
+                let source = entry.source
                 let key: JobKey = JobKeys.key(batch: batch.id, source: source, pages: .all)
                 state.jobs.append(.object([("id", .text(key.description)), ("source", .text(source.text))]))
             }
@@ -167,19 +167,19 @@ private struct SourceFilter: SubmissionFilter {
     let named: [SourceReference]
     let isLocal: Bool
 
-    func adjust(_ header: inout Ocr_V1_SubmitHeader) {
-        header.sources = named.map { Data($0.bytes) }
+    func adjust(_ header: inout SubmitHeader) {
+        header.sources = named.map(\.bytes)
         header.exactOptions = true
-        header.confine(namesLocalFiles: isLocal)
+        header.remotePaths = isLocal ? .checkedFiles : .uploads
     }
 
-    func prepare(_ entries: [Ocr_V1_SubmitEntry], batch: String) async throws -> [Ocr_V1_SubmitEntry] {
-        let allowed: [Bool] = await api.rules.allow(sources: entries.map { SourceReference(bytes: Array($0.source)) })
-        let checked: [Ocr_V1_SubmitEntry] = zip(entries, allowed).map { entry, isAllowed in
+    func prepare(_ entries: [SubmitEntry], batch: String) async throws -> [SubmitEntry] {
+        let allowed: [Bool] = await api.rules.allow(sources: entries.map { $0.source })
+        let checked: [SubmitEntry] = zip(entries, allowed).map { entry, isAllowed in
             guard !isAllowed else { return entry }
             // Under a name that no file has: the dashboard shows the pictures of failed jobs, too.
-            let name = SourceReference(bytes: Array(entry.source) + " (not allowed)".utf8)
-            return Ocr_V1_SubmitEntry(name, Failure(.sourceUnreadable, "it leads outside of [api] sources"))
+            let name = SourceReference(bytes: entry.source.bytes + " (not allowed)".utf8)
+            return .rejected(name, Failure(.sourceUnreadable, "it leads outside of [api] sources"))
         }
         receipt.add(checked, to: try await api.service.own.batch(named: batch))
         return checked
@@ -198,24 +198,24 @@ private struct UploadFilter: SubmissionFilter {
     let receipt: Receipt
     let files: [Named]
 
-    func adjust(_ header: inout Ocr_V1_SubmitHeader) {
+    func adjust(_ header: inout SubmitHeader) {
         // Not as paths, so that every node derives the same name for the batch.
-        header.sources = files.map { Data(Ocr_V1_SubmitHeader.uploadScheme.utf8 + $0.source.bytes) }
+        header.sources = files.map { Uploads.scheme.utf8 + $0.source.bytes }
         header.exactOptions = true
-        header.confine()
+        header.remotePaths = .uploads
     }
 
-    func prepare(_ entries: [Ocr_V1_SubmitEntry], batch name: String) async throws -> [Ocr_V1_SubmitEntry] {
+    func prepare(_ entries: [SubmitEntry], batch name: String) async throws -> [SubmitEntry] {
         let batch: Batch = try await api.service.own.batch(named: name)
         return try await BlockingQueue("upload").run {
             try entries.map { found in
-                guard let named = files.first(where: { $0.file.path.bytes.elementsEqual(found.source) }) else {
+                guard let named = files.first(where: { $0.file.path == found.source }) else {
                     throw OperationError(
                         "an uploaded file has disappeared", hint: "repeat the request", kind: .unavailable)
                 }
                 let replicas: Int = try api.uploads.store(
                     try api.open(named.file), as: named.source, named.fingerprint, in: batch)
-                let entry = Ocr_V1_SubmitEntry(
+                let entry: SubmitEntry = .input(
                     SourceEntry(source: named.source, language: nil, priority: nil, fingerprint: named.fingerprint))
                 receipt.add([entry], to: batch, replicas: replicas)
                 return entry

@@ -4,7 +4,6 @@
 import ClusterModel
 import Dashboard
 import FoundationEssentials
-import GRPCCore
 import HTTPTypes
 import Hummingbird
 import ImageSources
@@ -14,10 +13,8 @@ import NodeServices
 import NodeSupport
 import OCRClient
 import Operations
-import SwiftProtobuf
 import Synchronization
 import SystemSupport
-import Wire
 
 extension API {
     /// The calls that may come over HTTP. Keys, joins and watches need a shell on a member.
@@ -71,16 +68,14 @@ extension API {
         async
     {
         let refusal = Mutex<OperationError?>(nil)
-        let request = StreamingClientRequest<[UInt8]> { writer in
+        @Sendable func request(_ write: AdminClient.MessageWriter) async throws {
             do {
                 var reader = TunnelReader(byteLimit: Self.requestByteLimit)
                 for try await piece in body {
                     progress.add(piece.readableBytes)
                     // The receipt goes with the next frame, so there has to be one.
                     frames.offer(TunnelFrame.heartbeat.bytes)
-                    for case .message(let bytes) in try reader.frames(after: piece) {
-                        try await writer.write(method == "Submit" ? try await checked(submission: bytes) : bytes)
-                    }
+                    for case .message(let bytes) in try reader.frames(after: piece) { try await write(bytes) }
                 }
                 guard reader.isBetweenFrames else { throw OperationError.badUsage("the request is truncated") }
             } catch let error as OperationError {
@@ -90,49 +85,14 @@ extension API {
         }
         var failure: OperationError?
         do {
-            try await client.bidirectionalStreaming(
-                request: request, descriptor: MethodDescriptor(service: Ocr_V1_Admin.descriptor, method: method),
-                serializer: OpaqueMessages(), deserializer: OpaqueMessages(), options: .defaults
-            ) { response in
-                for try await message in response.messages {
-                    let shown: [UInt8] = method == "Show" ? try Self.withoutSecrets(shown: message) : message
-                    try await frames.send(TunnelFrame.message(shown).bytes)
-                }
+            try await admin.relay(method, rules: rules, request: request) {
+                try await frames.send(TunnelFrame.message($0).bytes)
             }
         } catch {
             failure = OperationError(from: error)
         }
         try? await frames.send(TunnelFrame.end(refusal.withLock { $0 } ?? failure).bytes)
         frames.finish(.success(()))
-    }
-
-    private static func withoutSecrets(shown bytes: [UInt8]) throws -> [UInt8] {
-        var response = try Ocr_V1_ShowResponse(serializedBytes: bytes)
-        for index in response.jobs.indices { response.jobs[index].signedURL = Data() }
-        return try response.serializedBytes()
-    }
-
-    /// A message of a submission, with its paths marked as uploads. Throws if it names what callers may not.
-    private func checked(submission bytes: [UInt8]) async throws -> [UInt8] {
-        guard let given = try? Ocr_V1_SubmitMessage(serializedBytes: bytes) else {
-            throw OperationError.badUsage("the submission is malformed")
-        }
-        func urls(_ sources: [Data]) -> [SourceReference] {
-            sources.map { SourceReference(bytes: Array($0)) }.filter { $0.remoteScheme != nil }
-        }
-        // A new message, so that nothing passes that is not checked here, such as a block of a backup.
-        var message = Ocr_V1_SubmitMessage()
-        message.kind = given.kind
-        switch given.kind {
-        case .header(var header):
-            try await rules.check(sources: urls(header.recipe.sources))
-            if !header.sink.isEmpty { try await rules.check(sink: header.sink) }
-            header.confine()
-            message.header = header
-        case .chunk(let chunk): try await rules.check(sources: urls(chunk.entries.map(\.source)))
-        case .end, nil: break
-        }
-        return try message.serializedBytes()
     }
 
     private func upload(namedBy call: Call) async throws -> (Batch, SourceReference, SourceFingerprint) {
@@ -152,7 +112,7 @@ extension API {
     /// "done" if the batch has recognised every page of this very file, so that nobody will need its bytes.
     func uploadState(_ call: Call) async throws -> Response {
         let (batch, source, fingerprint) = try await upload(namedBy: call)
-        let file: FileJobs? = try await service.questions.file(source, in: batch)
+        let file: FileDetail? = try await admin.file(of: JobTarget(source: source.bytes), in: batch.id.selector)
         let isDone: Bool =
             file?.result.outcome == .done && file?.result.verdict.shortfall == nil
             && file?.jobs.first?.fingerprint == fingerprint
@@ -187,11 +147,4 @@ private final class ReadProgress: Sendable {
             return state.isTold ? [] : Array(buffer: TunnelFrame.receipt(state.count).bytes)
         }
     }
-}
-
-/// Passes encoded messages through.
-private struct OpaqueMessages: MessageSerializer, MessageDeserializer {
-    func serialize<Bytes: GRPCContiguousBytes>(_ message: [UInt8]) -> Bytes { Bytes(message) }
-
-    func deserialize<Bytes: GRPCContiguousBytes>(_ bytes: Bytes) -> [UInt8] { bytes.withUnsafeBytes { Array($0) } }
 }

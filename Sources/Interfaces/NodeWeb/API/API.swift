@@ -2,7 +2,6 @@
 
 import ClusterModel
 import Dashboard
-import GRPCCore
 import HTTPTypes
 import Hummingbird
 import NIOCore
@@ -14,7 +13,6 @@ import OCRClient
 import Operations
 import Results
 import SystemSupport
-import Wire
 import WorkerPool
 
 /// What the handlers of all routes share.
@@ -22,7 +20,7 @@ struct API: Sendable {
     let service: AdminService
     let context: OperationContext
     let rules: CallerRules
-    let client: GRPCClient<NodeTransport>
+    let admin: AdminClient
     let answers: AdminAnswers
     let uploads: Uploads
     let incoming: IncomingFiles
@@ -42,10 +40,10 @@ struct API: Sendable {
     private static let readinessTimeout: Duration = .seconds(1)
 
     init(
-        _ node: FrontEndParts, rules: CallerRules, context: OperationContext, client: GRPCClient<NodeTransport>,
+        _ node: FrontEndParts, rules: CallerRules, context: OperationContext, admin: AdminClient,
         answers: AdminAnswers
     ) async throws {
-        (service, self.rules, self.context, self.client, self.answers) = (node.service, rules, context, client, answers)
+        (service, self.rules, self.context, self.admin, self.answers) = (node.service, rules, context, admin, answers)
         uploads = node.engine.sources.uploads
         incoming = try await IncomingFiles(in: node.options.dataDirectory, byteLimit: node.options.workers.limits.bytes)
         workers = VerifyWorkers(
@@ -53,8 +51,6 @@ struct API: Sendable {
         meter = APIMeter(slots: node.options.workers.slots)
         assemblers = node.options.workers
     }
-
-    var admin: AdminClient { AdminClient(wrapping: client) }
 
     /// Ends the recognitions in progress, and refuses later ones.
     func stopWorkers() async { await BlockingQueue("stop-api").run { [workers] in workers.stop() } }
@@ -65,9 +61,9 @@ struct API: Sendable {
         if service.departure.isUnderWay { throw Self.leaving }
         guard service.loop.failing == nil else { throw Self.notReady("its ledger cannot be written") }
         guard service.cluster.value?.joinProblem == nil else { throw Self.notReady("it has not joined its cluster") }
-        var options = CallOptions.defaults
-        options.timeout = Self.readinessTimeout
-        guard (try? await admin.ping(.init(), options: options)) != nil else { throw Self.notReady("it is starting") }
+        guard (try? await admin.within(Self.readinessTimeout).ping()) != nil else {
+            throw Self.notReady("it is starting")
+        }
         return healthy
     }
 

@@ -6,9 +6,7 @@ import GRPCNIOTransportHTTP2
 import Glibc
 import SystemPackage
 import SystemSupport
-import Wire
-
-package typealias AdminClient = Ocr_V1_Admin.Client<NodeTransport>
+internal import Wire
 
 /// Connects to `DATA_DIR/node.sock`.
 ///
@@ -34,20 +32,42 @@ package enum NodeClient {
         let path = "/proc/self/fd/\(directory)/\(socketName)"
         try knock(path, name: name)
         // A node that ends now is gone: a command that waited would speak to the next one that starts there, or for ever to none.
+        return try await with(try transport(to: path, waitsForNode: false), body)
+    }
+
+    /// Connects to a socket that may open later; calls wait for that. Cancelling the task drops the connection.
+    package static func attach(toSocket path: String) throws -> (admin: AdminClient, connection: Task<Void, Never>) {
+        let client = GRPCClient(transport: try transport(to: path, waitsForNode: true))
+        return (AdminClient(connection: client), Task { _ = try? await client.runConnections() })
+    }
+
+    private static func transport(to path: String, waitsForNode: Bool) throws -> NodeTransport {
         let service = MethodConfig(
-            names: [MethodConfig.Name(service: Ocr_V1_Admin.descriptor.fullyQualifiedService)], waitForReady: false,
+            names: [MethodConfig.Name(service: Ocr_V1_Admin.descriptor.fullyQualifiedService)],
+            waitForReady: waitsForNode,
             maxRequestMessageBytes: messageByteLimit, maxResponseMessageBytes: messageByteLimit)
-        let transport = try HTTP2ClientTransport.Posix(
+        let socket = try HTTP2ClientTransport.Posix(
             target: .unixDomainSocket(path: path), transportSecurity: .plaintext,
-            config: .defaults { $0.http2.targetWindowSize = 1 << 20 },
+            config: .defaults {
+                $0.http2.targetWindowSize = 1 << 20
+                $0.backoff.max = .seconds(2)
+            },
             serviceConfig: ServiceConfig(methodConfig: [service]))
-        return try await with(.socket(transport), body)
+        return .socket(socket)
+    }
+
+    /// The process ID of the node that answers in a data directory; nil if none does within two seconds.
+    package static func processID(dataDirectory: String) async -> UInt32? {
+        // Without `knock`, which blocks once a node that is stuck has a full backlog.
+        let path: String = "\(dataDirectory)/\(socketName)"
+        guard access(path, F_OK) == 0 else { return nil }
+        return try? await with(transport(to: path, waitsForNode: false)) { try await $0.within(.seconds(2)).ping().pid }
     }
 
     static func with<Result: Sendable>(
         _ transport: NodeTransport, _ body: @Sendable (AdminClient) async throws -> Result
     ) async throws -> Result {
-        try await GRPCClient(transport: transport).use { try await body(AdminClient(wrapping: $0)) }
+        try await GRPCClient(transport: transport).use { try await body(AdminClient(connection: $0)) }
     }
 
     /// Connects once and hangs up: a node that is not there is found out at once, without the retries of a channel.

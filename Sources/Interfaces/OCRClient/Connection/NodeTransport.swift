@@ -8,7 +8,7 @@ import NIOCore
 import NIOHTTP1
 import Synchronization
 import SystemSupport
-import Wire
+internal import Wire
 
 /// The transport of `AdminClient`.
 package enum NodeTransport: ClientTransport {

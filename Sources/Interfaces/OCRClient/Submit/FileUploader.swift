@@ -7,8 +7,8 @@ import ImageSources
 import NIOCore
 import NIOHTTP1
 import ObjectStorage
+import Submission
 import SystemSupport
-import Wire
 
 /// Jobs keep the paths that the files have here. Files that the batch has already recognised are not sent again.
 package struct FileUploader: SubmissionFilter {
@@ -30,28 +30,28 @@ package struct FileUploader: SubmissionFilter {
         (self.server, self.isDryRun, self.clientID, self.uploaded) = (server, isDryRun, clientID, uploaded)
     }
 
-    package func adjust(_ header: inout Ocr_V1_SubmitHeader) {
+    package func adjust(_ header: inout SubmitHeader) {
         // They only name the batch, which must depend on this machine and not on the node that happens to answer.
-        let machine = Data("client://\(ProcessInfo.processInfo.hostName)\(clientID.map { "#\($0)" } ?? "")".utf8)
-        header.sources = header.sources.map { SourceReference(bytes: Array($0)).isPath ? machine + $0 : $0 }
+        let machine = Array("client://\(ProcessInfo.processInfo.hostName)\(clientID.map { "#\($0)" } ?? "")".utf8)
+        header.sources = header.sources.map { SourceReference(bytes: $0).isPath ? machine + $0 : $0 }
     }
 
-    package func prepare(_ entries: [Ocr_V1_SubmitEntry], batch: String) async throws -> [Ocr_V1_SubmitEntry] {
+    package func prepare(_ entries: [SubmitEntry], batch: String) async throws -> [SubmitEntry] {
         try await entries.concurrentMap(limit: Self.concurrency) { try await prepare($0, batch: batch) }
     }
 
-    private func prepare(_ entry: Ocr_V1_SubmitEntry, batch: String) async throws -> Ocr_V1_SubmitEntry {
-        let source = SourceReference(bytes: Array(entry.source))
-        guard source.isPath, !entry.hasFailure else { return entry }
+    private func prepare(_ entry: SubmitEntry, batch: String) async throws -> SubmitEntry {
+        let source: SourceReference = entry.source
+        guard source.isPath, case .input(let found) = entry else { return entry }
         let disk = BlockingQueue("upload")
         do {
             let (file, fingerprint) = try await disk.run {
                 let file: OpenFile = try FileSource.openFile(source, maximumBytes: .max).get()
                 return (file, try file.uploadFingerprint(name: source))
             }
-            var upload: Ocr_V1_SubmitEntry = entry
-            (upload.byteCount, upload.modifiedNanoseconds) = (fingerprint.byteCount, fingerprint.modifiedNanoseconds)
-            upload.clearTag()
+            let upload: SubmitEntry = .input(
+                SourceEntry(
+                    source: source, language: found.language, priority: found.priority, fingerprint: fingerprint))
             if isDryRun { return upload }
             let names: [String] = [batch, source.text].map { PercentEncoding.encode($0.utf8, keepsSlash: false) }
             let target: String =
@@ -65,10 +65,10 @@ package struct FileUploader: SubmissionFilter {
             uploaded(source, fingerprint)
             return upload
         } catch let failure as Failure {
-            return Ocr_V1_SubmitEntry(rejecting: source, failure)
+            return .rejected(source, failure)
         } catch let error as OperationError where error.code == "too-large" || error.code == "source-changed" {
             let code: Failure.Code = error.code == "too-large" ? .tooManyBytes : .sourceChanged
-            return Ocr_V1_SubmitEntry(rejecting: source, Failure(code, error.message))
+            return .rejected(source, Failure(code, error.message))
         }
     }
 

@@ -3,6 +3,7 @@
 // Invariant: at most `Limits.submissionFlightCount` chunks are found and unanswered, so that memory does not grow with what
 // is submitted.
 
+import AdminCodec
 import ClusterModel
 import Dispatch
 import FoundationEssentials
@@ -11,7 +12,7 @@ import Results
 import Submission
 import Synchronization
 import SystemSupport
-import Wire
+internal import Wire
 
 /// What a submission came to.
 package struct SubmissionTally: Sendable {
@@ -41,7 +42,7 @@ package struct SubmissionTally: Sendable {
     var unfinished = ""
     var noteCount: UInt64 = 0
     /// The cluster's listing of the prefixes, as of its latest report.
-    package var listing = Ocr_V1_ListingTotals()
+    var listing = Ocr_V1_ListingTotals()
     /// Skipped objects of that listing whose names have arrived.
     var listedSkips: UInt64 = 0
     /// What is not said of each skipped source.
@@ -55,6 +56,8 @@ package struct SubmissionTally: Sendable {
     package var submitted: UInt64 { new + changed }
     /// Jobs that the cluster has now, whoever submitted them.
     package var accepted: UInt64 { new + changed + known }
+    /// Those of them that the cluster has found under prefixes.
+    package var listedCount: UInt64 { listing.newCount + listing.knownCount + listing.changedCount }
 
     mutating func skip(_ source: SourceReference, _ reason: String) {
         skippedTotal += 1
@@ -63,7 +66,7 @@ package struct SubmissionTally: Sendable {
 
     /// Adds the final totals of the cluster's listing.
     fileprivate mutating func addListing() {
-        if listing.newCount + listing.knownCount + listing.changedCount > 0 {
+        if listedCount > 0 {
             copies = accepted == 0 ? listing.copies : min(copies, listing.copies)
             wantedCopies = max(wantedCopies, listing.wantedCopies)
         }
@@ -148,16 +151,18 @@ package final class SubmissionSession: Sendable {
     ///   - isLive: standard input has no planned end, so nobody waits for it.
     ///   - inspect: sees each item of the feed, on the feed's thread, and returns what is submitted for it.
     package init(
-        header: Ocr_V1_SubmitHeader, feed: SourceFeed, isLive: Bool = false,
+        header: SubmitHeader, feed: SourceFeed, isLive: Bool = false,
         filter: (any SubmissionFilter)?,
         inspect: @escaping @Sendable (FeedItem) -> [FeedItem],
         report: @escaping @Sendable (OperationEvent) -> Void
     ) throws {
         var header = header
-        header.recipe = try Self.recipe(of: feed, isLive: isLive)
         filter?.adjust(&header)
+        var message: Ocr_V1_SubmitHeader = header.message
+        message.recipe = try Self.recipe(of: feed, isLive: isLive)
+        if let paths = header.remotePaths { message.confine(namesLocalFiles: paths == .checkedFiles) }
         self.filter = filter
-        self.header = header
+        self.header = message
         self.feed = feed
         self.inspect = inspect
         self.report = report
@@ -189,32 +194,33 @@ package final class SubmissionSession: Sendable {
         do { return try await exchange(admin) } catch { throw filterError.withLock { $0 } ?? error }
     }
 
-    private func filtered(_ chunk: Ocr_V1_SubmitChunk, batch: String) async throws -> Ocr_V1_SubmitChunk {
+    private func filtered(_ chunk: [SubmitEntry], batch: String) async throws -> [SubmitEntry] {
         guard let filter else { return chunk }
-        var filtered = Ocr_V1_SubmitChunk()
+        let filtered: [SubmitEntry]
         do {
-            filtered.entries = try await filter.prepare(chunk.entries, batch: batch)
+            filtered = try await filter.prepare(chunk, batch: batch)
         } catch {
             if !Task.isCancelled { filterError.withLock { $0 = error } }
             throw error
         }
-        for (before, after) in zip(chunk.entries, filtered.entries) where after.hasFailure && !before.hasFailure {
+        for (before, after) in zip(chunk, filtered) where before.failure == nil {
+            guard let failure = after.failure else { continue }
             tally.withLock { $0.failed += 1 }
-            skip(SourceReference(bytes: Array(after.source)), after.failure.detail)
+            skip(after.source, failure.detail)
         }
         return filtered
     }
 
     private func exchange(_ admin: AdminClient) async throws -> SubmissionTally {
         let (accepted, acceptance) = AsyncStream.makeStream(of: Ocr_V1_SubmitProgress.self)
-        let (chunks, chunkInput) = AsyncStream.makeStream(of: Ocr_V1_SubmitChunk.self)
+        let (chunks, chunkInput) = AsyncStream.makeStream(of: [SubmitEntry].self)
         defer {
             stop()
             acceptance.finish()
             chunkInput.finish()
         }
         let header = header
-        try await admin.submit { [self] writer in
+        try await admin.stub.submit { [self] writer in
             var message = Ocr_V1_SubmitMessage()
             message.header = header
             try await writer.write(message)
@@ -222,7 +228,7 @@ package final class SubmissionSession: Sendable {
             guard let terms = await accepted.first(where: { _ in true }), !Task.isCancelled else { return }
             startFeed(into: chunkInput, terms)
             for await chunk in chunks {
-                message.chunk = try await filtered(chunk, batch: terms.batch)
+                message.chunk.entries = try await filtered(chunk, batch: terms.batch).map(\.message)
                 try await writer.write(message)
             }
             guard terms.recordsSubmissions, !Task.isCancelled, isRead.withLock({ $0 }) else { return }
@@ -260,7 +266,7 @@ package final class SubmissionSession: Sendable {
     }
 
     /// - Parameter terms: the node's answer to the header.
-    private func startFeed(into input: AsyncStream<Ocr_V1_SubmitChunk>.Continuation, _ terms: Ocr_V1_SubmitProgress) {
+    private func startFeed(into input: AsyncStream<[SubmitEntry]>.Continuation, _ terms: Ocr_V1_SubmitProgress) {
         OSThread.start("submit") { [self] in
             var feed = self.feed
             if terms.listsPrefixes { feed.sources.removeAll { SourceReference(bytes: $0).isInBucket } }
@@ -287,11 +293,9 @@ package final class SubmissionSession: Sendable {
                         skip(source, failure.detail)
                         // An older node would take the entry for a file to read.
                         guard terms.recordsSubmissions else { return true }
-                        filling.add(Ocr_V1_SubmitEntry(rejecting: source, failure), byteLimit: Self.chunkByteLimit)
+                        filling.add(.rejected(source, failure), byteLimit: Self.chunkByteLimit)
                     case .entry(let entry):
-                        filling.add(
-                            Ocr_V1_SubmitEntry(submitting: entry), weight: weight(of: entry),
-                            byteLimit: Self.chunkByteLimit)
+                        filling.add(.input(entry), weight: weight(of: entry), byteLimit: Self.chunkByteLimit)
                     }
                     if isFirst { filling.send() }
                     isFirst = false
@@ -389,52 +393,30 @@ package final class SubmissionSession: Sendable {
 /// A chunk that grows until it is full or is sent. Of two threads that send, one waits for the other.
 private final class ChunkBuffer: Sendable {
     private struct State {
-        var chunk = Ocr_V1_SubmitChunk()
+        var chunk: [SubmitEntry] = []
         var byteCount = 0
     }
 
     private let state = Mutex(State())
-    private let deliver: @Sendable (Ocr_V1_SubmitChunk) -> Void
+    private let deliver: @Sendable ([SubmitEntry]) -> Void
 
     /// - Parameter deliver: takes a chunk; may wait.
-    init(deliver: @escaping @Sendable (Ocr_V1_SubmitChunk) -> Void) { self.deliver = deliver }
+    init(deliver: @escaping @Sendable ([SubmitEntry]) -> Void) { self.deliver = deliver }
 
-    func add(_ entry: Ocr_V1_SubmitEntry, weight: Int = 0, byteLimit: Int) {
+    func add(_ entry: SubmitEntry, weight: Int = 0, byteLimit: Int) {
         let isFull = state.withLock { state in
-            state.chunk.entries.append(entry)
-            state.byteCount += entry.source.count + entry.failure.detail.utf8.count + weight
-            return state.chunk.entries.count >= Limits.submissionChunkCount || state.byteCount >= byteLimit
+            state.chunk.append(entry)
+            state.byteCount += entry.source.bytes.count + (entry.failure?.detail.utf8.count ?? 0) + weight
+            return state.chunk.count >= Limits.submissionChunkCount || state.byteCount >= byteLimit
         }
         if isFull { send() }
     }
 
     func send() {
         state.withLock { state in
-            guard !state.chunk.entries.isEmpty else { return }
+            guard !state.chunk.isEmpty else { return }
             deliver(state.chunk)
             state = State()
         }
-    }
-}
-
-extension Ocr_V1_SubmitEntry {
-    /// An input to process.
-    init(submitting entry: SourceEntry) {
-        self.init()
-        source = Data(entry.source.bytes)
-        if let language = entry.language { self.language = language }
-        if let priority = entry.priority { self.priority = Int32(clamping: priority) }
-        guard let fingerprint = entry.fingerprint else { return }
-        byteCount = fingerprint.byteCount
-        modifiedNanoseconds = fingerprint.modifiedNanoseconds
-        if let tag = fingerprint.tag { self.tag = Data(tag) }
-    }
-
-    /// An input to record as a failed job.
-    init(rejecting name: SourceReference, _ failure: Failure) {
-        self.init()
-        source = Data(RejectedInput.source(for: name.withoutSecrets).bytes)
-        self.failure.code = failure.code.name
-        self.failure.detail = failure.detail
     }
 }

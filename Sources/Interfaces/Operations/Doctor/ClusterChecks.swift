@@ -92,15 +92,15 @@ enum ClusterChecks {
 
     /// The address that a node would listen at, free or held by the node that runs here.
     static func listen(
-        _ configuration: NodeConfiguration, directory: String, running: Ocr_V1_NodeStatus?,
+        _ configuration: NodeConfiguration, directory: String, running: NodeStatus?,
         probe: (String) -> PortState
     ) -> DoctorFinding {
         if let running {
-            guard running.addressTrouble.isEmpty else {
+            if let problem = running.addressProblem {
                 // Without datagrams a node is slower to notice failures, but works.
                 return DoctorFinding(
                     "listen", running.addressLacksOnlyDatagrams ? .warn : .fail,
-                    HumanText.printable(running.addressTrouble),
+                    HumanText.printable(problem),
                     fix: "compare [listen] address and advertise with `ip -brief address`, and check the firewall")
             }
             return DoctorFinding("listen", .ok, "held by the running node: \(HumanText.printable(running.address))")
@@ -223,9 +223,9 @@ enum ClusterChecks {
     // MARK: Health
 
     /// Unhealthy members. The check fails on the node that is passed over, and warns on the others.
-    static func health(_ status: Ocr_V1_StatusResponse) -> [DoctorFinding] {
+    static func health(_ status: StatusReport) -> [DoctorFinding] {
         status.nodes.flatMap { node -> [DoctorFinding] in
-            let isOwn = node.id == status.answeredBy && node.health.passedOver
+            let isOwn = node.id == status.answeredBy && node.isPassedOver
             let problems = [StatusProblem(health: node)].compactMap(\.self) + StatusReport.failingMachines(on: [node])
             return problems.map { DoctorFinding("health", isOwn ? .fail : .warn, $0.text, fix: $0.fix) }
         }
@@ -234,16 +234,14 @@ enum ClusterChecks {
     // MARK: Datagrams
 
     /// What the running node dropped, and the members that datagrams do not reach.
-    static func datagrams(_ status: Ocr_V1_StatusResponse) -> [DoctorFinding] {
+    static func datagrams(_ status: StatusReport) -> [DoctorFinding] {
         var findings: [DoctorFinding] = []
-        if let own = status.nodes.first(where: { $0.id == status.answeredBy }) {
+        if let own = status.own {
             if let dropped = StatusReport.droppedText(own) {
                 findings.append(DoctorFinding("datagrams", .warn, "dropped since startup: \(dropped)", fix: fix(own)))
             } else {
                 findings.append(DoctorFinding("datagrams", .ok, "none dropped"))
             }
-        }
-        if let own = status.nodes.first(where: { $0.id == status.answeredBy }) {
             if let refused = StatusReport.refusedText(own) {
                 findings.append(
                     DoctorFinding(
@@ -252,15 +250,15 @@ enum ClusterChecks {
                             "wrong key: compare `node keys list` on both sides; otherwise check what connects to this port"
                     ))
             }
-            if own.hasMalformedRequests, own.malformedRequests > 0 {
+            if let malformedRequests = own.malformedRequests, malformedRequests > 0 {
                 findings.append(
                     DoctorFinding(
                         "connections", .warn,
-                        "\(own.malformedRequests) malformed requests from other nodes",
+                        "\(malformedRequests) malformed requests from other nodes",
                         fix: "compare the versions of all nodes: `node status`"))
             }
         }
-        for node in status.nodes where node.hasDatagramsBlocked && node.datagramsBlocked {
+        for node in status.nodes where node.datagramsBlocked == true {
             findings.append(
                 DoctorFinding(
                     "datagrams", .warn,
@@ -272,7 +270,7 @@ enum ClusterChecks {
 
     /// Returns the fix for the most frequent reason why a node drops datagrams. The names of the reasons are those of
     /// docs/operating/troubleshooting.md#dropped-datagrams.
-    private static func fix(_ node: Ocr_V1_NodeStatus) -> String {
+    private static func fix(_ node: NodeStatus) -> String {
         let most = node.droppedDatagrams.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key
         return switch most {
         case "wrong-key", "forged":

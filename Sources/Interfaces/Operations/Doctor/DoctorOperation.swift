@@ -5,16 +5,15 @@ import ClusterConfiguration
 import ClusterModel
 import Dashboard
 import FoundationEssentials
-import GRPCCore
 import Glibc
 import NodeCluster
 import NodeEngine
 import NodeSupport
 import OCR
 import OCRClient
+import Reports
 import Results
 import SystemSupport
-import Wire
 import WorkerPool
 
 /// What to check besides this machine.
@@ -121,11 +120,11 @@ struct Doctor {
 
     /// Where the web page is, and whether its tokens can be used.
     private static func webPage(
-        _ configuration: NodeConfiguration, _ directory: String, _ running: Ocr_V1_NodeStatus?
+        _ configuration: NodeConfiguration, _ directory: String, _ running: NodeStatus?
     ) -> DoctorFinding {
-        if let running, running.hasWebAddress {
+        if let address = running?.webAddress {
             return DoctorFinding(
-                "web page", .ok, "the running node serves it at \(HumanText.printable(running.webAddress))")
+                "web page", .ok, "the running node serves it at \(HumanText.printable(address))")
         }
         do {
             guard let settings = try WebAccess.settings(flag: nil, configuration, directory: directory) else {
@@ -188,15 +187,15 @@ struct Doctor {
     }
 
     /// What the node of the directory says; nil where none answers, which the check of the node itself tells.
-    private static func status(_ directory: String) async -> Ocr_V1_StatusResponse? {
+    private static func status(_ directory: String) async -> StatusReport? {
         try? await NodeClient.with(dataDirectory: Array(directory.utf8)) { admin in
-            try await admin.status(Ocr_V1_StatusRequest(), options: callOptions)
+            try await admin.within(.seconds(10)).status()
         }
     }
 
     /// Key, port, seeds, and what the running node says of its network.
     private func cluster(
-        _ configuration: NodeConfiguration, _ directory: String, _ status: Ocr_V1_StatusResponse?
+        _ configuration: NodeConfiguration, _ directory: String, _ status: StatusReport?
     ) async -> [DoctorFinding] {
         let (seeds, probe) = (chosenSeeds(configuration, directory), seedProbe(configuration, directory))
         let hosts = await ClusterChecks.seeds(seeds.filter { !SeedRegistries.isRegistry($0) }, probe: probe)
@@ -210,14 +209,8 @@ struct Doctor {
         ] + hosts + registries + (status.map { ClusterChecks.datagrams($0) + ClusterChecks.health($0) } ?? [])
     }
 
-    private static let callOptions: CallOptions = {
-        var options = CallOptions.defaults
-        options.timeout = .seconds(10)
-        return options
-    }()
-
     private func node(_ directory: String) async -> DoctorFinding {
-        if let process = await AdminProbe.processID(dataDirectory: directory) {
+        if let process = await NodeClient.processID(dataDirectory: directory) {
             return DoctorFinding("node", .ok, "a node is running at \(directory) (pid \(process))")
         }
         guard SystemService(directory: directory)?.isManaged == true else {
@@ -369,9 +362,4 @@ private struct KeyedSeedProbe: SeedProbe {
         case .refused(let why): .refused(why)
         }
     }
-}
-
-extension Ocr_V1_StatusResponse {
-    /// The node that answered.
-    fileprivate var own: Ocr_V1_NodeStatus? { nodes.first { $0.id == answeredBy } }
 }

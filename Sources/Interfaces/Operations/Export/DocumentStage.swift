@@ -52,7 +52,7 @@ final class DocumentStage: @unchecked Sendable {
     /// - Parameter admin: the node that fetches originals; nil without a cluster.
     func begin(_ admin: AdminClient?) async throws {
         (open, joined) = ([], [])
-        originals.cluster = admin.map(Originals.through)
+        originals.cluster = admin
         guard case .manifest(let path) = join, listed == nil else { return }
         var list = SourceList([], manifest: path, rules: try LanguageRules([[UInt8]]()))
         list.filter = SourceFilter(fileGroup: fileGroup)

@@ -2,11 +2,10 @@
 
 import ClusterModel
 import FoundationEssentials
-import GRPCCore
 import OCRClient
+import Reports
 import ResultDatabases
 import Results
-import Wire
 
 /// Takes the records of a batch from its nodes or its sink.
 protocol RecordConsumer: NodeRecordConsumer {
@@ -18,19 +17,15 @@ protocol RecordConsumer: NodeRecordConsumer {
 
 extension OperationContext {
     /// Passes every job of a batch to `consumer`, through a `StalePageFilter`. Returns only if the stream was whole.
-    func readRecords(_ request: Ocr_V1_ExportRequest, from admin: AdminClient, into consumer: some RecordConsumer)
+    func readRecords(_ request: RecordQuery, from admin: AdminClient, into consumer: some RecordConsumer)
         async throws
     {
-        guard let sinkHeader = try await admin.readRecords(request, into: consumer) else { return }
-        // A node of an earlier release gives only its count.
-        let expected: SinkInventory =
-            SinkInventory.decoded(Array(sinkHeader.sinkInventory))
-            ?? SinkInventory(
-                token: "", generation: 0, jobs: Int(clamping: sinkHeader.counts.total), checksum: nil, submissions: [])
+        guard let sinkHeader = try await admin.readRecords(request, into: consumer), let sink = sinkHeader.sink else {
+            return
+        }
         try await readRecords(
-            fromSink: sinkHeader.sink, batch: sinkHeader.counts.name,
-            expected: expected,
-            isNatural: request.natural, into: consumer)
+            fromSink: sink, batch: sinkHeader.counts.name, expected: sinkHeader.sinkInventory,
+            isNatural: request.isNatural, into: consumer)
     }
 
     /// Passes every job that a sink has of a batch to `consumer`. The parameters are those of `SinkResults`.
@@ -50,14 +45,12 @@ extension OperationContext {
     /// - Parameter check: may refuse the batch.
     func readFile(
         _ source: SourceReference, in batch: String, from admin: AdminClient,
-        check: @escaping (Ocr_V1_ExportHeader) throws -> Void = { _ in },
+        check: @escaping (ExportHeader) throws -> Void = { _ in },
         take: @escaping (ExportRecord) async throws -> Void
     ) async throws {
-        var request = Ocr_V1_ExportRequest()
         // Other files of the batch may be in any state.
-        (request.batch, request.partial, request.file) = (batch, true, Data(source.bytes))
-        // A node before 0.3 sends the rest of the batch instead.
-        request.after.source = request.file
+        var request = RecordQuery(batch: batch, acceptsPartial: true)
+        request.file = source
         do {
             try await readRecords(request, from: admin, into: FileSelection(source, check, take))
         } catch is FileSelection.Passed {}
@@ -72,17 +65,17 @@ private final class FileSelection: RecordConsumer, @unchecked Sendable {
     struct Passed: Error {}
 
     private let source: SourceReference
-    private let checkHeader: (Ocr_V1_ExportHeader) throws -> Void
+    private let checkHeader: (ExportHeader) throws -> Void
     private let forward: (ExportRecord) async throws -> Void
 
     init(
-        _ source: SourceReference, _ check: @escaping (Ocr_V1_ExportHeader) throws -> Void,
+        _ source: SourceReference, _ check: @escaping (ExportHeader) throws -> Void,
         _ forward: @escaping (ExportRecord) async throws -> Void
     ) {
         (self.source, checkHeader, self.forward) = (source, check, forward)
     }
 
-    func begin(_ header: Ocr_V1_ExportHeader) throws { try checkHeader(header) }
+    func begin(_ header: ExportHeader) throws { try checkHeader(header) }
     func check(_ label: SinkLabel) {}
     func begin(_ results: SinkResults) {}
 

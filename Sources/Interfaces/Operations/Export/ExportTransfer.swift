@@ -1,12 +1,10 @@
 // The rows of an export on their way from the nodes or a sink to their output.
 
 import ClusterModel
-import GRPCCore
 import OCRClient
 import Reports
 import ResultDatabases
 import Results
-import Wire
 
 /// What is there of an interrupted export is not of the batch as it is now.
 private struct StaleExport: Error {}
@@ -52,7 +50,7 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
     private var sinkLoss: String = ""
     private let stage: DocumentStage
     /// Nil where the records come from a sink.
-    private var counts: Ocr_V1_BatchStatus?
+    private var counts: BatchStatus?
     private var total: UInt64 = 0
     private var reported: ContinuousClock.Instant = .now
 
@@ -110,44 +108,38 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
         }
     }
 
-    private func question() -> Ocr_V1_ExportRequest {
-        var question = Ocr_V1_ExportRequest()
-        question.batch = request.batch ?? ""
-        question.partial = acceptsPartial
-        question.natural = plan.isNatural
+    private func question() -> RecordQuery {
+        var question = RecordQuery(batch: request.batch ?? "", acceptsPartial: acceptsPartial)
+        (question.isNatural, question.after) = (plan.isNatural, resuming)
         if let state = resuming {
-            question.after.source = .init(state.source)
-            question.after.firstPage = UInt32(clamping: state.firstPage)
-            question.after.lastPage = UInt32(clamping: state.lastPage)
-            question.after.job = state.job
             context.report(.note("the export resumes after \(HumanText.count(UInt64(state.tally.total))) jobs"))
         }
         return question
     }
 
-    func begin(_ header: Ocr_V1_ExportHeader) throws {
+    func begin(_ header: ExportHeader) throws {
         let (batch, counts) = (request.batch ?? "", header.counts)
         if header.unknownShards > 0 {
             context.report(.note("\(header.unknownShards) shards are unavailable; their jobs are missing"))
         } else if let problem = counts.completeness.problem {
             context.report(.note("\(problem); the export may lack jobs"))
         }
-        let pending: UInt64 = counts.pending + counts.running
+        let pending: UInt64 = counts.remaining
         guard pending == 0 || acceptsPartial else {
             throw ExportSummary.pendingFailure(
                 done: counts.done, failed: counts.failed, cancelled: counts.cancelled, pending: pending)
         }
         try plan.checkOutputs(header.outputs, of: batch)
         plan.lacksShards = header.unknownShards > 0 || counts.completeness.isIncomplete
-        if header.hasSink {
-            guard header.unsunk == 0 || acceptsPartial else {
+        if let sink = header.sink {
+            guard header.undelivered == 0 || acceptsPartial else {
                 throw OperationError(
-                    "\(HumanText.count(header.unsunk)) results are not in \(header.sink) yet: nothing was written",
+                    "\(HumanText.count(header.undelivered)) results are not in \(sink) yet: nothing was written",
                     hint: "wait for them (node wait), or use --partial", kind: .incomplete)
             }
-            if header.unsunk + pending > 0 { plan.lacksShards = true }
+            if header.undelivered + pending > 0 { plan.lacksShards = true }
             sinkLoss = header.sinkLoss
-            return context.report(.note("reading the results from \(header.sink)"))
+            return context.report(.note("reading the results from \(sink)"))
         }
         let facts = ExportFacts(batch: batch, generation: header.generation, createdSeconds: header.createdSeconds)
         if let resuming, resuming.identity.facts != facts { throw StaleExport() }
@@ -193,7 +185,7 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
     }
 
     /// Whether what was written is what the batch is.
-    private func check(_ tally: ExportTally, against counts: Ocr_V1_BatchStatus) throws {
+    private func check(_ tally: ExportTally, against counts: BatchStatus) throws {
         guard tally.pending == 0 || acceptsPartial else {
             run?.abandon()
             run = nil
@@ -235,7 +227,7 @@ extension ExportPlan {
 }
 
 /// The counts of an export in words.
-enum ExportSummary {
+package enum ExportSummary {
     static func pendingFailure(done: UInt64, failed: UInt64, cancelled: UInt64, pending: UInt64) -> OperationError {
         OperationError(
             "\(text(done: done, failed: failed, cancelled: cancelled, pending: pending)): nothing was written",
@@ -243,7 +235,7 @@ enum ExportSummary {
     }
 
     /// "71 of 78 done, 7 failed".
-    static func text(done: UInt64, failed: UInt64, cancelled: UInt64, pending: UInt64) -> String {
+    package static func text(done: UInt64, failed: UInt64, cancelled: UInt64, pending: UInt64) -> String {
         var text = "\(HumanText.count(done)) of \(HumanText.count(done + failed + cancelled + pending)) done"
         for (name, count) in [("failed", failed), ("cancelled", cancelled), ("pending", pending)] where count > 0 {
             text += ", \(HumanText.count(count)) \(name)"

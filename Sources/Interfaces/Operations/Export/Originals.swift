@@ -2,7 +2,6 @@
 
 import ClusterModel
 import FoundationEssentials
-import GRPCCore
 import Glibc
 import ImageSources
 import NodeServices
@@ -15,13 +14,10 @@ import Wire
 
 /// Finds an original on this machine, or else fetches it: through a node, or without a cluster from its URL.
 struct Originals: Sendable {
-    /// Fetches the file of a job, and passes on its bytes. Nil where there is no node.
-    typealias Cluster =
-        @Sendable (_ job: String, _ take: @escaping @Sendable ([UInt8]) async throws -> Void) async throws -> Void
-
     let context: OperationContext
     let relocations: [DocumentOptions.Relocation]
-    var cluster: Cluster?
+    /// Nil where there is no node.
+    var cluster: AdminClient?
 
     /// Opens the file of a source with the bytes that were recognised. Blocks.
     ///
@@ -61,7 +57,7 @@ struct Originals: Sendable {
                 try await disk.run { try file.write(all: bytes) }
             }
             if let job, let cluster {
-                try await cluster(job, take)
+                try await cluster.original(of: job, to: take)
                 return nil
             }
             let stores: RemoteStores = try StoreAccess.stores(
@@ -78,14 +74,4 @@ struct Originals: Sendable {
         }
     }
 
-    /// Fetches through a connection to a node.
-    static func through(_ admin: AdminClient) -> Cluster {
-        { job, take in
-            var request = Ocr_V1_OriginalRequest()
-            request.job = job
-            try await admin.original(request) { response in
-                for try await piece in response.messages { try await take(Array(piece.data)) }
-            }
-        }
-    }
 }

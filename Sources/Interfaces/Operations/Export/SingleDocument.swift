@@ -2,8 +2,8 @@
 
 import ClusterModel
 import OCRClient
+import Reports
 import Results
-import Wire
 
 /// What one file is delivered as.
 package enum DocumentFormat: String, CaseIterable, Codable, Sendable {

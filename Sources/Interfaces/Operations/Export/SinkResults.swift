@@ -8,7 +8,6 @@ import Reports
 import ResultDatabases
 import Results
 import Submission
-import Wire
 
 /// Every job that the segments of a batch have, by its newest line.
 struct SinkResults {
@@ -139,7 +138,7 @@ struct SinkResults {
         case .unknown:
             let commands = proof.unfinished.map(\.command).filter { !$0.isEmpty }
             let again =
-                Ocr_V1_CompletenessStatus.list(commands) + (commands.isEmpty ? "" : " and the same --sink and options")
+                CompletenessReport.list(commands) + (commands.isEmpty ? "" : " and the same --sink and options")
             return (
                 "\(storage) has \(found) jobs, and its batch is not known to have finished",
                 "stop its watches and run `node wait`; if the cluster is gone, resume with \(again); or \(accept)"

@@ -8,6 +8,7 @@ import ClusterModel
 import FoundationEssentials
 import Glibc
 import NodeSupport
+import OCRClient
 import Readers
 import SystemPackage
 import SystemSupport
@@ -33,7 +34,7 @@ package struct PrivateNode: Sendable {
     static func start(at directory: String, flags: [String], context: OperationContext) async throws -> PrivateNode {
         try DataDirectories.makeDirectory(directory)
         let file = directory + "/run.lock"
-        let former = await AdminProbe.processID(dataDirectory: directory).map { pid_t($0) }
+        let former = await NodeClient.processID(dataDirectory: directory).map { pid_t($0) }
         // A busy node may not answer in time, and every private node has left that file.
         if former.map({ !isPrivate($0) }) ?? (access(file, F_OK) != 0 && isInUse(directory)) {
             throw OperationError(

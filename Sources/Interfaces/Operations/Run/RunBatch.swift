@@ -1,12 +1,10 @@
 // The batch of a run: how it stood before, and the changes that make its jobs those of this run.
 
 import ClusterModel
-import GRPCCore
 import NodeEngine
 import OCRClient
 import Reports
 import Results
-import Wire
 
 /// A batch as a run found it before it submitted anything.
 struct RunBatch: Sendable {
@@ -33,31 +31,25 @@ struct RunBatch: Sendable {
 
     init(named name: String, _ admin: AdminClient) async throws {
         self.name = name
-        let detail = try await admin.batches(.init()).batch(named: name)
+        let detail = try await admin.batches().batch(named: name)
         isNew = detail == nil
-        wasBusy = detail.map { $0.counts.pending + $0.counts.running + $0.watches > 0 } ?? false
+        wasBusy = detail.map { $0.counts.remaining + $0.watches > 0 } ?? false
         language = detail?.language ?? ""
         guard detail != nil else {
             ended = []
             return
         }
-        ended = try await admin.jobs(Self.listing(name)) { response in
+        ended = try await admin.jobs(JobQuery(batch: name)) { lines in
             var ended: Set<UInt64> = []
-            for try await line in response.messages where Self.hasEnded(line) { ended.insert(Self.version(line)) }
+            for try await line in lines where Self.hasEnded(line) { ended.insert(Self.version(line)) }
             return ended
         }
     }
 
-    private static func listing(_ batch: String) -> Ocr_V1_JobsRequest {
-        var request = Ocr_V1_JobsRequest()
-        request.batch = batch
-        return request
-    }
+    private static func hasEnded(_ line: JobLine) -> Bool { line.part.outcome != .pending }
 
-    private static func hasEnded(_ line: Ocr_V1_JobLine) -> Bool { line.part.outcome != .pending }
-
-    private static func version(_ line: Ocr_V1_JobLine) -> UInt64 {
-        InventoryHash.of(line.job.utf8, seed: UInt64(line.epoch))
+    private static func version(_ line: JobLine) -> UInt64 {
+        InventoryHash.of(line.job.utf8, seed: UInt64(line.part.epoch))
     }
 
     // MARK: After the submission
@@ -73,9 +65,9 @@ struct RunBatch: Sendable {
     /// another language now. Cancels unfinished jobs whose sources are no longer wanted.
     func align(with selection: RunSelection, _ input: RunInput, _ admin: AdminClient) async throws -> History {
         guard !isNew else { return History() }
-        let changes: Changes = try await admin.jobs(Self.listing(name)) { response in
+        let changes: Changes = try await admin.jobs(JobQuery(batch: name)) { lines in
             var changes = Changes()
-            for try await line in response.messages { note(line, selection, input, in: &changes) }
+            for try await line in lines { note(line, selection, input, in: &changes) }
             return changes
         }
         for jobs in Self.chunks(changes.cancelled) { _ = try await Self.cancel(name, jobs: jobs, admin) }
@@ -87,9 +79,9 @@ struct RunBatch: Sendable {
         return changes.history
     }
 
-    private func note(_ line: Ocr_V1_JobLine, _ selection: RunSelection, _ input: RunInput, in changes: inout Changes) {
+    private func note(_ line: JobLine, _ selection: RunSelection, _ input: RunInput, in changes: inout Changes) {
         guard !line.isRejected else { return }
-        let source = SourceReference(bytes: Array(line.source))
+        let source = line.source
         switch selection.role(of: source) {
         case .foreign, .rejected:
             // A file that exists may have been submitted by a watch a moment ago.
@@ -98,13 +90,13 @@ struct RunBatch: Sendable {
             }
             return
         case .named(let asked):
-            if input.manifest != nil, !Self.means(asked ?? language, line.language) {
+            if input.manifest != nil, !Self.means(asked ?? language, line.part.language) {
                 changes.languages[source] = asked ?? language
                 return
             }
         case .listed: break
         }
-        if line.firstPage <= 1, selection.isUnderWholePrefix(source) { changes.history.listedCount += 1 }
+        if line.firstPage ?? 1 <= 1, selection.isUnderWholePrefix(source) { changes.history.listedCount += 1 }
         guard Self.hasEnded(line), ended.contains(Self.version(line)) else { return }
         if Self.deservesRetry(line) {
             changes.restarted.append(line.job)
@@ -113,12 +105,12 @@ struct RunBatch: Sendable {
         }
     }
 
-    private static func deservesRetry(_ line: Ocr_V1_JobLine) -> Bool {
+    private static func deservesRetry(_ line: JobLine) -> Bool {
         let part: FilePart = line.part
         return switch part.outcome {
         case .cancelled: !part.isBeyondEnd
         case .failed: part.failure?.code.isOfTheFile != true
-        case .done, .pending: line.hasDamage && !line.unreadCodes.allSatisfy(\.isOfTheFile)
+        case .done, .pending: !line.unreadCodes.allSatisfy(\.isOfTheFile)
         }
     }
 
@@ -141,12 +133,8 @@ struct RunBatch: Sendable {
                 hint: "specify a new folder with --to", kind: .refused)
         }
         for (source, language) in languages {
-            var request = Ocr_V1_RelabelRequest()
-            (request.batch, request.language, request.pattern, request.redo) = (
-                name, language, .init(source.bytes), true
-            )
             do {
-                try Self.requireWhole(try await admin.relabel(request))
+                try Self.requireWhole(try await admin.relabel(source.bytes, in: name, as: language, redo: true))
             } catch  where OperationError(from: error).kind == .refused {
                 selection.reject(source, Failure(.languageUnavailable, OperationError(from: error).description))
             }
@@ -156,18 +144,18 @@ struct RunBatch: Sendable {
     // MARK: Stopping
 
     /// Cancels the unfinished jobs, which the next run restarts. Returns how many there were.
-    func cancel(_ admin: AdminClient, options: CallOptions) async throws -> UInt64 {
-        var count: UInt64 = try await Self.cancel(name, jobs: [], admin, options: options)
-        for pass in try await readerPasses(admin, options: options) {
-            count += try await Self.cancel(pass.counts.name, jobs: [], admin, options: options)
+    func cancel(_ admin: AdminClient) async throws -> UInt64 {
+        var count: UInt64 = try await Self.cancel(name, jobs: [], admin)
+        for pass in try await readerPasses(admin) {
+            count += try await Self.cancel(pass.counts.name, jobs: [], admin)
         }
         return count
     }
 
     /// Cancels what interrupted runs with other sources or options left in a private node, which would come first.
     func cancelOthers(_ admin: AdminClient) async throws {
-        for other in try await admin.batches(.init()).batches
-        where other.counts.name != name && other.improves != name && other.counts.pending + other.counts.running > 0 {
+        for other in try await admin.batches().batches
+        where other.counts.name != name && other.improves != name && other.counts.remaining > 0 {
             _ = try await Self.cancel(other.counts.name, jobs: [], admin)
         }
     }
@@ -175,12 +163,12 @@ struct RunBatch: Sendable {
     // MARK: Calls
 
     /// The batches in which a fallback engine reads this one's low-confidence pages.
-    private func readerPasses(_ admin: AdminClient, options: CallOptions = .defaults) async throws
-        -> [Ocr_V1_BatchDetail]
+    private func readerPasses(_ admin: AdminClient) async throws
+        -> [BatchDetail]
     {
-        let all: [Ocr_V1_BatchDetail] = try await admin.batches(.init(), options: options).batches
-        guard let reader = all.first(where: { $0.counts.name == name })?.reader, !reader.isEmpty else { return [] }
-        return all.filter { $0.improves == name && $0.reader == reader }
+        let all: [BatchDetail] = try await admin.batches().batches
+        guard let reader = all.first(where: { $0.counts.name == name })?.profile.reader else { return [] }
+        return all.filter { $0.improves == name && $0.profile.reader == reader }
     }
 
     private static func chunks(_ jobs: [String]) -> [[String]] {
@@ -190,10 +178,10 @@ struct RunBatch: Sendable {
     }
 
     /// - Parameter jobs: none means all.
-    private static func cancel(_ batch: String, jobs: [String], _ admin: AdminClient, options: CallOptions = .defaults)
+    private static func cancel(_ batch: String, jobs: [String], _ admin: AdminClient)
         async throws -> UInt64
     {
-        try requireWhole(try await admin.cancel(JobSelection(batch: batch, ids: jobs), options: options))
+        try requireWhole(try await admin.cancel(JobSelection(batch: batch, ids: jobs)))
     }
 
     /// - Parameter jobs: none means all.
@@ -202,7 +190,7 @@ struct RunBatch: Sendable {
     }
 
     @discardableResult
-    private static func requireWhole(_ response: Ocr_V1_CountResponse) throws -> UInt64 {
+    private static func requireWhole(_ response: ChangeResult) throws -> UInt64 {
         if let gap = response.gap { throw gap }
         return response.count
     }

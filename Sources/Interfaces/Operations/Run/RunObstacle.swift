@@ -3,11 +3,9 @@
 // other batches do.
 
 import ClusterModel
-import GRPCCore
 import OCRClient
 import Reports
 import Results
-import Wire
 
 /// What the rest of a batch waits for, according to the status of the cluster and the jobs themselves.
 struct RunObstacle {
@@ -28,10 +26,10 @@ struct RunObstacle {
     /// Whether the jobs of each language seen so far wait for `machine`.
     private var isBlocked: [String: Bool] = [:]
 
-    init(_ status: Ocr_V1_StatusResponse, profile: Profile) {
-        let isPaused: Bool = status.work.clusterPaused || status.nodes.filter(\.hasPaused).allSatisfy(\.paused)
-        (report, self.profile) = (isPaused ? nil : StatusReport(status), profile)
-        let waits = status.nodes.flatMap(\.waits).filter { $0.kind == "place" && !$0.reason.isEmpty }
+    init(_ status: StatusReport, profile: Profile) {
+        let isPaused: Bool = status.work.clusterPaused || status.nodes.allSatisfy { $0.paused != false }
+        (report, self.profile) = (isPaused ? nil : status, profile)
+        let waits = status.nodes.flatMap(\.waits).filter { $0.kind == .origin && !$0.reason.isEmpty }
         reasons = Dictionary(waits.map { ($0.what, $0.reason) }) { first, _ in first }
         isBusy = status.work.running > 0
     }
@@ -100,16 +98,15 @@ struct RunObstacleMonitor: Sendable {
         while true {
             try await Task.sleep(for: min(Self.pause, max(timeout, Self.shortestPause)))
             // A node that does not answer is seen by who waits for the end.
-            guard let status = try? await admin.status(Ocr_V1_StatusRequest()),
-                let batches = try? await admin.batches(.init()), let own = batches.batch(named: batch)
+            guard let status = try? await admin.status(),
+                let batches = try? await admin.batches(), let own = batches.batch(named: batch)
             else { continue }
-            let passes: [Ocr_V1_BatchDetail] = [own] + batches.batches.filter { $0.improves == own.counts.name }
-            let unfinished: [Ocr_V1_BatchDetail] = passes.filter { $0.counts.pending + $0.counts.running > 0 }
-            let now: UInt64 = passes.reduce(0) { $0 + $1.counts.done + $1.counts.failed + $1.counts.cancelled }
+            let passes: [BatchDetail] = [own] + batches.batches.filter { $0.improves == own.counts.name }
+            let unfinished: [BatchDetail] = passes.filter { $0.counts.remaining > 0 }
+            let now: UInt64 = passes.reduce(0) { $0 + $1.counts.ended }
             let isOverdue: Bool = ContinuousClock.now - since >= timeout
             // A job runs whenever an unavailable engine is tried again: that is no progress.
-            if now == ended, unfinished.first?.hasImproves == true, let problem = Self.readerProblem(unfinished, status)
-            {
+            if now == ended, unfinished.first?.improves != nil, let problem = Self.readerProblem(unfinished, status) {
                 say(problem, about: problem)
                 if isOverdue { return .unavailable(problem) }
             } else if now == ended, let first = unfinished.first, first.counts.running == 0,
@@ -128,25 +125,22 @@ struct RunObstacleMonitor: Sendable {
     }
 
     /// Why the fallback engine of one of these second passes is unavailable; nil if none is.
-    private static func readerProblem(_ passes: [Ocr_V1_BatchDetail], _ status: Ocr_V1_StatusResponse) -> String? {
-        passes.lazy.filter { !$0.reader.isEmpty }.compactMap { pass in
-            StatusReport.problem(ofReader: pass.reader, on: status.nodes).map {
-                "fallback engine \(HumanText.printable(pass.reader)): \($0)"
+    private static func readerProblem(_ passes: [BatchDetail], _ status: StatusReport) -> String? {
+        passes.lazy.compactMap(\.profile.reader).compactMap { reader in
+            StatusReport.problem(ofReader: reader, on: status.nodes).map {
+                "fallback engine \(HumanText.printable(reader)): \($0)"
             }
         }.first
     }
 
     /// Nil if some job of the batch may only be waiting for its turn.
-    private func obstacle(of batch: Ocr_V1_BatchDetail, _ status: Ocr_V1_StatusResponse, _ admin: AdminClient)
+    private func obstacle(of batch: BatchDetail, _ status: StatusReport, _ admin: AdminClient)
         async throws -> RunObstacle?
     {
-        var request = Ocr_V1_JobsRequest()
-        request.batch = batch.counts.selector.isEmpty ? batch.counts.name : batch.counts.selector
-        request.outcome = "pending"
-        return try await admin.jobs(request) { response in
+        try await admin.jobs(JobQuery(batch: batch.counts.label, state: .pending)) { lines in
             var obstacle = RunObstacle(status, profile: batch.profile)
-            for try await line in response.messages {
-                guard obstacle.add(SourceReference(bytes: Array(line.source)), language: line.language) else {
+            for try await line in lines {
+                guard obstacle.add(line.source, language: line.part.language) else {
                     return nil
                 }
             }

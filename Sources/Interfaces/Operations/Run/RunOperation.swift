@@ -3,7 +3,6 @@
 import ClusterConfiguration
 import ClusterModel
 import FoundationEssentials
-import GRPCCore
 import Glibc
 import OCRClient
 import Reports
@@ -11,7 +10,6 @@ import Results
 import Submission
 import Synchronization
 import SystemSupport
-import Wire
 
 extension OperationContext {
     /// Submits the sources, waits for them and writes their results meanwhile. Ends early when the task is cancelled.
@@ -20,7 +18,7 @@ extension OperationContext {
     package func run(_ request: RunRequest, stream: any ByteOutput) async throws -> RunResult {
         do {
             return try await RunOperation(request: request, context: self).run(stream)
-        } catch let error as RPCError where error.code == .unavailable && OperationError(sent: error) == nil {
+        } catch  where OperationError.isLostConnection(error) {
             throw RunOperation.stopped
         }
     }
@@ -107,7 +105,7 @@ private final class RunOperation: Sendable {
         if !batch.wasBusy {
             do {
                 let count: UInt64 = try await withNode(worker) {
-                    try await batch.cancel($0, options: Self.promptly)
+                    try await batch.cancel($0.within(Self.answerTimeout))
                 }
                 return context.report(
                     .detail(
@@ -121,12 +119,6 @@ private final class RunOperation: Sendable {
             .warning(
                 "the batch \(reason), and continues on \(node); to stop it: node cancel --batch \(ShellWord.quoted(batch.name))"
             ))
-    }
-
-    private static var promptly: CallOptions {
-        var options = CallOptions.defaults
-        options.timeout = answerTimeout
-        return options
     }
 
     /// Throws when nothing that is named is there. Of several names the last may be meant for the results, as other programs
@@ -173,21 +165,21 @@ private final class RunOperation: Sendable {
                 context.report(.warning("--workers is ignored, because a remote node does the work"))
             }
             return Worker(
-                directory: nil, node: .running(name: try await context.withNode { try await $0.ping(.init()).nodeName })
+                directory: nil, node: .running(name: try await context.withNode { try await $0.ping().name })
             )
         }
         let usual = try context.dataDirectory.get()
         // Only a node of its own can keep to a number of workers.
         if request.workers == nil || request.privateDirectory != nil,
             let answer = try? await NodeClient.with(
-                dataDirectory: usual, { try await $0.ping(.init(), options: Self.promptly) })
+                dataDirectory: usual, { try await $0.within(Self.answerTimeout).ping() })
         {
             let isOurs = FileStatus("/proc/\(answer.pid)").map { $0.owner == geteuid() || $0.owner == 0 } ?? false
             if isOurs || input.isReadableByOthers {
                 if request.workers != nil {
                     context.report(.warning("--workers is ignored, because --data-dir names a running node"))
                 }
-                return Worker(directory: usual, node: .running(name: answer.nodeName))
+                return Worker(directory: usual, node: .running(name: answer.name))
             }
         }
         var flags = context.configurationFile.map { ["--config", DataDirectories.absolute($0)] } ?? []
@@ -205,7 +197,7 @@ private final class RunOperation: Sendable {
 
     private func remove(_ batch: String, _ worker: Worker) async {
         do {
-            _ = try await withNode(worker) { try await $0.remove(batch: batch, options: Self.promptly) }
+            _ = try await withNode(worker) { try await $0.within(Self.answerTimeout).remove(batch: batch) }
         } catch {
             guard OperationError(from: error).kind != .notFound else { return }
             context.report(.warning("the batch of this run could not be removed; to remove it: node batch rm \(batch)"))
@@ -246,10 +238,7 @@ private final class RunOperation: Sendable {
             self.batch.withLock { [batch] in $0 = batch }
             try check(tally, input)
             writer.history = try await batch.align(with: selection, input, admin)
-            if let unlisted,
-                writer.history.listedCount > tally.listing.newCount + tally.listing.knownCount
-                    + tally.listing.changedCount
-            {
+            if let unlisted, writer.history.listedCount > tally.listedCount {
                 throw OperationError(
                     "objects were deleted since the previous run, and this command cannot find out which: \(unlisted.message)",
                     hint:
@@ -268,7 +257,7 @@ private final class RunOperation: Sendable {
     }
 
     /// Nil for a node on this machine.
-    private func uploader(for header: Ocr_V1_SubmitHeader) throws -> FileUploader? {
+    private func uploader(for header: SubmitHeader) throws -> FileUploader? {
         try context.server.map { server in
             FileUploader(server: try server.get(), isDryRun: header.dryRun, clientID: clientID) { [selection] in
                 selection.note(upload: $1, of: $0)
@@ -277,7 +266,7 @@ private final class RunOperation: Sendable {
     }
 
     /// The batch that the submission will go to.
-    private func findBatch(_ header: Ocr_V1_SubmitHeader, _ feed: SourceFeed, _ admin: AdminClient) async throws
+    private func findBatch(_ header: SubmitHeader, _ feed: SourceFeed, _ admin: AdminClient) async throws
         -> RunBatch
     {
         let name: String = try await context.batchName(header, feed, filter: try uploader(for: header), admin)
@@ -285,8 +274,7 @@ private final class RunOperation: Sendable {
     }
 
     private func readChecksums(of batch: RunBatch, _ admin: AdminClient) async throws {
-        var question = Ocr_V1_ExportRequest()
-        (question.batch, question.partial) = (batch.name, true)
+        let question = RecordQuery(batch: batch.name, acceptsPartial: true)
         try await context.readRecords(question, from: admin, into: RecordedChecksums(for: selection))
     }
 
@@ -366,7 +354,7 @@ private final class RunOperation: Sendable {
     }
 
     private func header(_ input: RunInput, _ batch: String?, outputs kinds: [Profile.Output]) throws
-        -> Ocr_V1_SubmitHeader
+        -> SubmitHeader
     {
         var recognition: RecognitionRequest = request.recognition
         // Tables are made of the text.
@@ -378,9 +366,9 @@ private final class RunOperation: Sendable {
         if let batch {
             header.batch = batch
         } else if !input.isList {
-            header.sources = input.named.map { Data($0) }
+            header.sources = input.named
         } else if let folder = request.folder {
-            header.sources = [Data(try SourceFeed.absolute(folder + Array("/-".utf8)))]
+            header.sources = [try SourceFeed.absolute(folder + Array("/-".utf8))]
         }
         return header
     }
@@ -402,11 +390,9 @@ private final class RunOperation: Sendable {
     }
 
     private func awaitEnd(_ batch: String, _ writer: RunWriter, _ admin: AdminClient) async throws {
-        var request = Ocr_V1_WaitRequest()
-        request.batch = batch
-        let isFinished: Bool = try await admin.wait(request) { [context] response in
+        let isFinished: Bool = try await admin.progress(of: batch) { [context] updates in
             var due = ContinuousClock.now
-            for try await progress in response.messages {
+            for try await progress in updates {
                 if progress.finished { return true }
                 if progress.stalled {
                     _ = try await writer.pass(admin, batch: batch, isLast: false, lacksJobs: true)

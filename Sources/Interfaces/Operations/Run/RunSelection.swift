@@ -2,6 +2,7 @@
 
 import ClusterModel
 import ImageSources
+import OCRClient
 import Results
 import Submission
 import Synchronization
@@ -133,7 +134,7 @@ final class RecordedChecksums: RecordConsumer {
 
     init(for selection: RunSelection) { self.selection = selection }
 
-    func begin(_ header: Ocr_V1_ExportHeader) {}
+    func begin(_ header: ExportHeader) {}
     func check(_ label: SinkLabel) {}
     func begin(_ results: SinkResults) {}
 

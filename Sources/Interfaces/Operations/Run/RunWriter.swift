@@ -1,13 +1,11 @@
 // The results of `node run` on their way to where they belong, in passes over the batch while it is worked at.
 
 import ClusterModel
-import GRPCCore
 import OCRClient
 import Reports
 import Results
 import Submission
 import SystemSupport
-import Wire
 
 /// Writes what has ended, and sums up the last pass.
 ///
@@ -110,9 +108,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         summary = RunSummary()
         (sinkProblem, previous, namedCount, tableCount) = (nil, nil, 0, 0)
         if case .folder(let folder) = target { folder.beginPass() }
-        var request = Ocr_V1_ExportRequest()
-        request.batch = batch
-        request.partial = !isLast
+        let request = RecordQuery(batch: batch, acceptsPartial: !isLast)
         try await stage.begin(admin)
         try await context.readRecords(request, from: admin, into: self)
         try await stage.finish(write)
@@ -150,9 +146,9 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         return end + max(Self.shortestRest, (end - start) * Self.restFactor)
     }
 
-    func begin(_ header: Ocr_V1_ExportHeader) {
+    func begin(_ header: ExportHeader) {
         // A sink has no lines of pending jobs.
-        if header.hasSink { summary.addPending(header.counts.pending + header.counts.running) }
+        if header.sink != nil { summary.addPending(header.counts.remaining) }
     }
 
     func check(_ label: SinkLabel) {}

@@ -2,12 +2,13 @@
 
 import ClusterConfiguration
 import ClusterModel
+import OCRClient
 import ObjectStorage
 import Results
 import SystemSupport
 
 /// The three lists of `[api]`. Every check throws an error with the code "forbidden".
-package struct CallerRules: Sendable {
+package struct CallerRules: SubmissionRules {
     package let sources: LocationAllowlist
     private let sinks: LocationAllowlist
     private let webhooks: LocationAllowlist

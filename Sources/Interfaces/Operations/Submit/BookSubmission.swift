@@ -1,15 +1,14 @@
 // What a submission does for a METS file or a IIIF manifest: finds it among the sources, and has its images measured.
 
 import ClusterModel
-import GRPCCore
 import ImageSources
 import NodeServices
 import OCRClient
 import ObjectStorage
+import Reports
 import Results
 import Submission
 import SystemSupport
-import Wire
 
 extension OperationContext {
     /// Images that are measured, or looked up in a batch, at the same time.
@@ -71,7 +70,7 @@ extension AdminClient {
         let found: [SourceReference?] = try await sources.concurrentMap(limit: OperationContext.sampleConcurrency) {
             do {
                 let target = JobTarget(source: $0.withoutSecrets.bytes)
-                let details: [Ocr_V1_JobDetail] = try await jobs(of: target, in: batch, withResults: false)
+                let details: [JobDetail] = try await jobs(of: target, in: batch, withResults: false)
                 return details.contains { $0.line.part.outcome != .failed } ? $0 : nil
             } catch  where OperationError(from: error).kind == .notFound {
                 return nil

@@ -8,7 +8,6 @@ import Reports
 import Results
 import Submission
 import SystemSupport
-import Wire
 
 /// Sources to submit, and the batch that takes them.
 package struct SubmitRequest: Sendable {
@@ -27,18 +26,18 @@ package struct SubmitRequest: Sendable {
         self.recognition = recognition
     }
 
-    package func header() throws -> Ocr_V1_SubmitHeader {
+    package func header() throws -> SubmitHeader {
         var header = recognition.header(list.rules)
-        header.batch = batch ?? ""
+        header.batch = batch
         // What comes by standard input cannot be asked for again.
         if !list.readsInput {
-            let named: [Data] = try (list.sources + [list.manifest].compactMap(\.self)).map {
-                Data(try SourceFeed.absolute($0))
+            let named: [[UInt8]] = try (list.sources + [list.manifest].compactMap(\.self)).map {
+                try SourceFeed.absolute($0)
             }
             if named.reduce(0, { $0 + $1.count }) <= SubmissionSession.namedByteLimit { header.sources = named }
         }
         header.priority = priority
-        header.sink = try sink.map { try SinkResults.absolute($0) } ?? ""
+        header.sink = try sink.map { try SinkResults.absolute($0) }
         header.dryRun = isDryRun
         return header
     }
@@ -70,7 +69,7 @@ extension OperationContext {
                 return checked
             }
         }
-        let header: Ocr_V1_SubmitHeader = try request.header()
+        let header: SubmitHeader = try request.header()
         return try await withNode { [feed] admin in
             var held: Set<SourceReference> = []
             if let witnesses = feed.book?.witnesses, !witnesses.isEmpty {
@@ -90,7 +89,7 @@ extension OperationContext {
 
     /// The batch that a submission will go to, by a dry run without sources.
     func batchName(
-        _ header: Ocr_V1_SubmitHeader, _ feed: SourceFeed, filter: (any SubmissionFilter)?, _ admin: AdminClient
+        _ header: SubmitHeader, _ feed: SourceFeed, filter: (any SubmissionFilter)?, _ admin: AdminClient
     ) async throws -> String {
         var (header, feed, quiet) = (header, feed, self)
         (header.dryRun, feed.sources, feed.manifest) = (true, [], nil)
@@ -101,7 +100,7 @@ extension OperationContext {
     /// For a watch or a dry run with known files. Their languages are not counted, so that of the batch stands for them.
     func warnOfLanguage(_ request: SubmitRequest, in batch: String, _ admin: AdminClient) async throws {
         guard let asked = request.recognition.language,
-            let usual = try await admin.batches(.init()).batch(named: batch)?.language, !RunBatch.means(asked, usual),
+            let usual = try await admin.batches().batch(named: batch)?.language, !RunBatch.means(asked, usual),
             let warning = request.languageWarning(for: "the files that the batch already has", in: batch)
         else { return }
         report(.warning(warning))
@@ -109,7 +108,7 @@ extension OperationContext {
 
     /// A submission to this context's node; to a remote one it uploads local files.
     func session(
-        _ header: Ocr_V1_SubmitHeader, _ feed: SourceFeed, isLive: Bool = false, filter: (any SubmissionFilter)? = nil,
+        _ header: SubmitHeader, _ feed: SourceFeed, isLive: Bool = false, filter: (any SubmissionFilter)? = nil,
         inspect: @escaping @Sendable (FeedItem) -> [FeedItem] = { [$0] }
     ) throws -> SubmissionSession {
         let uploader: FileUploader? = try server.map { FileUploader(server: try $0.get(), isDryRun: header.dryRun) }

@@ -1,10 +1,8 @@
 // Starting watches of folders and prefixes.
 
 import ClusterModel
-import FoundationEssentials
 import OCRClient
 import Submission
-import Wire
 
 extension OperationContext {
     /// How long the command waits for the first scan. The scan of a large folder continues without the command.
@@ -21,22 +19,21 @@ extension OperationContext {
     package func watch(_ request: SubmitRequest, intervalSeconds: UInt32 = 0, queueURL: String? = nil) async throws
         -> SubmissionTally?
     {
-        var start = Ocr_V1_StartWatchesRequest()
-        start.header = try request.header()
-        start.sources = try request.list.sources.filter { $0 != SourceList.standardInput }.map {
-            Data(try SourceFeed.absolute($0))
+        let header: SubmitHeader = try request.header()
+        let sources: [[UInt8]] = try request.list.sources.filter { $0 != SourceList.standardInput }.map {
+            try SourceFeed.absolute($0)
         }
-        start.languageRules = request.list.rules.sources.map { Data($0) }
-        start.intervalSeconds = intervalSeconds
-        start.queueURL = queueURL ?? ""
-        return try await withNode { [start] admin in
-            var header = start.header
-            if !start.sources.isEmpty {
-                let watches = try await Self.firstScan(of: try await admin.startWatches(start).watches, admin)
+        return try await withNode { admin in
+            var header: SubmitHeader = header
+            if !sources.isEmpty {
+                let started: [WatchDetail] = try await admin.startWatches(
+                    of: sources, header, rules: request.list.rules.sources, intervalSeconds: intervalSeconds,
+                    queueURL: queueURL)
+                let watches = try await Self.firstScan(of: started, admin)
                 header.batch = watches.first?.batch ?? header.batch
                 report(.watching(watches))
-                if watches.contains(where: { $0.progress.knownCount > 0 }) {
-                    try await warnOfLanguage(request, in: header.batch, admin)
+                if let batch = header.batch, watches.contains(where: { $0.progress?.knownCount ?? 0 > 0 }) {
+                    try await warnOfLanguage(request, in: batch, admin)
                 }
             }
             guard request.list.readsInput else { return nil }
@@ -48,19 +45,17 @@ extension OperationContext {
 
     /// Returns the watches once each has finished its first scan or failed, or after `firstScanTimeout`.
     private static func firstScan(
-        of started: [Ocr_V1_WatchDetail], _ admin: AdminClient
-    ) async throws -> [Ocr_V1_WatchDetail] {
+        of started: [WatchDetail], _ admin: AdminClient
+    ) async throws -> [WatchDetail] {
         guard let batch = started.first?.batch else { return started }
         let ids = started.map(\.id)
-        var list = Ocr_V1_WatchesRequest()
-        list.batch = batch
         var latest = started
         let end = ContinuousClock.now + firstScanTimeout
-        while latest.contains(where: { !$0.hasProgress || ($0.progress.looks == 0 && $0.progress.error.isEmpty) }),
+        while latest.contains(where: { $0.progress?.scans ?? 0 == 0 && $0.progress?.error == nil }),
             ContinuousClock.now < end
         {
             try await Task.sleep(for: pollInterval)
-            latest = try await admin.watches(list).watches.filter { ids.contains($0.id) }
+            latest = try await admin.watches(of: batch).filter { ids.contains($0.id) }
         }
         return latest
     }

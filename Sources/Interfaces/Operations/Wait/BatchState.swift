@@ -5,7 +5,6 @@ import OCRClient
 import Reports
 import Results
 import Synchronization
-import Wire
 
 /// How a batch stands.
 package struct BatchState: Sendable {
@@ -22,7 +21,7 @@ package struct BatchState: Sendable {
 
     package var name: String
     package let verdict: Verdict
-    package let progress: Ocr_V1_WaitProgress
+    package let progress: WaitProgress
     /// Nil until all jobs have ended.
     let result: WaitResult?
     /// Nil unless `countingFiles` could count them.
@@ -33,7 +32,7 @@ package struct BatchState: Sendable {
 
     /// The counts of `wait` in words. They are of parts, which callers would take for files.
     package var summary: String {
-        let parts: UInt64 = progress.pending + progress.running + progress.done + progress.failed + progress.cancelled
+        let parts: UInt64 = progress.remaining + progress.ended
         var opening: String = ""
         if let fileCount, (1..<max(parts, 1)).contains(fileCount) {
             opening =
@@ -47,16 +46,10 @@ package struct BatchState: Sendable {
         .object([
             ("name", .text(name)), ("state", .text(verdict.rawValue)), ("final", .bool(verdict != .running)),
             ("summary", .text(summary)), ("files", fileCount.map(JSONValue.unsigned) ?? .null),
-            (
-                "jobs",
-                .object([
-                    ("pending", .unsigned(progress.pending + progress.running)), ("done", .unsigned(progress.done)),
-                    ("failed", .unsigned(progress.failed)), ("cancelled", .unsigned(progress.cancelled)),
-                ])
-            ),
+            ("jobs", progress.outcomesJSON),
             ("jobs_with_unread_pages", count(\.incomplete)), ("jobs_without_pdf", count(\.withoutPDF)),
             ("jobs_with_damage", count(\.count)),
-            ("eta_seconds", progress.hasEtaSeconds ? .double(progress.etaSeconds) : .null),
+            ("eta_seconds", JSONValue(progress.etaSeconds)),
         ])
     }
 
@@ -66,7 +59,7 @@ package struct BatchState: Sendable {
 }
 
 private final class LatestProgress: Sendable {
-    let value = Mutex<Ocr_V1_WaitProgress?>(nil)
+    let value = Mutex<WaitProgress?>(nil)
 }
 
 extension OperationContext {
@@ -75,9 +68,9 @@ extension OperationContext {
 
     /// A state with the number of its batch's files, if the cluster can tell it now.
     package func countingFiles(of state: BatchState) async -> BatchState {
-        let batches: Ocr_V1_BatchesResponse? = try? await withNode { try await $0.batches(.init()) }
+        let batches: BatchList? = try? await withNode { try await $0.batches() }
         var counted: BatchState = state
-        if let counts = batches?.batch(named: state.name)?.counts, counts.hasFiles { counted.fileCount = counts.files }
+        counted.fileCount = batches?.batch(named: state.name)?.counts.files
         return counted
     }
 
@@ -102,7 +95,7 @@ extension OperationContext {
                 } catch {
                     guard let last = latest.value.withLock({ $0 }), last.stalled else { throw error }
                     // A sink that cannot be checked now may be readable later, so that state is not final.
-                    let isFinal: Bool = !last.hasUnproved || last.unproved.isFinal
+                    let isFinal: Bool = last.unproved?.isFinal ?? true
                     return BatchState(
                         name: name, verdict: isFinal ? .incomplete : .running, progress: last, result: nil)
                 }
@@ -112,7 +105,7 @@ extension OperationContext {
                 for await _ in running { break }
                 try await Task.sleep(for: timeout)
                 // A cluster confirms the end of a batch by a second survey, so its first answer is never final.
-                if latest.value.withLock({ $0.map { $0.pending + $0.running } }) == 0 {
+                if latest.value.withLock({ $0.map { $0.remaining } }) == 0 {
                     try await Task.sleep(for: Self.confirmationTime)
                 }
                 guard let last = latest.value.withLock({ $0 }), !last.finished, !last.stalled else { return nil }

@@ -1,12 +1,13 @@
 // `node backup` and `node restore`.
 
 import ArgumentParser
+import Backups
 import ClusterModel
 import Glibc
 import Operations
+import Reports
 import Results
 import Submission
-import Wire
 
 struct BackupCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

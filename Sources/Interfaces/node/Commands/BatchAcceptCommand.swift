@@ -1,9 +1,9 @@
 import ArgumentParser
 import ClusterModel
 import Glibc
+import OCRClient
 import Reports
 import Results
-import Wire
 
 /// `node batch accept`.
 package struct BatchAcceptCommand: AsyncParsableCommand {
@@ -32,20 +32,14 @@ package struct BatchAcceptCommand: AsyncParsableCommand {
     package func run() async throws {
         try await runCommand {
             let gaps = try await client.withNode { admin in
-                var request = Ocr_V1_AcceptBatchRequest()
-                request.name = name
-                let gaps = try await admin.acceptBatch(request)
-                guard gaps.missing > 0 || !gaps.submissions.isEmpty else { return gaps }
-                if !yes { try confirm(gaps) }
-                request.token = gaps.token
-                return try await admin.acceptBatch(request)
+                try await admin.accept(batch: name) { if !yes { try confirm($0) } }
             }
             report(gaps)
             return 0
         }
     }
 
-    private static func lines(_ gaps: Ocr_V1_AcceptBatchResponse) -> [String] {
+    private static func lines(_ gaps: BatchGaps) -> [String] {
         let submissions = gaps.submissions.map {
             $0.command.isEmpty
                 ? "  older unfinished submissions, too many to record"
@@ -57,7 +51,7 @@ package struct BatchAcceptCommand: AsyncParsableCommand {
         return submissions + ["  \(HumanText.count(gaps.missing)) lost job\(gaps.missing == 1 ? "" : "s")\(repair)"]
     }
 
-    private func confirm(_ gaps: Ocr_V1_AcceptBatchResponse) throws {
+    private func confirm(_ gaps: BatchGaps) throws {
         let batch = HumanText.printable(name)
         Output.message((["Batch \(batch) is incomplete:"] + Self.lines(gaps)).joined(separator: "\n"))
         guard isatty(STDIN_FILENO) == 1 else {
@@ -69,12 +63,12 @@ package struct BatchAcceptCommand: AsyncParsableCommand {
         }
     }
 
-    private func report(_ gaps: Ocr_V1_AcceptBatchResponse) {
+    private func report(_ gaps: BatchGaps) {
         let lines = Self.lines(gaps)
         if json {
             let submissions = gaps.submissions.map {
                 JSONValue.object([
-                    ("command", .known(!$0.command.isEmpty, $0.command)), ("inputs", .unsigned($0.count)),
+                    ("command", .nonEmpty($0.command)), ("inputs", .unsigned($0.count)),
                 ])
             }
             let document = JSONValue.object([

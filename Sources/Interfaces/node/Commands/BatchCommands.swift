@@ -2,11 +2,11 @@ import ArgumentParser
 import FoundationEssentials
 import Glibc
 import ClusterModel
+import OCRClient
 import Operations
 import Reports
 import Results
 import Terminal
-import Wire
 
 /// `node batches`.
 package struct BatchesCommand: AsyncParsableCommand {
@@ -22,7 +22,7 @@ package struct BatchesCommand: AsyncParsableCommand {
 
     package func run() async throws {
         try await runCommand {
-            let batches = try await client.withNode { try await $0.batches(Ocr_V1_BatchesRequest()).batches }
+            let batches = try await client.withNode { try await $0.batches().batches }
             if json {
                 Output.resultLine(JSONValue.object([("batches", .array(batches.map(document)))]).line)
             } else if batches.isEmpty {
@@ -30,10 +30,9 @@ package struct BatchesCommand: AsyncParsableCommand {
             } else {
                 for line in StatusReport.table(of: batches.map(\.counts)) { Output.resultLine(line) }
                 for line in StatusReport.sinkLines(of: batches.map(\.counts)) { Output.resultLine(line) }
-                for batch in batches where batch.hasImproves {
-                    Output.resultLine(
-                        "\(HumanText.printable(batch.counts.name)): second pass of \(HumanText.printable(batch.improves))"
-                    )
+                for batch in batches {
+                    guard let first = batch.improves else { continue }
+                    Output.resultLine(HumanText.printable("\(batch.counts.name): second pass of \(first)"))
                 }
                 for batch in batches where batch.watches > 0 {
                     Output.resultLine(
@@ -53,7 +52,7 @@ package struct BatchesCommand: AsyncParsableCommand {
                 switch option.kind {
                 case .flag: .bool(text == "true")
                 case .integer: JSONValue(Int(text))
-                case .choice, .text: .known(!text.isEmpty, text)
+                case .choice, .text: .nonEmpty(text)
                 case .list: .array(text.split(separator: ",").map { .text(String($0)) })
                 case .assignments, .lines: .array(text.split(separator: "\n").map { .text(String($0)) })
                 }
@@ -62,10 +61,10 @@ package struct BatchesCommand: AsyncParsableCommand {
         return known + profile.unknownOptions.sorted { $0.key < $1.key }.map { ($0.key, .text($0.value)) }
     }
 
-    private func document(_ batch: Ocr_V1_BatchDetail) -> JSONValue {
+    private func document(_ batch: BatchDetail) -> JSONValue {
         .object(
             StatusReport.members(batch.counts) + [("language", .text(batch.language))] + Self.members(batch.profile) + [
-                ("improves", batch.hasImproves ? .text(batch.improves) : .null),
+                ("improves", JSONValue(batch.improves)),
                 ("watches", .unsigned(batch.watches)),
                 ("created", .text(Date(timeIntervalSince1970: Double(batch.createdSeconds)).formatted(.iso8601))),
             ])
@@ -116,7 +115,7 @@ package struct BatchRemoveCommand: AsyncParsableCommand {
     package func run() async throws {
         try await runCommand {
             let count: UInt64 = try await client.withNode { admin in
-                guard let batch = try await admin.batches(Ocr_V1_BatchesRequest()).batch(named: name) else {
+                guard let batch = try await admin.batches().batch(named: name) else {
                     throw OperationError(
                         "there is no batch \(HumanText.printable(name))", hint: "see the list: node batches")
                 }
@@ -134,7 +133,7 @@ package struct BatchRemoveCommand: AsyncParsableCommand {
         }
     }
 
-    private func confirm(_ counts: Ocr_V1_BatchStatus) throws {
+    private func confirm(_ counts: BatchStatus) throws {
         guard isatty(STDIN_FILENO) == 1 else {
             throw OperationError(
                 "the removal of batch \(HumanText.printable(name)) was not confirmed", hint: "add --yes", kind: .refused

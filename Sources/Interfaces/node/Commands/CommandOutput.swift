@@ -2,7 +2,6 @@
 
 import ArgumentParser
 import ClusterModel
-import GRPCCore
 import Glibc
 import OCRClient
 import Operations

@@ -1,10 +1,10 @@
 import ArgumentParser
 import ClusterModel
-import GRPCCore
 import Glibc
+import OCRClient
 import Reports
 import Results
-import Wire
+import Synchronization
 
 /// `node drain`.
 package struct DrainCommand: AsyncParsableCommand {
@@ -61,9 +61,15 @@ package struct DrainCommand: AsyncParsableCommand {
 
     package init() {}
 
+    private var modes: [DrainOptions.Mode] {
+        [(detach, DrainOptions.Mode.detach), (monitor, .monitor), (cancel, .cancel), (dryRun, .dryRun)].filter(\.0).map(
+            \.1)
+    }
+
     package func validate() throws {
-        let modes = [detach, monitor, cancel, dryRun].filter { $0 }.count
-        if modes > 1 { throw ValidationError("--detach, --monitor, --cancel and --dry-run are mutually exclusive.") }
+        if modes.count > 1 {
+            throw ValidationError("--detach, --monitor, --cancel and --dry-run are mutually exclusive.")
+        }
         if cluster, !nodes.isEmpty { throw ValidationError("Name nodes or use --cluster, not both.") }
         if cluster, detach || monitor || cancel {
             throw ValidationError("--cluster cannot be combined with --detach, --monitor or --cancel.")
@@ -71,93 +77,60 @@ package struct DrainCommand: AsyncParsableCommand {
     }
 
     package func run() async throws {
-        var drainRequest = Ocr_V1_DrainRequest()
-        if let deadline { drainRequest.deadlineMs = deadline.milliseconds }
-        drainRequest.restart = restart
-        drainRequest.force = force
-        drainRequest.allowFewerReplicas = allowFewerReplicas
-        drainRequest.detach = detach
-        drainRequest.monitor = monitor
-        drainRequest.cancel = cancel
-        drainRequest.dryRun = dryRun
-        drainRequest.reason = reason
-        let call = DrainCall(drainRequest: drainRequest, nodes: nodes, isCluster: cluster, isJSON: json)
+        var drain = DrainOptions(nodes: nodes, isCluster: cluster, reason: reason)
+        drain.deadlineMs = deadline?.milliseconds
+        (drain.restart, drain.force, drain.allowFewerReplicas) = (restart, force, allowFewerReplicas)
+        drain.mode = modes.first ?? .follow
+        let call = DrainCall(drain: drain, isJSON: json)
         try await runCommand { try await call.run(client) }
     }
 }
 
 /// Sends a drain request to one node, several or all, and shows their progress. Shared by `drain` and `stop`.
 struct DrainCall: Sendable {
-    let drainRequest: Ocr_V1_DrainRequest
-    let nodes: [String]
-    let isCluster: Bool
+    let drain: DrainOptions
     let isJSON: Bool
-
-    private var isGroup: Bool { isCluster || nodes.count > 1 }
 
     /// Beyond its deadline, a node that runs at all reports within this time.
     private static let answerMargin = Duration.seconds(60)
 
     /// With a deadline, the command returns even if the node never answers.
-    private var callOptions: CallOptions {
-        var options = CallOptions.defaults
-        guard drainRequest.hasDeadlineMs, !drainRequest.monitor else { return options }
+    private var timeout: Duration? {
+        guard let deadline = drain.deadlineMs, drain.mode != .monitor else { return nil }
         // A whole cluster first waits that long for its sinks.
-        options.timeout = .milliseconds(drainRequest.deadlineMs) * (isCluster ? 2 : 1) + Self.answerMargin
-        return options
+        return .milliseconds(deadline) * (drain.isCluster ? 2 : 1) + Self.answerMargin
     }
 
     /// Returns the command's exit status.
     func run(_ client: ClientOptions) async throws -> Int32 {
         let last = try await client.withNode { admin in
-            guard isGroup else {
-                var request = drainRequest
-                if let node = nodes.first { request.node = node }
-                return try await admin.drain(request, options: callOptions) { try await follow($0) }
+            let filter = Mutex(DrainProgressFilter())
+            return try await admin.within(timeout).drain(drain) { progress in
+                show(progress, isNew: filter.withLock { $0.isNew(progress) })
             }
-            var request = Ocr_V1_DrainGroupRequest()
-            (request.nodes, request.cluster, request.order) = (nodes, isCluster, drainRequest)
-            return try await admin.drainGroup(request, options: callOptions) { try await follow($0) }
         }
         Output.endProgress()
         guard let last else { throw OperationError("the node did not report on its drain") }
-        if !isJSON, !last.message.isEmpty, last.finished || drainRequest.detach {
+        if !isJSON, !last.message.isEmpty, last.finished || drain.mode == .detach {
             Output.resultLine(ProgramName.spelled(HumanText.printable(last.message)))
         }
         if last.finished { return Int32(clamping: last.exitCode) }
-        if drainRequest.detach { return 0 }
+        if drain.mode == .detach { return 0 }
         throw OperationError(
             "the node exited before its drain was verified", hint: "do not terminate it yet", kind: .incomplete)
     }
 
-    /// Returns the last message that is not about a single node of a group.
-    private func follow(
-        _ response: StreamingClientResponse<Ocr_V1_DrainProgress>
-    ) async throws -> Ocr_V1_DrainProgress? {
-        var last: Ocr_V1_DrainProgress?
-        var progressFilter = DrainProgressFilter()
-        do {
-            for try await progress in response.messages {
-                if progress.node.isEmpty { last = progress }
-                show(progress, isNew: progressFilter.isNew(progress))
-            }
-        } catch  where last?.finished == true {
-            // A node whose shutdown hangs exits right after its verdict.
-        }
-        return last
-    }
-
-    private func show(_ progress: Ocr_V1_DrainProgress, isNew: Bool) {
+    private func show(_ progress: DrainUpdate, isNew: Bool) {
         if isJSON {
             Output.resultLine(document(progress).line)
             return
         }
-        guard progress.node.isEmpty else {
-            return Output.resultLine(ProgramName.spelled(HumanText.printable("\(progress.node): \(progress.message)")))
+        if let node = progress.node {
+            return Output.resultLine(ProgramName.spelled(HumanText.printable("\(node): \(progress.message)")))
         }
         guard !progress.finished else { return }
-        guard !isGroup else { return Output.message(HumanText.printable(progress.message)) }
-        let left = progress.hasRemainingSeconds ? ", \(HumanText.duration(progress.remainingSeconds)) left" : ""
+        guard !drain.isGroup else { return Output.message(HumanText.printable(progress.message)) }
+        let left = progress.remainingSeconds != nil ? ", \(HumanText.duration(progress.remainingSeconds)) left" : ""
         // At first nobody has been asked yet: what is here may well be elsewhere, too.
         let rest =
             progress.phase == "announcing"
@@ -168,18 +141,18 @@ struct DrainCall: Sendable {
         if Terminal.isInteractive(STDERR_FILENO) { Output.draw(text) } else if isNew { Output.message(text) }
     }
 
-    private func document(_ progress: Ocr_V1_DrainProgress) -> JSONValue {
+    private func document(_ progress: DrainUpdate) -> JSONValue {
         .object([
             ("phase", .text(progress.phase)), ("running", .unsigned(progress.running)),
             ("jobs_left", .unsigned(progress.jobsLeft)), ("results_left", .unsigned(progress.resultsLeft)),
             ("outbox_left", .unsigned(progress.outboxLeft)), ("files_left", .unsigned(progress.filesLeft)),
-            ("files", .array(progress.files.map { .text(SourceText.text($0)) })),
+            ("files", .array(progress.files.map { .text($0.text) })),
             ("remaining_nodes", .unsigned(progress.remainingNodes)),
-            ("remaining_seconds", .known(progress.hasRemainingSeconds, progress.remainingSeconds)),
+            ("remaining_seconds", JSONValue(progress.remainingSeconds)),
             ("finished", .bool(progress.finished)), ("safe", .bool(progress.safe)),
             ("message", .text(progress.message)),
             ("exit_code", progress.finished ? .unsigned(UInt64(progress.exitCode)) : .null),
-            ("node", progress.node.isEmpty ? .null : .text(progress.node)),
+            ("node", JSONValue(progress.node)),
         ])
     }
 }
@@ -191,7 +164,7 @@ private struct DrainProgressFilter {
     private var latest = ContinuousClock.now
 
     /// Returns whether to log a progress report and, if so, records it as the latest.
-    mutating func isNew(_ progress: Ocr_V1_DrainProgress) -> Bool {
+    mutating func isNew(_ progress: DrainUpdate) -> Bool {
         guard progress.phase != phase || .now - latest >= Self.interval else { return false }
         phase = progress.phase
         latest = .now

@@ -1,9 +1,9 @@
 import ArgumentParser
-import GRPCCore
+import ClusterModel
+import OCRClient
 import Operations
 import Reports
 import Results
-import Wire
 
 /// `node jobs`.
 package struct JobsCommand: AsyncParsableCommand {
@@ -57,23 +57,10 @@ package struct JobsCommand: AsyncParsableCommand {
 
     package func run() async throws {
         try await runCommand {
-            try await client.withNode { admin in
-                var request = Ocr_V1_JobsRequest()
-                if let batch { request.batch = batch }
-                if let outcome { request.outcome = outcome }
-                if damaged { request.outcome = BatchVerdict.damagedOutcome }
-                request.limit = limit ?? 0
-                if let below { request.belowConfidence = below }
-                request.form = json ? .json : .text
-                try await admin.jobs(request) { response in
-                    let formatter = JobFormatter(json ? .json : .text)
-                    for try await line in response.messages {
-                        var text = [UInt8](line.printed.text)
-                        if !line.hasPrinted { formatter.print(line, to: &text) }
-                        Output.result(text)
-                    }
-                }
-            }
+            let query = JobQuery(
+                batch: batch, state: damaged ? .damaged : outcome.flatMap(JobQuery.State.init), below: below,
+                limit: limit.map { Int(clamping: $0) })
+            try await client.withNode { try await $0.format(query, as: json ? .json : .text) { Output.result($0) } }
             return 0
         }
     }
@@ -81,22 +68,16 @@ package struct JobsCommand: AsyncParsableCommand {
 
 /// A job as the commands write it that show one.
 enum JobText {
-    static func members(_ line: Ocr_V1_JobLine) -> [(String, JSONValue)] {
+    static func members(_ line: JobLine) -> [(String, JSONValue)] {
         let members: [(String, JSONValue)] = [
-            ("job", .text(line.job)), ("source", .text(SourceText.text(line.source))), ("batch", .text(line.batch)),
-            ("page", .known(line.hasFirstPage, UInt64(line.firstPage))),
-            ("last_page", .known(line.hasLastPage, UInt64(line.lastPage))), ("outcome", .text(line.outcome)),
-            ("running", .bool(line.running)), ("language", .text(line.language)),
+            ("job", .text(line.job)), ("source", .text(line.source.text)), ("batch", .text(line.batch)),
+            ("page", JSONValue(line.firstPage)),
+            ("last_page", JSONValue(line.lastPage)), ("outcome", .text(line.part.outcome.name)),
+            ("running", .bool(line.running)), ("language", .text(line.part.language)),
             ("priority", .integer(Int64(line.priority))), ("attempts", .unsigned(UInt64(line.attempts))),
-            ("epoch", .unsigned(UInt64(line.epoch))), ("reason", reason(line.hasFailure, line.failure)),
-            ("damage", .known(line.hasDamage, line.damage)),
+            ("epoch", .unsigned(UInt64(line.part.epoch))), ("reason", JSONValue(line.failure?.text)),
+            ("damage", JSONValue(line.damage)),
         ]
-        return members + (line.hasConfidence ? PageReview(line).members : [])
+        return members + (line.review?.members ?? [])
     }
-
-    static func reason(_ isThere: Bool, _ failure: Ocr_V1_FailureMessage) -> JSONValue {
-        isThere ? .text("\(failure.code): \(failure.detail)") : .null
-    }
-
-    static func outcome(_ line: Ocr_V1_JobLine) -> String { line.running ? "running" : line.outcome }
 }

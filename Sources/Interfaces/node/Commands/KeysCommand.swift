@@ -2,7 +2,7 @@
 
 import ArgumentParser
 import ClusterModel
-import FoundationEssentials
+import OCRClient
 import Operations
 import Results
 import Terminal
@@ -35,8 +35,8 @@ package struct KeysOptions: ParsableArguments {
 
     package init() {}
 
-    func run(_ request: Ocr_V1_KeysRequest, verb: String?) async throws -> Int32 {
-        let report = KeysReport(try await client.withNode { try await $0.keys(request) }, verb: verb)
+    func run(_ action: KeyAction, force: Bool = false, verb: String?) async throws -> Int32 {
+        let report = KeysReport(try await client.withNode { try await $0.keys(action, force: force) }, verb: verb)
         if json {
             Output.resultLine(report.json.line)
         } else {
@@ -57,11 +57,7 @@ package struct KeysListCommand: AsyncParsableCommand {
     package init() {}
 
     package func run() async throws {
-        try await runCommand {
-            var request = Ocr_V1_KeysRequest()
-            request.list = true
-            return try await options.run(request, verb: nil)
-        }
+        try await runCommand { try await options.run(.list, verb: nil) }
     }
 }
 
@@ -79,10 +75,7 @@ package struct KeysAddCommand: AsyncParsableCommand {
     package func run() async throws {
         try await runCommand {
             let key = try KeyFile.read(file)
-            var request = Ocr_V1_KeysRequest()
-            request.add = Data(key.bytes)
-            request.force = force
-            return try await options.run(request, verb: "accept key \(key.digest)")
+            return try await options.run(.add(key.bytes), force: force, verb: "accept key \(key.digest)")
         }
     }
 }
@@ -99,9 +92,8 @@ package struct KeysUseCommand: AsyncParsableCommand {
 
     package func run() async throws {
         try await runCommand {
-            var request = target.request
-            request.use = target.digest
-            return try await options.run(request, verb: "send with key \(target.digest)")
+            try await options.run(
+                .use(digest: target.digest), force: target.force, verb: "send with key \(target.digest)")
         }
     }
 }
@@ -118,9 +110,8 @@ package struct KeysRemoveCommand: AsyncParsableCommand {
 
     package func run() async throws {
         try await runCommand {
-            var request = target.request
-            request.remove = target.digest
-            return try await options.run(request, verb: "no longer accept key \(target.digest)")
+            try await options.run(
+                .remove(digest: target.digest), force: target.force, verb: "no longer accept key \(target.digest)")
         }
     }
 }
@@ -145,20 +136,15 @@ package struct KeyTarget: ParsableArguments {
         }
     }
 
-    var request: Ocr_V1_KeysRequest {
-        var request = Ocr_V1_KeysRequest()
-        request.force = force
-        return request
-    }
 }
 
 /// What the members answered about their keys.
 package struct KeysReport: Sendable {
-    private let response: Ocr_V1_KeysResponse
+    private let response: KeysResult
     /// What the members were told to do, "send with key 5f0c…"; nil when they were only asked.
     private let verb: String?
 
-    package init(_ response: Ocr_V1_KeysResponse, verb: String?) {
+    package init(_ response: KeysResult, verb: String?) {
         self.response = response
         self.verb = verb
     }

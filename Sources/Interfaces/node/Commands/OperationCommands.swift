@@ -1,11 +1,9 @@
 import ArgumentParser
-import FoundationEssentials
 import ClusterModel
 import OCRClient
 import Operations
 import Results
 import Submission
-import Wire
 
 /// `node retry`.
 package struct RetryCommand: AsyncParsableCommand {
@@ -131,13 +129,8 @@ package struct RelabelCommand: AsyncParsableCommand {
     package func run() async throws {
         try await runCommand {
             let pattern = RawArguments.process.bytes(of: match)
-            let response = try await client.withNode { admin in
-                var request = Ocr_V1_RelabelRequest()
-                if let batch { request.batch = batch }
-                request.language = language
-                request.pattern = Data(pattern)
-                request.redo = redo
-                return try await admin.relabel(request)
+            let response = try await client.withNode {
+                try await $0.relabel(pattern, in: batch, as: language, redo: redo)
             }
             return CountText.report(response, name: "relabelled", verb: "relabelled", json: json)
         }
@@ -155,7 +148,7 @@ extension JobSelection {
 
 enum CountText {
     /// Writes how many records changed; the exit code is 1 when something was not found, 2 when not everybody answered.
-    static func report(_ response: Ocr_V1_CountResponse, name: String, verb: String, json: Bool) -> Int32 {
+    static func report(_ response: ChangeResult, name: String, verb: String, json: Bool) -> Int32 {
         if json {
             Output.resultLine(
                 JSONValue.object([

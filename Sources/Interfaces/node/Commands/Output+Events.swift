@@ -8,7 +8,6 @@ import Reports
 import Results
 import Synchronization
 import Terminal
-import Wire
 
 extension Output {
     private static let isInteractive: Bool = Terminal.isInteractive(STDERR_FILENO)
@@ -77,10 +76,10 @@ final class WaitDisplay: Sendable {
         }
     }
 
-    static func bar(_ progress: Ocr_V1_WaitProgress) -> String {
-        let finished = progress.done + progress.failed + progress.cancelled
-        let total = finished + progress.pending + progress.running
-        let left = HumanText.duration(progress.hasEtaSeconds ? progress.etaSeconds : nil)
+    static func bar(_ progress: WaitProgress) -> String {
+        let finished = progress.ended
+        let total = finished + progress.remaining
+        let left = HumanText.duration(progress.etaSeconds)
         return Output.bar(finished, of: total, progress.summary, ending: progress.finished ? "" : "  \(left) left")
     }
 }

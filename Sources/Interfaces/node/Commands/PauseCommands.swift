@@ -2,7 +2,6 @@ import ArgumentParser
 import OCRClient
 import Operations
 import Results
-import Wire
 
 /// `node pause`.
 package struct PauseCommand: AsyncParsableCommand {
@@ -14,9 +13,7 @@ package struct PauseCommand: AsyncParsableCommand {
 
     package init() {}
 
-    package func run() async throws {
-        try await options.run(isResume: false) { try await $0.pause($1) }
-    }
+    package func run() async throws { try await options.run(isResume: false) }
 }
 
 /// `node resume`.
@@ -28,9 +25,7 @@ package struct ResumeCommand: AsyncParsableCommand {
 
     package init() {}
 
-    package func run() async throws {
-        try await options.run(isResume: true) { try await $0.resume($1) }
-    }
+    package func run() async throws { try await options.run(isResume: true) }
 }
 
 /// What both take.
@@ -53,15 +48,10 @@ package struct PauseOptions: ParsableArguments {
         if node != nil, cluster { throw ValidationError("Specify a node or --cluster, not both.") }
     }
 
-    func run(
-        isResume: Bool, _ call: @Sendable (AdminClient, Ocr_V1_PauseRequest) async throws -> Ocr_V1_PauseResponse
-    ) async throws {
+    func run(isResume: Bool) async throws {
         try await runCommand {
-            let response = try await client.withNode { admin in
-                var request = Ocr_V1_PauseRequest()
-                if let node { request.node = node }
-                request.cluster = cluster
-                return try await call(admin, request)
+            let response = try await client.withNode {
+                try await $0.setPaused(!isResume, node: node, isCluster: cluster)
             }
             if json {
                 Output.resultLine(

@@ -1,11 +1,9 @@
 import ArgumentParser
-import GRPCCore
 import Glibc
 import ClusterModel
 import OCRClient
 import Operations
 import Results
-import Wire
 
 /// `node redo`.
 package struct RedoCommand: AsyncParsableCommand {
@@ -57,15 +55,9 @@ package struct RedoCommand: AsyncParsableCommand {
 
     package func run() async throws {
         try await runCommand {
-            var request = Ocr_V1_RedoRequest()
-            if let batch { request.batch = batch }
-            request.belowConfidence = belowConfidence
-            if let language { request.language = language }
-            request.asked = profile.asked
-            request.dryRun = dryRun
-            let passes: [Ocr_V1_RedoProgress]
+            let passes: [RedoProgress]
             do {
-                passes = try await client.withNode { [request] in try await follow($0, request) }
+                passes = try await client.withNode { try await follow($0) }
             } catch {
                 throw advised(OperationError(from: error))
             }
@@ -85,22 +77,16 @@ package struct RedoCommand: AsyncParsableCommand {
     }
 
     /// The last word on each batch.
-    private func follow(_ admin: AdminClient, _ request: Ocr_V1_RedoRequest) async throws -> [Ocr_V1_RedoProgress] {
+    private func follow(_ admin: AdminClient) async throws -> [RedoProgress] {
         let isInteractive = !json && Terminal.isInteractive(STDERR_FILENO)
-        return try await admin.redo(request) { response in
-            var passes: [Ocr_V1_RedoProgress] = []
-            for try await progress in response.messages {
-                if progress.finished {
-                    passes.append(progress)
-                } else if isInteractive {
-                    Output.draw("\(HumanText.printable(progress.batch)): \(Self.counts(progress))")
-                }
-            }
-            return passes
+        return try await admin.redo(
+            batch: batch, below: belowConfidence, language: language, asked: profile.asked, isDryRun: dryRun
+        ) { progress in
+            if isInteractive { Output.draw("\(HumanText.printable(progress.batch)): \(Self.counts(progress))") }
         }
     }
 
-    private func report(_ passes: [Ocr_V1_RedoProgress]) {
+    private func report(_ passes: [RedoProgress]) {
         if json {
             let total = passes.reduce(0) { $0 + $1.newCount }
             return Output.resultLine(
@@ -118,7 +104,7 @@ package struct RedoCommand: AsyncParsableCommand {
         }
     }
 
-    private func end(_ passes: [Ocr_V1_RedoProgress]) throws -> Int32 {
+    private func end(_ passes: [RedoProgress]) throws -> Int32 {
         if let skipping = passes.first(where: { $0.skipped > 0 }) {
             throw OperationError(
                 "\(HumanText.count(passes.reduce(0) { $0 + $1.skipped })) jobs were skipped: \(skipping.skippedReason)",
@@ -133,7 +119,7 @@ package struct RedoCommand: AsyncParsableCommand {
         return 0
     }
 
-    private static func counts(_ pass: Ocr_V1_RedoProgress) -> String {
+    private static func counts(_ pass: RedoProgress) -> String {
         var parts = [
             "\(HumanText.count(pass.found)) low-confidence results",
             "\(HumanText.count(pass.newCount)) to recognise again",
@@ -143,7 +129,7 @@ package struct RedoCommand: AsyncParsableCommand {
         return parts.joined(separator: ", ")
     }
 
-    private static func document(_ pass: Ocr_V1_RedoProgress) -> JSONValue {
+    private static func document(_ pass: RedoProgress) -> JSONValue {
         .object([
             ("batch", .text(pass.batch)), ("second_batch", .text(pass.secondBatch)), ("found", .unsigned(pass.found)),
             ("same", .unsigned(pass.same)), ("new", .unsigned(pass.newCount)), ("known", .unsigned(pass.knownCount)),

@@ -6,7 +6,6 @@ import Operations
 import Reports
 import Results
 import Submission
-import Wire
 
 /// `node show`.
 package struct ShowCommand: AsyncParsableCommand {
@@ -136,7 +135,7 @@ package struct ShowCommand: AsyncParsableCommand {
             }
             guard record.result?.isWhole != true else { continue }
             let outcome: String =
-                file.jobs.first { $0.record.job == record.job }.map { JobText.outcome($0.detail.line) }
+                file.jobs.first { $0.record.job == record.job }?.detail.line.stateName
                 ?? record.outcome.name
             let reason: String = record.failure.map { " (\($0.text))" } ?? ""
             let pages: String = record.page.map { " on pages \($0) to \(record.lastPage ?? $0)" } ?? ""
@@ -153,20 +152,20 @@ package struct ShowCommand: AsyncParsableCommand {
         return problems.isEmpty && file.verdict.hasAllText ? 0 : 1
     }
 
-    private func document(_ detail: Ocr_V1_JobDetail, _ record: ExportRecord, isSuperseded: Bool) -> JSONValue {
+    private func document(_ detail: JobDetail, _ record: ExportRecord, isSuperseded: Bool) -> JSONValue {
         let result: JobResult? = record.result
         var members = JobText.members(detail.line)
         members += [
-            ("superseded", .bool(isSuperseded)), ("shard", .known(detail.hasShard, detail.shard)),
+            ("superseded", .bool(isSuperseded)), ("shard", JSONValue(detail.shard)),
             ("copies", .array(detail.copies.map { .text($0) })),
-            ("wanted_copies", .known(detail.hasWantedCopies, detail.wantedCopies)),
-            ("byte_count", detail.hasByteCount ? .integer(detail.byteCount) : .null),
-            ("modified_nanoseconds", detail.hasModifiedNanoseconds ? .integer(detail.modifiedNanoseconds) : .null),
-            ("node", .known(detail.hasNode, detail.node)),
-            ("second_batch", .known(detail.hasSecondBatch, detail.secondBatch)),
-            ("failed_attempt", .known(detail.hasFailedAttempt, UInt64(detail.failedAttempt))),
-            ("last_failure", JobText.reason(detail.hasLastFailure, detail.lastFailure)),
-            ("retry_seconds", .known(detail.hasRetrySeconds, detail.retrySeconds)),
+            ("wanted_copies", JSONValue(detail.wantedCopies)),
+            ("byte_count", detail.fingerprint.map { .integer($0.byteCount) } ?? .null),
+            ("modified_nanoseconds", detail.fingerprint.map { .integer($0.modifiedNanoseconds) } ?? .null),
+            ("node", JSONValue(detail.node)),
+            ("second_batch", JSONValue(detail.secondBatch)),
+            ("failed_attempt", JSONValue(detail.failedAttempt)),
+            ("last_failure", JSONValue(detail.lastFailure?.text)),
+            ("retry_seconds", JSONValue(detail.retrySeconds)),
             (
                 "outputs",
                 .array(
@@ -185,10 +184,10 @@ package struct ShowCommand: AsyncParsableCommand {
     }
 
     /// "12", "7, 1 not read", or "5 to 8 of 12".
-    private func pages(_ line: Ocr_V1_JobLine, _ result: JobResult) -> String {
+    private func pages(_ line: JobLine, _ result: JobResult) -> String {
         let unread = result.unreadPageCount > 0 ? ", \(result.unreadPageCount) not read" : ""
         guard let all = result.filePageCount else { return "\(result.pages.count)\(unread)" }
-        let first = line.hasFirstPage ? Int(line.firstPage) : 1
+        let first = line.firstPage ?? 1
         return "\(first) to \(first + result.pages.count - 1) of \(all)\(unread)"
     }
 
@@ -240,27 +239,30 @@ package struct ShowCommand: AsyncParsableCommand {
         }
     }
 
-    private func screen(_ detail: Ocr_V1_JobDetail, _ result: JobResult?, isSuperseded: Bool) -> String {
+    private func screen(_ detail: JobDetail, _ result: JobResult?, isSuperseded: Bool) -> String {
         let line = detail.line
         var rows = [
-            ("job", line.job), ("source", SourceText.text(line.source)), ("batch", line.batch),
-            ("outcome", JobText.outcome(line)), ("language", line.language), ("priority", String(line.priority)),
+            ("job", line.job), ("source", line.source.text), ("batch", line.batch),
+            ("outcome", line.stateName), ("language", line.part.language), ("priority", String(line.priority)),
             ("attempts", String(line.attempts)),
         ]
         if isSuperseded { rows.append(("superseded", "these are pages of an earlier version of the file")) }
-        if line.hasFailure { rows.append(("reason", "\(line.failure.code): \(line.failure.detail)")) }
-        if detail.hasRetrySeconds { rows.append(("next attempt", "in \(HumanText.duration(detail.retrySeconds))")) }
-        if detail.hasLastFailure, !line.hasFailure {
-            rows.append(
-                ("attempt \(detail.failedAttempt)", "\(detail.lastFailure.code): \(detail.lastFailure.detail)"))
+        if let failure = line.failure { rows.append(("reason", failure.text)) }
+        if let retrySeconds = detail.retrySeconds {
+            rows.append(("next attempt", "in \(HumanText.duration(retrySeconds))"))
         }
-        let wanted = detail.hasWantedCopies ? " (\(detail.copies.count) of \(detail.wantedCopies))" : ""
+        if let lastFailure = detail.lastFailure, line.failure == nil {
+            rows.append(("attempt \(detail.failedAttempt ?? 0)", lastFailure.text))
+        }
+        let wanted = detail.wantedCopies.map { " (\(detail.copies.count) of \($0))" } ?? ""
         rows.append(("copies", detail.copies.joined(separator: ", ") + wanted))
-        if detail.hasNode { rows.append(("node", detail.node)) }
-        if detail.hasReused {
-            rows.append(("reused", "the result of job \(detail.reused), which has an identical image"))
+        if let node = detail.node { rows.append(("node", node)) }
+        if let reused = detail.reused {
+            rows.append(("reused", "the result of job \(reused), which has an identical image"))
         }
-        if detail.hasSecondBatch { rows.append(("second pass", "produced this result: batch \(detail.secondBatch)")) }
+        if let secondBatch = detail.secondBatch {
+            rows.append(("second pass", "produced this result: batch \(secondBatch)"))
+        }
         if let result {
             rows += [
                 ("pages", pages(detail.line, result)), ("words", String(result.wordCount)),
@@ -268,14 +270,14 @@ package struct ShowCommand: AsyncParsableCommand {
                 ("blank", Self.blank(result)), ("took", "\(result.milliseconds) ms"),
                 ("engine", result.engine), ("models", result.models),
             ]
-            if let damage = result.damage(firstPage: line.hasFirstPage ? Int(line.firstPage) : 1) {
+            if let damage = result.damage(firstPage: line.firstPage ?? 1) {
                 rows.append(("damaged", damage))
             }
             rows += result.pages.compactMap(\.notes.remark).map { ("remark", $0) }
             if let failure = result.pdfFailure { rows.append(("no PDF", failure)) }
             if !result.isWhole { rows.append(("text", "in the batch's sink: \(ProgramName.current) show --text")) }
             if let language = result.foundLanguage { rows.append(("detected language", language)) }
-            rows += Self.findings(result.pages, first: line.hasFirstPage ? Int(line.firstPage) : 1)
+            rows += Self.findings(result.pages, first: line.firstPage ?? 1)
             for output in result.outputs {
                 rows.append((output.kind.rawValue, HumanText.bytes(UInt64(output.bytes.count))))
             }

@@ -1,13 +1,11 @@
 import ArgumentParser
 import ClusterModel
-import GRPCCore
 import Glibc
 import OCRClient
 import Operations
 import Reports
 import Results
 import Terminal
-import Wire
 
 /// `node status`.
 package struct StatusCommand: AsyncParsableCommand {
@@ -59,17 +57,13 @@ package struct StatusCommand: AsyncParsableCommand {
     package func run() async throws {
         try await runCommand {
             try await client.withNode { admin -> Int32 in
-                var options = CallOptions.defaults
-                options.timeout = timeout.duration
                 let isRedrawn = watch && !json && Terminal.isInteractive(STDOUT_FILENO)
-                var request = Ocr_V1_StatusRequest()
-                if let node { request.node = node }
                 while true {
-                    var report = StatusReport(try await admin.status(request, options: options))
+                    var report = try await admin.within(timeout.duration).status(of: node)
                     if why { return try await explain(admin) }
                     if let batch { report = try report.restricted(toBatch: batch) }
                     show(report, isRedrawn: isRedrawn)
-                    guard watch else { return node == nil && report.response.work.completeness.isIncomplete ? 2 : 0 }
+                    guard watch else { return node == nil && report.work.completeness.isIncomplete ? 2 : 0 }
                     try await Task.sleep(for: .seconds(1))
                 }
             }
@@ -78,16 +72,14 @@ package struct StatusCommand: AsyncParsableCommand {
 
     /// Prints the verdicts. Without a time limit: the node has just answered, and a large sink takes minutes to index.
     private func explain(_ admin: AdminClient) async throws -> Int32 {
-        var request = Ocr_V1_StatusRequest()
-        request.why = true
-        var report = StatusReport(try await admin.status(request))
-        guard !report.response.verdicts.isEmpty else {
+        var report = try await admin.status(withVerdicts: true)
+        guard !report.verdicts.isEmpty else {
             throw OperationError("the node runs a version without --why", hint: "upgrade it", kind: .incomplete)
         }
         if let batch { report = try report.restricted(toBatch: batch) }
         Output.resultLine(json ? report.json.line : ProgramName.spelled(report.verdictText))
-        let isComplete: Bool = report.response.verdicts.allSatisfy { $0.proved || $0.batch.isEmpty }
-        return isComplete && report.response.work.complete ? 0 : 2
+        let isComplete: Bool = report.verdicts.allSatisfy { $0.proved || $0.batch == nil }
+        return isComplete && report.work.complete ? 0 : 2
     }
 
     private func show(_ report: StatusReport, isRedrawn: Bool) {

@@ -1,5 +1,5 @@
 import ArgumentParser
-import Wire
+import OCRClient
 
 /// `node stop`.
 package struct StopCommand: AsyncParsableCommand {
@@ -38,12 +38,9 @@ package struct StopCommand: AsyncParsableCommand {
     }
 
     package func run() async throws {
-        var drainRequest = Ocr_V1_DrainRequest()
-        if let deadline { drainRequest.deadlineMs = deadline.milliseconds }
-        drainRequest.restart = true
-        drainRequest.force = true
-        drainRequest.reason = reason
-        let call = DrainCall(drainRequest: drainRequest, nodes: nodes, isCluster: cluster, isJSON: json)
+        var drain = DrainOptions(nodes: nodes, isCluster: cluster, reason: reason)
+        (drain.deadlineMs, drain.restart, drain.force) = (deadline?.milliseconds, true, true)
+        let call = DrainCall(drain: drain, isJSON: json)
         try await runCommand { try await call.run(client) }
     }
 }

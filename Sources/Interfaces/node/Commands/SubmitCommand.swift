@@ -5,7 +5,6 @@ import OCRClient
 import Operations
 import Results
 import Submission
-import Wire
 
 /// `node submit`.
 package struct SubmitCommand: AsyncParsableCommand {
@@ -125,10 +124,11 @@ package struct SubmitCommand: AsyncParsableCommand {
         }
     }
 
-    private func report(_ watches: [Ocr_V1_WatchDetail], isFinal: Bool) {
-        let new = watches.reduce(0) { $0 + $1.progress.newCount }
-        let changed = watches.reduce(0) { $0 + $1.progress.changedCount }
-        let known = watches.reduce(0) { $0 + $1.progress.knownCount }
+    private func report(_ watches: [WatchDetail], isFinal: Bool) {
+        let scanned: [WatchProgress] = watches.compactMap(\.progress)
+        let new = scanned.reduce(0) { $0 + $1.newCount }
+        let changed = scanned.reduce(0) { $0 + $1.changedCount }
+        let known = scanned.reduce(0) { $0 + $1.knownCount }
         let batch = watches.first?.batch ?? ""
         if json {
             // With standard input the document of its end is the one; this says meanwhile what runs.
@@ -144,10 +144,10 @@ package struct SubmitCommand: AsyncParsableCommand {
                 + "(\(HumanText.count(new)) new, \(HumanText.count(changed)) changed), "
                 + "\(HumanText.count(known)) already submitted")
         for watch in watches {
-            let node = watch.hasRunner ? " on \(HumanText.printable(watch.runner))" : ""
-            let scanNote = watch.progress.looks == 0 ? "; its first scan is still in progress" : ""
+            let node = watch.runner.map { " on \(HumanText.printable($0))" } ?? ""
+            let scanNote = watch.progress?.scans ?? 0 == 0 ? "; its first scan is still in progress" : ""
             Output.resultLine(
-                "watch \(watch.id.prefix(8)) of \(HumanText.printable(SourceText.text(watch.source))) runs\(node)"
+                "watch \(watch.id.prefix(8)) of \(HumanText.printable(watch.source.text)) runs\(node)"
                     + scanNote)
             for text in WatchText.texts(watch) { Output.message("note: \(HumanText.printable(text))") }
         }

@@ -1,11 +1,10 @@
 import ArgumentParser
 import ClusterModel
-import GRPCCore
 import Glibc
+import OCRClient
 import Results
 import Synchronization
 import Terminal
-import Wire
 
 /// `node verify`.
 package struct VerifyCommand: AsyncParsableCommand {
@@ -36,24 +35,17 @@ package struct VerifyCommand: AsyncParsableCommand {
 
     package func run() async throws {
         try await runCommand {
-            var request = Ocr_V1_VerifyRequest()
-            if let batch { request.batch = batch }
-            switch sample {
-            case .count(let count): request.count = count
-            case .share(let share): request.share = share
-            }
-            let wanted = request
-            let report = try await client.withNode { admin in
-                try await admin.verify(wanted) { response in
-                    var report = VerifyReport()
-                    let progress = VerifyProgress()
-                    for try await message in response.messages {
-                        report.take(message)
+            let gathered = Mutex(VerifyReport())
+            let progress = VerifyProgress()
+            try await client.withNode { admin in
+                try await admin.verify(sample, of: batch) { event in
+                    gathered.withLock { report in
+                        report.take(event)
                         progress.show(report)
                     }
-                    return report
                 }
             }
+            let report: VerifyReport = gathered.withLock { $0 }
             Output.endProgress()
             guard report.isComplete else {
                 throw OperationError("the node stopped before the sample was finished", hint: "rerun the command")
@@ -66,10 +58,7 @@ package struct VerifyCommand: AsyncParsableCommand {
 }
 
 /// How many jobs are verified: "1%", "0.5%", "200".
-package enum SampleSize: ExpressibleByArgument, Hashable, Sendable, CustomStringConvertible {
-    case count(UInt64)
-    /// Above 0 and up to 1.
-    case share(Double)
+extension SampleSize: ExpressibleByArgument, CustomStringConvertible {
 
     package init?(argument: String) {
         if argument.hasSuffix("%") {

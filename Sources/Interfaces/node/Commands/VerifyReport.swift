@@ -1,32 +1,29 @@
 // What `node verify` says.
 
 import ClusterModel
+import OCRClient
 import Reports
 import Results
-import Wire
 
 struct VerifyReport: Sendable {
-    private var header = Ocr_V1_VerifyHeader()
-    private var summary: Ocr_V1_VerifySummary?
-    private var verdicts: [String: UInt64] = [:]
+    private var header: (done: UInt64, sample: UInt64, nodes: [VerifyingNode]) = (0, 0, [])
+    private var summary: (reused: UInt64, unknownShards: UInt64)?
+    private var verdicts: [VerifiedJob.Verdict: UInt64] = [:]
     /// Jobs that are not equal, at most `listedCount`.
-    private var listed: [Ocr_V1_VerifiedJob] = []
+    private var listed: [VerifiedJob] = []
     private var sameNodeCount: UInt64 = 0
 
     /// Jobs that are named; more are counted only.
     private static let listedCount = 1_000
-    /// In the order in which they are told.
-    private static let names = ["equal", "divergent", "changed", "unreadable", "failed"]
 
-    mutating func take(_ message: Ocr_V1_VerifyMessage) {
-        switch message.kind {
-        case .header(let header): self.header = header
-        case .summary(let summary): self.summary = summary
+    mutating func take(_ event: VerifyEvent) {
+        switch event {
+        case .started(let done, let sample, let nodes): header = (done, sample, nodes)
+        case .ended(let reused, let unknownShards): summary = (reused, unknownShards)
         case .job(let job):
             verdicts[job.verdict, default: 0] += 1
             if job.sameNode { sameNodeCount += 1 }
-            if job.verdict != "equal", listed.count < Self.listedCount { listed.append(job) }
-        case nil: break
+            if job.verdict != .equal, listed.count < Self.listedCount { listed.append(job) }
         }
     }
 
@@ -34,27 +31,29 @@ struct VerifyReport: Sendable {
     var wanted: UInt64 { header.sample }
     var ended: UInt64 { verdicts.values.reduce(0, +) }
 
-    private func count(_ verdict: String) -> UInt64 { verdicts[verdict] ?? 0 }
+    private func count(_ verdict: VerifiedJob.Verdict) -> UInt64 { verdicts[verdict] ?? 0 }
 
     /// 0 all equal, 1 some diverge, 2 some could not be compared.
     var exitCode: Int32 {
-        if count("divergent") > 0 { return 1 }
-        return count("equal") > 0 && count("equal") == ended && summary?.unknownShards == 0 ? 0 : 2
+        if count(.divergent) > 0 { return 1 }
+        return count(.equal) > 0 && count(.equal) == ended && summary?.unknownShards == 0 ? 0 : 2
     }
 
     /// "197 equal, 2 divergent".
     var counts: String {
-        Self.names.filter { $0 == "equal" || count($0) > 0 }.map { "\(HumanText.count(count($0))) \($0)" }
-            .joined(separator: ", ")
+        VerifiedJob.Verdict.allCases.filter { $0 == .equal || count($0) > 0 }.map {
+            "\(HumanText.count(count($0))) \($0.rawValue)"
+        }
+        .joined(separator: ", ")
     }
 
     // MARK: JSON
 
     var json: JSONValue {
-        let jobs = listed.sorted { $0.place < $1.place }
+        let jobs = listed.sorted { $0.position < $1.position }
         return .object(
             [("done", .unsigned(header.done)), ("sample", .unsigned(ended))]
-                + Self.names.map { ($0, JSONValue.unsigned(count($0))) } + [
+                + VerifiedJob.Verdict.allCases.map { ($0.rawValue, JSONValue.unsigned(count($0))) } + [
                     ("reused", .unsigned(summary?.reused ?? 0)), ("same_node", .unsigned(sameNodeCount)),
                     ("unknown_shards", .unsigned(summary?.unknownShards ?? 0)),
                     (
@@ -63,36 +62,36 @@ struct VerifyReport: Sendable {
                             header.nodes.map { node in
                                 .object([
                                     ("id", .text(node.id)), ("name", .text(node.name)), ("engine", .text(node.engine)),
-                                    ("instruction_set", .known(node.hasInstructionSet, node.instructionSet)),
+                                    ("instruction_set", JSONValue(node.instructionSet)),
                                 ])
                             })
                     ),
                     ("jobs", .array(jobs.map(Self.json))),
-                    ("unlisted", .unsigned(ended - count("equal") - UInt64(jobs.count))),
+                    ("unlisted", .unsigned(ended - count(.equal) - UInt64(jobs.count))),
                 ])
     }
 
-    private static func json(_ job: Ocr_V1_VerifiedJob) -> JSONValue {
+    private static func json(_ job: VerifiedJob) -> JSONValue {
         .object([
-            ("job", .text(job.job)), ("source", .text(SourceText.text(job.source))), ("batch", .text(job.batch)),
-            ("page", .known(job.hasFirstPage, UInt64(job.firstPage))),
-            ("last_page", .known(job.hasLastPage, UInt64(job.lastPage))), ("verdict", .text(job.verdict)),
-            ("causes", .array(job.causes.map { .text($0) })), ("difference", .known(job.hasDifference, job.difference)),
-            ("reason", .known(job.hasReason, job.reason)),
-            ("first", json(job.firstNode, job.hasFirst ? job.first : nil)),
-            ("second", job.hasSecondNode ? json(job.secondNode, job.hasSecond ? job.second : nil) : .null),
+            ("job", .text(job.job)), ("source", .text(job.source.text)), ("batch", .text(job.batch)),
+            ("page", JSONValue(job.firstPage)),
+            ("last_page", JSONValue(job.lastPage)), ("verdict", .text(job.verdict.rawValue)),
+            ("causes", .array(job.causes.map { .text($0) })), ("difference", JSONValue(job.difference)),
+            ("reason", JSONValue(job.reason)),
+            ("first", json(job.firstNode, job.first)),
+            ("second", job.secondNode.map { json($0, job.second) } ?? .null),
         ])
     }
 
-    private static func json(_ node: String, _ result: Ocr_V1_VerifiedResult?) -> JSONValue {
+    private static func json(_ node: String, _ result: VerifiedResult?) -> JSONValue {
         guard let result else { return .object([("node", .text(node))]) }
         return .object([
             ("node", .text(node)), ("digest", .text(result.digest)), ("engine", .text(result.engine)),
             ("models", .text(result.models)), ("profile", .text(result.profile)),
-            ("instruction_set", .known(result.hasInstructionSet, result.instructionSet)),
-            ("confidence", result.hasConfidence ? .float(result.confidence) : .null),
-            ("text_page", .known(result.hasPage, UInt64(result.page))),
-            ("excerpt", .known(result.hasExcerpt, result.excerpt)),
+            ("instruction_set", JSONValue(result.instructionSet)),
+            ("confidence", result.confidence.map(JSONValue.float) ?? .null),
+            ("text_page", JSONValue(result.page)),
+            ("excerpt", JSONValue(result.excerpt)),
         ])
     }
 
@@ -102,8 +101,8 @@ struct VerifyReport: Sendable {
         var lines = [
             "\(HumanText.count(ended)) of \(HumanText.count(header.done)) done jobs recognised again: \(counts)"
         ]
-        for job in listed.sorted(by: { $0.place < $1.place }) { lines += Self.lines(job) }
-        let unlisted = ended - count("equal") - UInt64(listed.count)
+        for job in listed.sorted(by: { $0.position < $1.position }) { lines += Self.lines(job) }
+        let unlisted = ended - count(.equal) - UInt64(listed.count)
         if unlisted > 0 { lines.append("and \(HumanText.count(unlisted)) more") }
         return lines.joined(separator: "\n") + "\n"
     }
@@ -130,24 +129,24 @@ struct VerifyReport: Sendable {
         return notes
     }
 
-    private static func lines(_ job: Ocr_V1_VerifiedJob) -> [String] {
-        let pages = job.hasFirstPage ? " pages \(job.firstPage) to \(job.lastPage)" : ""
-        let source = HumanText.printable(SourceText.text(job.source)) + pages
-        var heading = "\(job.verdict)  \(source): "
+    private static func lines(_ job: VerifiedJob) -> [String] {
+        let pages = job.firstPage.map { " pages \($0) to \(job.lastPage ?? $0)" } ?? ""
+        let source = HumanText.printable(job.source.text) + pages
+        var heading = "\(job.verdict.rawValue)  \(source): "
         switch job.verdict {
-        case "divergent": heading += difference(job) + ", " + because(job)
-        case "changed": heading += job.hasReason ? HumanText.printable(job.reason) : "the file has changed"
-        default: heading += HumanText.printable(job.reason)
+        case .divergent: heading += difference(job) + ", " + because(job)
+        case .changed: heading += HumanText.printable(job.reason ?? "the file has changed")
+        default: heading += HumanText.printable(job.reason ?? "")
         }
-        guard job.hasFirst, job.hasSecond else {
-            return [heading + (job.hasSecondNode ? " (on \(HumanText.printable(job.secondNode)))" : "")]
+        guard let first = job.first, let second = job.second else {
+            return [heading + (job.secondNode.map { " (on \(HumanText.printable($0)))" } ?? "")]
         }
-        return [heading, side(job.firstNode, job.first, job), side(job.secondNode, job.second, job)]
+        return [heading, side(job.firstNode, first, job), side(job.secondNode ?? "", second, job)]
     }
 
-    private static func difference(_ job: Ocr_V1_VerifiedJob) -> String {
+    private static func difference(_ job: VerifiedJob) -> String {
         switch job.difference {
-        case "text": "different text on page \(job.first.page)"
+        case "text": "different text on page \(job.first?.page ?? 0)"
         case "confidence": "the same text with a different confidence"
         case "figures": "the same text with different metadata (words, size or resolution)"
         case "outputs": "the same text with different outputs"
@@ -155,28 +154,30 @@ struct VerifyReport: Sendable {
         }
     }
 
-    private static func because(_ job: Ocr_V1_VerifiedJob) -> String {
+    private static func because(_ job: VerifiedJob) -> String {
         if !job.causes.isEmpty { return "because of the \(job.causes.joined(separator: " and the "))" }
-        guard job.first.hasInstructionSet, job.second.hasInstructionSet else {
+        guard job.first?.instructionSet != nil, job.second?.instructionSet != nil else {
             return "although engine, models and profile are the same; the original processor is unknown"
         }
         return "although engine, models, profile and processor are the same"
     }
 
     /// "    a: models eng:7d4322bd2a7749724879683fc3912cb5; “…of the text”".
-    private static func side(_ node: String, _ result: Ocr_V1_VerifiedResult, _ job: Ocr_V1_VerifiedJob) -> String {
+    private static func side(_ node: String, _ result: VerifiedResult, _ job: VerifiedJob) -> String {
         var parts = job.causes.map { cause in
             switch cause {
             case "engine": EngineName(result.engine).recogniser
             case "runtime": "ONNX Runtime \(EngineName(result.engine).runtime ?? "not used")"
             case "models": "models \(result.models)"
             case "profile": "profile \(result.profile)"
-            default: result.hasInstructionSet ? result.instructionSet : "different processor"
+            default: result.instructionSet ?? "different processor"
             }
         }
-        if job.difference == "confidence", result.hasConfidence { parts.append("confidence \(result.confidence)") }
-        if result.hasExcerpt {
-            let line = result.excerpt.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+        if job.difference == "confidence", let confidence = result.confidence {
+            parts.append("confidence \(confidence)")
+        }
+        if let excerpt = result.excerpt {
+            let line = excerpt.split(whereSeparator: \.isWhitespace).joined(separator: " ")
             parts.append("“\(line)”")
         }
         return HumanText.printable("    \(node): \(parts.joined(separator: "; "))")

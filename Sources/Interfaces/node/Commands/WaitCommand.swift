@@ -1,13 +1,11 @@
 import ArgumentParser
 import ClusterModel
-import GRPCCore
 import Glibc
 import OCRClient
 import Operations
 import Reports
 import Results
 import Synchronization
-import Wire
 
 /// `node wait`.
 package struct WaitCommand: AsyncParsableCommand {
@@ -65,36 +63,34 @@ package struct WaitCommand: AsyncParsableCommand {
             }
             Output.resultLine(json ? JSONValue.object(Self.members(last, result.files)).line : last.summary)
             let quality: String? =
-                json || last.poorPages == 0
+                json || last.lowConfidencePages ?? 0 == 0
                 ? nil : try? await client.withNode { await $0.qualityOfLowConfidencePages(in: batch) }
             let notes = [
                 result.files.note(batch: batch),
                 LowConfidencePages.note(
-                    last.poorPages, quality: quality, isComplete: last.poorPagesComplete, batch: batch),
+                    last.lowConfidencePages ?? 0, quality: quality, isComplete: last.hasAllConfidences, batch: batch),
             ]
             for case let note? in notes where !json { Output.message(note) }
             return allowFailed ? 0 : result.verdict.shortfall?.exitStatus ?? 0
         }
     }
 
-    private final class Latest: Sendable { let progress = Mutex<Ocr_V1_WaitProgress?>(nil) }
+    private final class Latest: Sendable { let progress = Mutex<WaitProgress?>(nil) }
 
     /// - Parameter damaged: nil before the end.
-    private static func members(_ progress: Ocr_V1_WaitProgress, _ damaged: BatchVerdict?) -> [(String, JSONValue)] {
-        [
-            ("pending", .unsigned(progress.pending)), ("running", .unsigned(progress.running)),
-            ("done", .unsigned(progress.done)), ("failed", .unsigned(progress.failed)),
-            ("cancelled", .unsigned(progress.cancelled)), ("outbox", .unsigned(progress.outbox)),
-            ("jobs_per_second", .known(progress.hasJobsPerSecond, progress.jobsPerSecond)),
-            ("eta_seconds", .known(progress.hasEtaSeconds, progress.etaSeconds)),
+    private static func members(_ progress: WaitProgress, _ damaged: BatchVerdict?) -> [(String, JSONValue)] {
+        progress.countMembers + [
+            ("outbox", .unsigned(progress.outbox)),
+            ("jobs_per_second", JSONValue(progress.jobsPerSecond)),
+            ("eta_seconds", JSONValue(progress.etaSeconds)),
             ("finished", .bool(progress.finished)), ("paused", .bool(progress.paused)),
             ("unknown_shards", .unsigned(progress.unknownShards)), ("watches", .unsigned(progress.watches)),
-            ("unsunk", .unsigned(progress.unsunk)), ("completeness", progress.completeness.json),
-            ("sink_trouble", .known(!progress.sinkTrouble.isEmpty, progress.sinkTrouble)),
-            ("obstacle", .known(!progress.obstacle.isEmpty, progress.obstacle)),
+            ("unsunk", .unsigned(progress.undelivered)), ("completeness", progress.completeness.json),
+            ("sink_trouble", JSONValue(progress.sinkProblem)),
+            ("obstacle", JSONValue(progress.obstacle)),
             ("node_problems", .array(progress.nodeProblems.map { .text($0) })),
-            ("poor_pages", .known(progress.hasPoorPages, progress.poorPages)),
-            ("poor_pages_complete", .bool(progress.poorPagesComplete)),
+            ("poor_pages", JSONValue(progress.lowConfidencePages)),
+            ("poor_pages_complete", .bool(progress.hasAllConfidences)),
             ("damaged", damaged.map { JSONValue.unsigned($0.count) } ?? .null),
             ("incomplete", damaged.map { JSONValue.unsigned($0.incomplete) } ?? .null),
             ("missing_pdfs", damaged.map { JSONValue.unsigned($0.withoutPDF) } ?? .null),

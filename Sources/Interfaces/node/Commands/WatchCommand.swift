@@ -1,11 +1,12 @@
 // `node watch`: shows and stops what fills batches by itself.
 
 import ArgumentParser
+import ClusterModel
 import FoundationEssentials
+import OCRClient
 import Reports
 import Results
 import Terminal
-import Wire
 
 /// `node watch`.
 package struct WatchCommand: AsyncParsableCommand {
@@ -34,10 +35,7 @@ package struct WatchListCommand: AsyncParsableCommand {
 
     package func run() async throws {
         try await runCommand {
-            var request = Ocr_V1_WatchesRequest()
-            if let batch { request.batch = batch }
-            let wanted = request
-            let watches = try await client.withNode { try await $0.watches(wanted).watches }
+            let watches = try await client.withNode { try await $0.watches(of: batch) }
             if json {
                 Output.resultLine(JSONValue.object([("watches", .array(watches.map(WatchText.json)))]).line)
             } else if watches.isEmpty {
@@ -75,19 +73,16 @@ package struct WatchStopCommand: AsyncParsableCommand {
 
     package func run() async throws {
         try await runCommand {
-            var request = Ocr_V1_StopWatchesRequest()
-            request.ids = ids
-            if let batch { request.batch = batch }
-            let wanted = request
-            let stopped = try await client.withNode { try await $0.stopWatches(wanted).watches }
-            for watch in stopped where !watch.reason.isEmpty {
-                Output.message("warning: watch \(watch.id.prefix(8)): \(watch.reason); submit its source once more")
+            let stopped = try await client.withNode { try await $0.stopWatches(ids, of: batch) }
+            for watch in stopped {
+                guard let reason = watch.reason else { continue }
+                Output.message("warning: watch \(watch.id.prefix(8)): \(reason); submit its source once more")
             }
             if json {
                 Output.resultLine(JSONValue.object([("stopped", .array(stopped.map { .text($0.id) }))]).line)
             } else {
                 for watch in stopped {
-                    Output.resultLine("watch \(watch.id.prefix(8)) of \(SourceText.text(watch.source)) is stopped")
+                    Output.resultLine("watch \(watch.id.prefix(8)) of \(watch.source.text) is stopped")
                 }
                 if stopped.isEmpty { Output.message("none of them was running") }
             }
@@ -98,68 +93,60 @@ package struct WatchStopCommand: AsyncParsableCommand {
 
 /// Watches as people and programs read them.
 enum WatchText {
-    static func lines(_ watches: [Ocr_V1_WatchDetail]) -> [String] {
+    static func lines(_ watches: [WatchDetail]) -> [String] {
         var table = TextTable([
             .text("WATCH"), .text("BATCH"), .text("STATE"), .text("NODE"), .number("NEW"), .number("KNOWN"),
             .number("WAITING"), .text("LAST SCAN"), .text("SOURCE"),
         ])
         var remarks: [String] = []
         for watch in watches {
-            let progress = watch.hasProgress ? watch.progress : nil
-            let secondsSinceScan = progress.flatMap { $0.hasLastLookSecondsAgo ? $0.lastLookSecondsAgo : nil }
+            let progress = watch.progress
+            let secondsSinceScan = progress?.secondsSinceScan
             table.add([
                 String(watch.id.prefix(8)), HumanText.printable(watch.batch), state(watch),
-                watch.hasRunner ? HumanText.printable(watch.runner) : "-",
+                HumanText.printable(watch.runner ?? "-"),
                 HumanText.count(progress.map { $0.newCount + $0.changedCount }),
                 HumanText.count(progress?.knownCount), HumanText.count(progress?.unsettled),
                 secondsSinceScan.map { "\(HumanText.duration($0)) ago" } ?? "-",
-                HumanText.printable(SourceText.text(watch.source)),
+                HumanText.printable(watch.source.text),
             ])
             for text in texts(watch) { remarks.append("\(watch.id.prefix(8)): \(HumanText.printable(text))") }
         }
         return table.lines + (remarks.isEmpty ? [] : [""] + remarks)
     }
 
-    private static func state(_ watch: Ocr_V1_WatchDetail) -> String {
+    private static func state(_ watch: WatchDetail) -> String {
         if !watch.running { return "stopped" }
-        if !watch.hasRunner { return "waiting" }
-        return watch.hasProgress && !watch.progress.error.isEmpty ? "failing" : "running"
+        if watch.runner == nil { return "waiting" }
+        return watch.progress?.error != nil ? "failing" : "running"
     }
 
     /// What is wrong, in sentences.
-    static func texts(_ watch: Ocr_V1_WatchDetail) -> [String] {
-        var texts = [watch.reason, watch.progress.error, watch.progress.note]
-        if watch.progress.skippedCount > 0 {
-            texts.append(
-                "\(HumanText.count(watch.progress.skippedCount)) refused, the last one "
-                    + watch.progress.skippedReason)
+    static func texts(_ watch: WatchDetail) -> [String] {
+        var texts: [String] = [watch.reason, watch.progress?.error, watch.progress?.note].compactMap(\.self)
+        if let progress = watch.progress, progress.skippedCount > 0 {
+            texts.append("\(HumanText.count(progress.skippedCount)) refused, the last one \(progress.skippedReason)")
         }
-        return texts.filter { !$0.isEmpty }
+        return texts
     }
 
-    static func json(_ watch: Ocr_V1_WatchDetail) -> JSONValue {
+    static func json(_ watch: WatchDetail) -> JSONValue {
         let progress = watch.progress
-        let isKnown = watch.hasProgress
         return .object([
-            ("id", .text(watch.id)), ("batch", .text(watch.batch)), ("source", .text(SourceText.text(watch.source))),
-            ("state", .text(state(watch))), ("node", .known(watch.hasRunner, watch.runner)),
+            ("id", .text(watch.id)), ("batch", .text(watch.batch)), ("source", .text(watch.source.text)),
+            ("state", .text(state(watch))), ("node", JSONValue(watch.runner)),
             ("origin", .text(watch.origin)), ("language", .text(watch.language)),
-            ("language_for", .array(watch.languageRules.map { .text(String(decoding: $0, as: UTF8.self)) })),
+            ("language_for", .array(watch.languageRules.map { .text($0) })),
             ("priority", .double(Double(watch.priority))),
             ("interval_seconds", .unsigned(UInt64(watch.intervalSeconds))),
-            ("queue", .known(!watch.queueURL.isEmpty, watch.queueURL)),
+            ("queue", JSONValue(watch.queueURL)),
             ("created", .text(Date(timeIntervalSince1970: Double(watch.createdSeconds)).formatted(.iso8601))),
-            ("looks", .known(isKnown, progress.looks)),
-            ("last_look_seconds_ago", .known(progress.hasLastLookSecondsAgo, progress.lastLookSecondsAgo)),
-            ("new", .known(isKnown, progress.newCount)), ("changed", .known(isKnown, progress.changedCount)),
-            ("known", .known(isKnown, progress.knownCount)), ("skipped", .known(isKnown, progress.skippedCount)),
-            ("unsettled", .known(isKnown, progress.unsettled)), ("messages", .known(isKnown, progress.messageCount)),
-            ("error", .known(!watch.reason.isEmpty || !progress.error.isEmpty, error(watch))),
-            ("note", .known(!progress.note.isEmpty, progress.note)),
+            ("looks", JSONValue(progress?.scans)),
+            ("last_look_seconds_ago", JSONValue(progress?.secondsSinceScan)),
+            ("new", JSONValue(progress?.newCount)), ("changed", JSONValue(progress?.changedCount)),
+            ("known", JSONValue(progress?.knownCount)), ("skipped", JSONValue(progress?.skippedCount)),
+            ("unsettled", JSONValue(progress?.unsettled)), ("messages", JSONValue(progress?.messageCount)),
+            ("error", JSONValue(watch.reason ?? progress?.error)), ("note", JSONValue(progress?.note)),
         ])
-    }
-
-    private static func error(_ watch: Ocr_V1_WatchDetail) -> String {
-        watch.reason.isEmpty ? watch.progress.error : watch.reason
     }
 }

@@ -3197,6 +3197,10 @@ package nonisolated struct Ocr_V1_ShowRequest: Sendable {
   /// Whether results (with their text) are wanted.
   package var withResult: Bool = false
 
+  /// The current parts of the one file that `job`, or `source` with `batch`, names; without results or replicas. Releases
+  /// before 0.4 ignore it.
+  package var currentFile: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3213,6 +3217,9 @@ package nonisolated struct Ocr_V1_ShowResponse: Sendable {
 
   /// A source may be in several batches. Never empty: an unknown job is an error (`not-found`).
   package var jobs: [Ocr_V1_JobDetail] = []
+
+  /// With `current_file`: its batch, as NAME#GENERATION. There are no jobs if it has no such source.
+  package var batch: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -9127,7 +9134,7 @@ nonisolated extension Ocr_V1_FailureMessage: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Ocr_V1_ShowRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ShowRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}with_result\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}with_result\0\u{3}current_file\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9139,6 +9146,7 @@ nonisolated extension Ocr_V1_ShowRequest: SwiftProtobuf.Message, SwiftProtobuf._
       case 2: try { try decoder.decodeSingularBytesField(value: &self._source) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self._batch) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.withResult) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.currentFile) }()
       default: break
       }
     }
@@ -9161,6 +9169,9 @@ nonisolated extension Ocr_V1_ShowRequest: SwiftProtobuf.Message, SwiftProtobuf._
     if self.withResult != false {
       try visitor.visitSingularBoolField(value: self.withResult, fieldNumber: 4)
     }
+    if self.currentFile != false {
+      try visitor.visitSingularBoolField(value: self.currentFile, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -9169,6 +9180,7 @@ nonisolated extension Ocr_V1_ShowRequest: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs._source != rhs._source {return false}
     if lhs._batch != rhs._batch {return false}
     if lhs.withResult != rhs.withResult {return false}
+    if lhs.currentFile != rhs.currentFile {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9176,7 +9188,7 @@ nonisolated extension Ocr_V1_ShowRequest: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_ShowResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ShowResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{1}batch\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9185,6 +9197,7 @@ nonisolated extension Ocr_V1_ShowResponse: SwiftProtobuf.Message, SwiftProtobuf.
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.jobs) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.batch) }()
       default: break
       }
     }
@@ -9194,11 +9207,15 @@ nonisolated extension Ocr_V1_ShowResponse: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.jobs.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.jobs, fieldNumber: 1)
     }
+    if !self.batch.isEmpty {
+      try visitor.visitSingularStringField(value: self.batch, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_ShowResponse, rhs: Ocr_V1_ShowResponse) -> Bool {
     if lhs.jobs != rhs.jobs {return false}
+    if lhs.batch != rhs.batch {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

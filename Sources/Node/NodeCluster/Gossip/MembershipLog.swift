@@ -1,5 +1,6 @@
 // Log lines of membership: `info` and above are what an operator acts on or looks for afterwards.
 
+import AdminCodec
 import ClusterModel
 import Logging
 import Membership
@@ -77,7 +78,7 @@ enum MembershipLog {
         guard let member = names.core.view(of: id) else { return nil }
         var node = Ocr_V1_NodeStatus(member, at: member.since)
         node.noteHealth(of: member) { names.core.view(of: $0)?.facts.name ?? "\($0)" }
-        return StatusProblem(health: node)
+        return StatusProblem(health: NodeStatus(node))
     }
 
     private static func seconds(_ duration: Duration) -> String {

@@ -14,6 +14,8 @@ package struct Uploads: Sendable {
 
     /// Begins the names of the files that come by `POST /v1/jobs`.
     package static let folder: String = "/uploads/"
+    /// Begins the sources that name the batch of such files, which are not paths of any machine.
+    package static let scheme: String = "upload:"
 
     /// Replicas without which an upload is not acknowledged, if the cluster has as many nodes.
     private static let requiredReplicas: Int = 2

@@ -56,7 +56,7 @@ extension NodeAnswers {
     private var failingOrigins: FailingOrigins { FailingOrigins(loop.snapshot?.waits ?? [], at: facts.id) }
 
     /// What a request names as the outcome to get the done jobs that have a damaged page.
-    static let damagedOutcome: String = BatchVerdict.damagedOutcome
+    static let damagedOutcome: String = JobQuery.State.damaged.rawValue
 
     /// Those of a second pass only where it is named.
     private func listDamagedHere(
@@ -201,7 +201,7 @@ extension JobFormatter {
         var text: [UInt8] = []
         var count: UInt64 = 0
         for (index, record) in records.enumerated() {
-            print(record, to: &text)
+            format(record, to: &text)
             count += 1
             guard text.count >= Limits.formattedByteCount || index == records.count - 1 else { continue }
             var message = Ocr_V1_JobLine()

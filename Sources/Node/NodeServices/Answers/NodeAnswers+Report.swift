@@ -1,5 +1,6 @@
 // What this node tells about itself and its jobs: its part of every status (docs/reference/json.md#status).
 
+import AdminCodec
 import ClusterModel
 import Coordination
 import FoundationEssentials
@@ -9,6 +10,7 @@ import Membership
 import NodeCluster
 import NodeEngine
 import NodeSupport
+import Reports
 import Synchronization
 import SystemSupport
 import Wire
@@ -96,13 +98,13 @@ extension NodeAnswers {
     }
 
     /// This node's own metrics, as its core has them at hand. `pending` is that of a node that is not alone.
-    package func ownStatus() async throws -> Ocr_V1_NodeStatus {
+    package func ownStatus() async throws -> NodeStatus {
         guard let snapshot = loop.snapshot else {
             throw OperationError("the node is starting", kind: .unavailable, code: "starting")
         }
         var node = await nodeStatus(snapshot)
         await addTransport(to: &node)
-        return node
+        return NodeStatus(node)
     }
 
     private func nodeStatus(_ snapshot: CoordinatorSnapshot) async -> Ocr_V1_NodeStatus {

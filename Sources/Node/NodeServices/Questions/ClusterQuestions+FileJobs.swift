@@ -4,32 +4,42 @@ import ClusterModel
 import FoundationEssentials
 import NodeEngine
 import NodeSupport
+import Reports
 import Wire
 
 /// The jobs of one file in one batch.
-package struct FileJobs: Sendable {
-    package let batch: Batch
+struct FileJobs: Sendable {
+    let batch: Batch
     /// The job that was submitted, then the current further parts in page order; without results.
-    package let jobs: [Ocr_V1_JobDetail]
+    let jobs: [Ocr_V1_JobDetail]
     /// Has a part for each of `jobs`.
-    package let result: FileResult
+    let result: FileResult
 }
 
 /// An item of a listing, which names its job.
 protocol JobReference: Sendable {
     var job: String { get }
-    var source: Data { get }
+    var sourceBytes: [UInt8] { get }
     var batch: String { get }
     var pageRange: PageRange { get }
 }
 
-extension Ocr_V1_JobLine: JobReference {}
+extension JobLine: JobReference {
+    var sourceBytes: [UInt8] { source.bytes }
+    var pageRange: PageRange { part.pages }
+}
+
+extension Ocr_V1_JobLine: JobReference {
+    var sourceBytes: [UInt8] { Array(source) }
+}
 
 extension Ocr_V1_ExportRow: JobReference {
+    var sourceBytes: [UInt8] { Array(source) }
     var pageRange: PageRange { hasFirstPage ? .pages(first: Int(firstPage), last: Int(lastPage)) : .all }
 }
 
 extension Ocr_V1_SearchHit: JobReference {
+    var sourceBytes: [UInt8] { Array(source) }
     var pageRange: PageRange {
         page > Limits.partPageCount && pages > Limits.unsplitPageCount
             ? PageSplit.part(with: Int(page), pageCount: Int(pages)) : .all
@@ -37,8 +47,21 @@ extension Ocr_V1_SearchHit: JobReference {
 }
 
 extension ClusterQuestions {
+    /// Answers a request with `currentFile`.
+    func currentFile(_ request: Ocr_V1_ShowRequest) async throws -> Ocr_V1_ShowResponse {
+        let found: FileJobs? =
+            if let bits = Bits128(hex: request.job) {
+                try await file(ofJob: JobKey(bits))
+            } else {
+                try await file(SourceReference(bytes: Array(request.source)), in: own.batch(named: request.batch))
+            }
+        var response = Ocr_V1_ShowResponse()
+        if let found { (response.batch, response.jobs) = (found.batch.id.selector, found.jobs) }
+        return response
+    }
+
     /// The file to which a job belongs. Throws if there is no such job, or if a node that has a part of it is silent.
-    package func file(ofJob key: JobKey) async throws -> FileJobs {
+    func file(ofJob key: JobKey) async throws -> FileJobs {
         let unknown = OperationError.notFound("there is no job \(key)")
         guard let job = try await answered([key], withResult: true).first else { throw unknown }
         for batch in try await own.batches(named: nil) where batch.id.name == job.line.batch {
@@ -54,8 +77,7 @@ extension ClusterQuestions {
     ///
     /// - Parameter whilePending: whether further parts are looked for while the first one is pending, which cannot change
     ///   the verdict.
-    package func file(_ source: SourceReference, in batch: Batch, whilePending: Bool = false) async throws -> FileJobs?
-    {
+    func file(_ source: SourceReference, in batch: Batch, whilePending: Bool = false) async throws -> FileJobs? {
         let key: JobKey = JobKeys.key(batch: batch.id, source: source, pages: .all)
         guard let first = try await answered([key], withResult: true).first else { return nil }
         return try await file(beginningWith: first, in: batch, whilePending: whilePending)
@@ -101,7 +123,7 @@ extension ClusterQuestions {
         var firsts: [JobKey: [JobKey]] = [:]
         for item in further {
             guard let key = Bits128(hex: item.job).map(JobKey.init) else { continue }
-            let source = SourceReference(bytes: Array(item.source))
+            let source = SourceReference(bytes: item.sourceBytes)
             for batch in batches[item.batch] ?? []
             where JobKeys.key(batch: batch.id, source: source, pages: item.pageRange) == key {
                 firsts[key] = [JobKeys.key(batch: batch.id, source: source, pages: .all), key]

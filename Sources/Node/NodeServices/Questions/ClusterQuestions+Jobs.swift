@@ -1,5 +1,6 @@
 // Jobs of the whole cluster, and everything about one: `node jobs`, `node show`.
 
+import AdminCodec
 import ClusterModel
 import Coordination
 import FoundationEssentials
@@ -13,10 +14,14 @@ import Transport
 import Wire
 
 extension ClusterQuestions: JobQueries {
-    package func allBatches() async throws -> Ocr_V1_BatchesResponse { try await batches(Ocr_V1_BatchesRequest()) }
+    package func allBatches() async throws -> BatchList { BatchList(try await batches(Ocr_V1_BatchesRequest())) }
 
-    package func isSuperseded(_ line: Ocr_V1_JobLine, in batch: String) async throws -> Bool {
+    package func isSuperseded(_ line: JobLine, in batch: String) async throws -> Bool {
         try await current([line]).isEmpty
+    }
+
+    package func list(_ query: JobQuery, to send: @escaping @Sendable (JobLine) async throws -> Void) async throws {
+        try await list(Ocr_V1_JobsRequest(query)) { try await send(JobLine($0)) }
     }
 
     /// The jobs that are asked for, those of one node after the other.
@@ -24,7 +29,7 @@ extension ClusterQuestions: JobQueries {
         _ request: Ocr_V1_JobsRequest, to send: @escaping @Sendable (Ocr_V1_JobLine) async throws -> Void
     ) async throws {
         let batch = request.hasBatch ? try await own.batch(named: request.batch).id : nil
-        let wantsDamaged = request.outcome == BatchVerdict.damagedOutcome
+        let wantsDamaged = request.outcome == NodeAnswers.damagedOutcome
         if request.hasOutcome, request.outcome != "running", !wantsDamaged {
             _ = try NodeAnswers.outcome(named: request.outcome)
         }
@@ -189,6 +194,7 @@ extension ClusterQuestions: JobQueries {
 
     /// Everything about one job, or about the jobs of one source. Those of a second pass only where it is named.
     package func show(_ request: Ocr_V1_ShowRequest) async throws -> Ocr_V1_ShowResponse {
+        if request.currentFile { return try await currentFile(request) }
         let name = request.hasBatch ? request.batch : nil
         var jobs: [Ocr_V1_JobDetail] = []
         if request.hasJob, let bits = Bits128(hex: request.job) {

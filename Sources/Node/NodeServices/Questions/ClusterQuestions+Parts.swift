@@ -1,5 +1,6 @@
 // Compares the parts of split files with each other. No node can do that alone, because they are in different shards.
 
+import AdminCodec
 import ClusterModel
 import Reports
 import Results
@@ -11,7 +12,7 @@ extension ClusterQuestions {
     func mismatchedParts(of batch: Batch, _ survey: ClusterSurvey, _ take: (Ocr_V1_JobLine) async throws -> Void)
         async throws
     {
-        guard batch.improves == nil, Self.status(of: batch.id, survey).mayHaveSplitFiles else { return }
+        guard batch.improves == nil, BatchStatus(Self.status(of: batch.id, survey)).mayHaveSplitFiles else { return }
         var request = Ocr_V1_PeerExportRequest()
         (request.batch, request.generation) = (batch.id.name, batch.id.generation)
         (request.outcomes, request.splitParts) = ([Outcome.done.name], true)

@@ -1,5 +1,6 @@
 // `node wait`: the progress of some batches, until their verdict is proved or cannot be.
 
+import AdminCodec
 import ClusterModel
 import Coordination
 import GRPCCore
@@ -77,7 +78,7 @@ extension ClusterQuestions {
             }
             if progress.finished, request.wantsFiles {
                 // A message of its own: this may take long, and a poll must not report the batch as running meanwhile.
-                let files: BatchVerdict = try await .of(name, after: progress, asking: self)
+                let files: BatchVerdict = try await .of(name, after: WaitProgress(progress), asking: self)
                 // A job that `retry` has restarted meanwhile is in no list of damaged jobs.
                 guard try await haveSameCounts(batches, as: survey) else { continue }
                 let damagedCount: Int = batches.filter { $0.improves == nil }.compactMap { survey.damaged[$0.id] }
@@ -172,7 +173,7 @@ extension ClusterQuestions {
         if progress.obstacle.isEmpty { progress.obstacle = Self.readerObstacle(of: batches, survey) }
         progress.nodeProblems = Self.nodeProblems(survey)
         progress.completeness = survey.completenessStatus(of: isAll ? nil : batches.map(\.id))
-        let completeness = progress.completeness
+        let completeness = CompletenessReport(progress.completeness)
         let isIdle: Bool = Verdict(claim).isProved(apartFrom: .shards, .submissions, .watches, .uploads, .sink)
         progress.stalled =
             isIdle && completeness.isIncomplete && completeness.value?.isFinal == true
@@ -195,7 +196,7 @@ extension ClusterQuestions {
                 let needs = Set(survey.nodes.values.flatMap(\.node.waits).map { "\($0.kind) \($0.what)" })
                 progress.obstacle = needs.min().map { "waiting for \($0)" } ?? ""
             }
-            stalls.append((batch, progress.summary))
+            stalls.append((batch, WaitProgress(progress).summary))
         }
         return stalls
     }
@@ -206,10 +207,11 @@ extension ClusterQuestions {
     /// Only nodes with a symptom: silence between two nodes either ends or becomes one within seconds.
     private static func nodeProblems(_ survey: ClusterSurvey) -> [String] {
         let unhealthy = survey.members.filter { $0.facts.isPassedOver || $0.facts.health.symptom != nil }
+        let nodes: [NodeStatus] = survey.nodes.values.map { NodeStatus($0.node) }
         let problems: [StatusProblem] =
-            unhealthy.compactMap { StatusProblem(health: survey.status(of: $0)) }
-            + StatusReport.machineProblems(on: survey.nodes.values.map(\.node))
-            + StatusReport.failingMachines(on: survey.nodes.values.map(\.node))
+            unhealthy.compactMap { StatusProblem(health: NodeStatus(survey.status(of: $0))) }
+            + StatusReport.machineProblems(on: nodes)
+            + StatusReport.failingMachines(on: nodes)
         return problems.prefix(nodeProblemLimit).map(\.sentence)
     }
 
@@ -224,7 +226,8 @@ extension ClusterQuestions {
     static func readerObstacle(of batches: [Batch], _ survey: ClusterSurvey) -> String {
         for batch in batches where batch.improves != nil && (survey.counts[batch.id]?.pending ?? 0) > 0 {
             guard let reader = batch.profile.reader,
-                let problem = StatusReport.problem(ofReader: reader, on: survey.nodes.values.map(\.node))
+                let problem = StatusReport.problem(
+                    ofReader: reader, on: survey.nodes.values.map { NodeStatus($0.node) })
             else { continue }
             return "fallback engine \(reader): \(problem)"
         }

@@ -2,6 +2,7 @@
 // and what
 // they say together. Any node can be asked; nothing here changes anything.
 
+import AdminCodec
 import ClusterModel
 import Coordination
 import FoundationEssentials
@@ -50,7 +51,7 @@ extension ClusterQuestions {
     private func absence(of member: MemberView) async throws -> String {
         let name = member.facts.name
         let survey = try await survey()
-        if let problem = survey.completenessStatus(of: nil).problem {
+        if let problem = CompletenessReport(survey.completenessStatus(of: nil)).problem {
             let cause = survey.coversAllShards ? problem : survey.unavailableShards
             return
                 "node \(name) \(member.status == .left ? "has left the cluster" : "is dead"). Keep its disk: \(cause)"

@@ -1,5 +1,6 @@
 // Whether a survey covers every job that was submitted. `Completeness` decides; this gathers the evidence.
 
+import AdminCodec
 import ClusterModel
 import Coordination
 import Ledger
@@ -74,10 +75,11 @@ extension ClusterSurvey {
     ///   - consequence: what this means for the command, as a clause.
     func requireComplete(_ batch: BatchID?, _ consequence: String) throws(OperationError) {
         let status = completenessStatus(of: batch.map { [$0] })
-        guard var problem = status.problem else { return }
+        let report = CompletenessReport(status)
+        guard var problem = report.problem else { return }
         if status.value == .unknown(.shardsUnavailable) { problem = unavailableShards }
         throw OperationError(
-            "\(problem): \(consequence)", hint: status.remedy(batch: batch.map(label)), kind: .incomplete,
+            "\(problem): \(consequence)", hint: report.remedy(batch: batch.map(label)), kind: .incomplete,
             code: "incomplete")
     }
 

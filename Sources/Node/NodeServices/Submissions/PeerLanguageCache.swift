@@ -1,5 +1,6 @@
 // Languages that this node has no models for, and others have: jobs in them go there.
 
+import AdminCodec
 import ClusterModel
 import NodeEngine
 import NodeSupport
@@ -47,7 +48,7 @@ extension Admissions {
     func requireModels(for profile: Profile) async throws {
         var wanted: Profile = profile
         if profile.needsLineModel, own.languages.complaint(about: profile) != nil,
-            try await questions.survey().nodes.values.contains(where: { $0.node.hasLineModel })
+            try await questions.survey().nodes.values.contains(where: { NodeStatus($0.node).hasLineModel })
         {
             wanted.quality = .better
         }

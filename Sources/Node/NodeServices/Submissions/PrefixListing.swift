@@ -3,6 +3,7 @@
 // Invariant: the cursor moves past a key only after that object's job is committed, so a listing that resumes repeats at
 // most the pages since its last checkpoint and misses none.
 
+import AdminCodec
 import ClusterModel
 import FoundationEssentials
 import ObjectStorage

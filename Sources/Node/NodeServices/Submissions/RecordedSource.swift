@@ -1,5 +1,6 @@
 // Listing the sources of a submission or a watch again, for a repair.
 
+import AdminCodec
 import ClusterModel
 import Coordination
 import FoundationEssentials

@@ -1,6 +1,7 @@
 // One run of `node verify`: takes the jobs of a sample, spreads them over the nodes, a few at once for each, and says of every
 // one how it ended.
 
+import AdminCodec
 import ClusterModel
 import Coordination
 import FoundationEssentials
@@ -147,7 +148,7 @@ struct VerifyRun: Sendable {
         let question = RecogniseQuestion(
             key: job.key, specification: job.specification, batch: batch, knownDigest: job.resultDigest)
         let needsLineModel: Bool = batch.jobProfile.needsLineModel
-        let able: [Verifier] = verifiers.filter { !needsLineModel || $0.report.hasLineModel }
+        let able: [Verifier] = verifiers.filter { !needsLineModel || NodeStatus($0.report).hasLineModel }
         var candidates = Verifier.candidates(able, for: job.specification.language, recognisedBy: job.node)
         answer.end(.failed, "no node\(needsLineModel ? " with the line model" : "") is accepting work")
         while !candidates.isEmpty {

@@ -8,6 +8,7 @@
 // Invariants: a message is deleted only after its objects are safely submitted, and what is submitted is the object
 // that exists now, not the version that the message describes. A scan finds any object that no message announced.
 
+import AdminCodec
 import ClusterModel
 import FoundationEssentials
 import ObjectStorage
@@ -274,13 +275,10 @@ final class PrefixRunner: WatchRunner {
 
     private func submitted(_ entries: [KnownBlocks.Entry]) async -> WatchSubmission {
         let messages = entries.map { entry in
-            var message = Ocr_V1_SubmitEntry()
-            message.source = Data(entry.source.bytes)
-            if let language = rules.language(for: entry.source.bytes) { message.language = language }
-            message.byteCount = entry.fingerprint.byteCount
-            message.modifiedNanoseconds = entry.fingerprint.modifiedNanoseconds
-            if let tag = entry.fingerprint.tag { message.tag = Data(tag) }
-            return message
+            Ocr_V1_SubmitEntry(
+                SourceEntry(
+                    source: entry.source, language: rules.language(for: entry.source.bytes), priority: nil,
+                    fingerprint: entry.fingerprint))
         }
         let outcome = await submit(messages)
         state.withLock { state in

@@ -1,5 +1,6 @@
 // What a node does for a watch that it runs, and how it goes.
 
+import AdminCodec
 import ClusterModel
 import FoundationEssentials
 import Submission
@@ -158,12 +159,10 @@ final class FolderRunner: WatchRunner, FolderWatchTarget {
 
     func take(_ files: [WatchedFile]) -> Bool {
         let entries = files.map { file in
-            var entry = Ocr_V1_SubmitEntry()
-            entry.source = Data(file.path)
-            if let language = rules.language(for: file.path) { entry.language = language }
-            entry.byteCount = file.fingerprint.byteCount
-            entry.modifiedNanoseconds = file.fingerprint.modifiedNanoseconds
-            return entry
+            Ocr_V1_SubmitEntry(
+                SourceEntry(
+                    source: SourceReference(bytes: file.path), language: rules.language(for: file.path), priority: nil,
+                    fingerprint: file.fingerprint))
         }
         state.withLock { state in
             state.isBusy = true

@@ -1,13 +1,17 @@
 // What backup and restore share: which batches are meant, in which order, and how each is reported.
 
 import ClusterModel
+import GRPCCore
+import OCRClient
+import Operations
+import Reports
 import Results
-import Wire
+internal import Wire
 
 /// One batch that was backed up or restored.
 package struct BackupSummary: Sendable {
     package let name: String
-    package let counts: Ocr_V1_BackupBatchEnd
+    package let counts: BatchStatus
     /// Where its texts are; they are not part of a backup. Nil where they stay in the cluster.
     package let sink: String?
     /// What is missing; empty if nothing is.
@@ -15,7 +19,10 @@ package struct BackupSummary: Sendable {
 
     init(_ header: Ocr_V1_BackupBatch, _ counts: Ocr_V1_BackupBatchEnd) {
         name = header.batch.name
-        self.counts = counts
+        var jobs = BatchStatus()
+        (jobs.pending, jobs.done, jobs.failed) = (counts.pending, counts.done, counts.failed)
+        (jobs.cancelled, jobs.total) = (counts.cancelled, counts.total)
+        self.counts = jobs
         sink = header.batch.hasSink ? header.batch.sink : nil
         problems = header.problem.isEmpty ? [] : ["the backup may lack jobs: \(header.problem)"]
     }
@@ -28,7 +35,7 @@ package struct BackupSummary: Sendable {
 }
 
 extension Ocr_V1_BackupBatchEnd {
-    package var total: UInt64 { pending + done + failed + cancelled }
+    var total: UInt64 { pending + done + failed + cancelled }
 }
 
 /// Chooses among the batches of a cluster or a backup.
@@ -70,10 +77,15 @@ enum BatchSelection {
 
 extension BackupReader.Section {
     /// Whether a batch of the cluster is the one that this section was taken of, or was restored from it.
-    func isOf(_ live: Ocr_V1_BatchDetail) -> Bool {
+    func isOf(_ live: BatchDetail) -> Bool {
         guard let batch = try? BackupCodec.batch(header), batch.id.name == live.counts.name else { return false }
         if let first = batch.improves { return live.improves == first.name }
         return live.createdSeconds == batch.createdSeconds && live.profile == batch.profile
-            && live.sink == batch.sink ?? ""
+            && live.sink == batch.sink
     }
+}
+
+extension AdminClient {
+    /// The messages of a backup pass between the file and the node as they are, with any fields of a later release.
+    var messages: Ocr_V1_Admin.Client<NodeTransport> { .init(wrapping: connection) }
 }

@@ -4,11 +4,12 @@
 import ClusterModel
 import FoundationEssentials
 import NodeServices
+import Reports
 import Results
 import enum Submission.FolderFacts
 import Synchronization
 import SystemSupport
-import Wire
+internal import Wire
 
 /// The jobs of an existing backup that the new one has yet to match. Takes about 100 bytes for each.
 final class ReplacedBackup: Sendable {
@@ -70,7 +71,7 @@ final class ReplacedBackup: Sendable {
     func hasUnmatchedJobs(of batch: String) -> Bool { jobs.withLock { $0[batch]?.isEmpty == false } }
 
     /// The batches with unmatched jobs, unless they were removed on request.
-    func lostBatches(_ known: Ocr_V1_BatchesResponse) throws -> [String] {
+    func lostBatches(_ known: BatchList) throws -> [String] {
         try (sections ?? []).filter { section in
             let saved: Batch = try BackupCodec.batch(section.header)
             guard hasUnmatchedJobs(of: saved.id.name) else { return false }

@@ -5,9 +5,10 @@
 
 internal import CCompression
 import ClusterModel
+import Results
 import SystemPackage
 import SystemSupport
-package import Wire
+internal import Wire
 
 private enum BackupFormat {
     static let family: [UInt8] = Array("ocr-cluster backup ".utf8)
@@ -22,14 +23,14 @@ private enum BackupFormat {
 /// Writes a backup, which appears under its name only after `finish`.
 ///
 /// `@unchecked Sendable`: used only by the blocks of one serial `BlockingQueue`.
-package final class BackupWriter: @unchecked Sendable {
+final class BackupWriter: @unchecked Sendable {
     private let output: OutputFile
     private let path: [UInt8]?
 
     /// Refuses to replace anything but an earlier backup or an empty file.
     ///
     /// - Parameter path: nil for standard output.
-    package init(path: [UInt8]?) throws {
+    init(path: [UInt8]?) throws {
         if let path, let existing = FileStatus(path) {
             let file = existing.isFile ? try? FileDescriptor.open(bytes: path) : nil
             defer { file?.release() }
@@ -45,7 +46,7 @@ package final class BackupWriter: @unchecked Sendable {
         try output.write(BackupFormat.signature)
     }
 
-    package func write(_ block: Ocr_V1_BackupBlock) throws {
+    func write(_ block: Ocr_V1_BackupBlock) throws {
         let bytes = try BackupCodec.bytes(of: block)
         let packed = [UInt8](unsafeUninitializedCapacity: zstandard_bound(bytes.count)) { buffer, count in
             count = zstandard_pack(bytes, bytes.count, buffer.baseAddress, buffer.count)
@@ -57,7 +58,7 @@ package final class BackupWriter: @unchecked Sendable {
     }
 
     /// Makes the file durable under its name.
-    package func finish() throws {
+    func finish() throws {
         try output.write(BackupFormat.length(0))
         try output.write(Array(output.digest.sha256.utf8))
         try output.finish()
@@ -67,26 +68,26 @@ package final class BackupWriter: @unchecked Sendable {
     }
 
     /// Removes what was written; an earlier backup of the same name stays.
-    package func abandon() { output.abandon() }
+    func abandon() { output.abandon() }
 }
 
 /// Reads a backup whose checksum and structure were verified.
-package final class BackupReader: Sendable {
+final class BackupReader: Sendable {
     /// One batch in the file.
-    package struct Section: Sendable {
-        package let header: Ocr_V1_BackupBatch
-        package let counts: Ocr_V1_BackupBatchEnd
+    struct Section: Sendable {
+        let header: Ocr_V1_BackupBatch
+        let counts: Ocr_V1_BackupBatchEnd
         /// Of the block after the header.
-        package let offset: Int
+        let offset: Int
     }
 
-    package let sections: [Section]
+    let sections: [Section]
     /// The first 64 bits of the file's checksum.
-    package let id: UInt64
+    let id: UInt64
     private let blocks: BlockFile
 
     /// Reads the whole file once. Throws `OperationError` unless all of it is there and undamaged.
-    package init(path: [UInt8]) throws {
+    init(path: [UInt8]) throws {
         let name: String = HumanText.printable(SourceReference(bytes: path).text)
         guard FileStatus(path)?.isFile != false else {
             throw OperationError("\(name) is not a regular file", hint: "specify a file that `node backup` wrote")
@@ -100,14 +101,14 @@ package final class BackupReader: Sendable {
     }
 
     /// False if there is no file at a path, or one that is known to be something else. Blocks.
-    package static func mayBeBackup(_ path: [UInt8]) -> Bool {
+    static func mayBeBackup(_ path: [UInt8]) -> Bool {
         guard FileStatus(path)?.isFile == true else { return false }
         let start: [UInt8]? = try? Files.read(String(decoding: path, as: UTF8.self), upTo: BackupFormat.family.count)
         return start?.starts(with: BackupFormat.family) ?? true
     }
 
     /// The block at an offset, and the offset of the next.
-    package func block(at offset: Int) throws -> (block: Ocr_V1_BackupBlock, next: Int) {
+    func block(at offset: Int) throws -> (block: Ocr_V1_BackupBlock, next: Int) {
         guard let frame = try blocks.frame(at: offset) else { throw blocks.damage(at: offset) }
         return (try blocks.unpack(frame, at: offset), offset + 4 + frame.count)
     }

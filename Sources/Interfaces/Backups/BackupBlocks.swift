@@ -6,7 +6,7 @@
 
 import ClusterModel
 import FoundationEssentials
-import Wire
+internal import Wire
 
 /// Takes jobs in the order of an export and gives blocks. Decides without I/O.
 struct BackupBlocks: Sendable {

@@ -4,12 +4,13 @@ import ClusterModel
 import FoundationEssentials
 import GRPCCore
 import OCRClient
+import Operations
 import Reports
 import Results
 import Submission
 import Synchronization
 import SystemSupport
-import Wire
+internal import Wire
 
 /// What to restore.
 package struct RestoreRequest: Sendable {
@@ -54,7 +55,7 @@ extension OperationContext {
                         kind: failure.kind == .refused && !summaries.isEmpty ? .failed : failure.kind)
                 }
             }
-            let held: [Ocr_V1_BatchDetail] = try await admin.batches(.init()).batches
+            let held: [BatchDetail] = try await admin.batches().batches
             for (index, section) in sections.enumerated() where summaries[index].problems.isEmpty {
                 summaries[index].problems = RestoreRun.shortfall(of: section, in: held).map { [$0] } ?? []
             }
@@ -75,7 +76,7 @@ private struct RestoreRun: Sendable {
     /// Refuses a cluster in which another batch has the name of one in the backup.
     func checkCluster(for sections: [BackupReader.Section]) async throws {
         let names = Set(sections.map(\.header.batch.name))
-        for live in try await admin.batches(.init()).batches where names.contains(live.counts.name) {
+        for live in try await admin.batches().batches where names.contains(live.counts.name) {
             guard !sections.contains(where: { $0.isOf(live) }) else { continue }
             let label: String = HumanText.printable(live.counts.label)
             throw OperationError(
@@ -86,7 +87,7 @@ private struct RestoreRun: Sendable {
     }
 
     /// Why the cluster cannot confirm that it has the jobs of a section; nil if it does.
-    static func shortfall(of section: BackupReader.Section, in held: [Ocr_V1_BatchDetail]) -> String? {
+    static func shortfall(of section: BackupReader.Section, in held: [BatchDetail]) -> String? {
         guard let counts = held.first(where: section.isOf)?.counts else { return "it was removed meanwhile" }
         if counts.completeness.value?.isFinal == true { return counts.completeness.problem }
         guard counts.total < section.counts.total else { return nil }
@@ -98,7 +99,7 @@ private struct RestoreRun: Sendable {
         let readFailure = Mutex<(any Error)?>(nil)
         let (label, problems): (String, [String])
         do {
-            (label, problems) = try await admin.submit { writer in
+            (label, problems) = try await admin.messages.submit { writer in
                 try await send(section, to: writer) { error in readFailure.withLock { $0 = error } }
             } onResponse: { response in
                 try await follow(response.messages, total: section.counts.total)
@@ -164,9 +165,7 @@ private struct RestoreRun: Sendable {
     /// Starts the watches that the batch does not have yet. Returns why some could not be started.
     private func startWatches(_ watches: [Ocr_V1_WatchMessage], in batch: String) async throws -> [String] {
         guard !watches.isEmpty else { return [] }
-        var question = Ocr_V1_WatchesRequest()
-        question.batch = batch
-        let known = Set(try await admin.watches(question).watches.map(\.source))
+        let known = Set(try await admin.watches(of: batch).map { Data($0.source.bytes) })
         var problems: [String] = []
         for watch in watches where !known.contains(watch.source) {
             var request = Ocr_V1_StartWatchesRequest()
@@ -175,7 +174,7 @@ private struct RestoreRun: Sendable {
             (request.languageRules, request.intervalSeconds) = (watch.languageRules, watch.intervalSeconds)
             request.queueURL = watch.queueURL
             do {
-                _ = try await admin.startWatches(request)
+                _ = try await admin.messages.startWatches(request)
             } catch {
                 problems.append("a watch was not restarted: \(OperationError(from: error).message)")
             }

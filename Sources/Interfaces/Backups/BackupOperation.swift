@@ -1,12 +1,14 @@
 // Backing up a cluster: an export of each batch with whole records, merged from all nodes, into one file.
 
+import AdminCodec
 import ClusterModel
 import GRPCCore
 import OCRClient
+import Operations
 import Reports
 import Results
 import SystemSupport
-import Wire
+internal import Wire
 
 /// What to back up, and where to.
 package struct BackupRequest: Sendable {
@@ -28,11 +30,11 @@ extension OperationContext {
     /// Writes a backup. After an error there is no new file, and an earlier one of that name is unchanged.
     package func backup(_ request: BackupRequest) async throws -> [BackupSummary] {
         try await withNode { admin in
-            let known: Ocr_V1_BatchesResponse = try await admin.batches(.init())
+            let known: BatchList = try await admin.batches()
             let chosen = try BatchSelection.ordered(
                 known.batches, named: request.batches, in: "the cluster"
-            ) { ($0.counts.name, $0.hasImproves ? $0.improves : nil) }
-            let status: Ocr_V1_StatusResponse = try await admin.status(.init())
+            ) { ($0.counts.name, $0.improves) }
+            let status: StatusReport = try await admin.status()
             let queue = BlockingQueue("backup")
             let replaced = try await queue.run {
                 try ReplacedBackup(
@@ -44,7 +46,7 @@ extension OperationContext {
             defer { report(.phaseEnded) }
             do {
                 // A node that has just started, or is cut off, may not know every batch. Named ones need no such proof.
-                let completeness: Ocr_V1_CompletenessStatus = status.work.completeness
+                let completeness: CompletenessReport = status.work.completeness
                 var claim = BackupClaim(
                     completeness: request.batches.isEmpty ? completeness.value : .complete, batchCount: chosen.count,
                     replacesBatches: replaced.hasBatches, lostBatches: [])
@@ -57,7 +59,8 @@ extension OperationContext {
                 // A batch may be left out if the cluster has all its text, but not for the sake of an empty backup.
                 run.writer = nil
                 for batch in known.batches
-                where !chosen.contains(batch) && replaced.hasUnmatchedJobs(of: batch.counts.name)
+                where !chosen.contains(where: { $0.counts.label == batch.counts.label })
+                    && replaced.hasUnmatchedJobs(of: batch.counts.name)
                     && chosen.contains(where: { $0.counts.total > 0 })
                 {
                     _ = try await run.copy(batch.counts)
@@ -76,7 +79,7 @@ extension OperationContext {
     }
 
     /// Throws unless a backup may be written, and replace the file of its name.
-    private static func require(_ claim: BackupClaim, _ completeness: Ocr_V1_CompletenessStatus) throws {
+    private static func require(_ claim: BackupClaim, _ completeness: CompletenessReport) throws {
         let verdict = Verdict(claim)
         guard verdict.success == nil else { return }
         throw OperationError(
@@ -106,14 +109,16 @@ private struct BackupRun: Sendable {
     let report: @Sendable (OperationEvent) -> Void
 
     /// Returns nil for a batch that was removed since it was listed.
-    func copy(_ listed: Ocr_V1_BatchStatus) async throws -> BackupSummary? {
+    func copy(_ listed: BatchStatus) async throws -> BackupSummary? {
         var question = Ocr_V1_ExportRequest()
         (question.batch, question.partial, question.records) = (listed.label, true, true)
         let deadline: ContinuousClock.Instant = .now + Self.timeout
         while true {
             let mayWait: Bool = .now < deadline
             do {
-                return try await admin.export(question) { try await receive($0.messages, listed, mayWait: mayWait) }
+                return try await admin.messages.export(question) {
+                    try await receive($0.messages, listed, mayWait: mayWait)
+                }
             } catch is NotYet {
                 try await Task.sleep(for: Self.retryInterval)
             }
@@ -121,7 +126,7 @@ private struct BackupRun: Sendable {
     }
 
     private func receive(
-        _ messages: RPCAsyncSequence<Ocr_V1_ExportMessage, any Error>, _ listed: Ocr_V1_BatchStatus, mayWait: Bool
+        _ messages: RPCAsyncSequence<Ocr_V1_ExportMessage, any Error>, _ listed: BatchStatus, mayWait: Bool
     ) async throws -> BackupSummary? {
         var stream = messages.makeAsyncIterator()
         let header: Ocr_V1_ExportHeader
@@ -161,12 +166,12 @@ private struct BackupRun: Sendable {
 
     /// The entry of a batch in the file. Throws if the batch may lack jobs and that is not accepted.
     private func checked(
-        _ header: Ocr_V1_ExportHeader, _ listed: Ocr_V1_BatchStatus, mayWait: Bool
+        _ header: Ocr_V1_ExportHeader, _ listed: BatchStatus, mayWait: Bool
     ) throws -> Ocr_V1_BackupBatch {
         guard header.hasBackup else { throw Self.olderNode }
         var batch: Ocr_V1_BackupBatch = header.backup
         batch.wasRunning = listed.pending + listed.running > 0 || listed.total != header.counts.total
-        let completeness: Ocr_V1_CompletenessStatus = header.counts.completeness
+        let completeness = CompletenessReport(header.counts.completeness)
         guard let problem = completeness.problem else { return batch }
         guard request.acceptsPartial else {
             if mayWait, completeness.value?.isFinal != true { throw NotYet() }

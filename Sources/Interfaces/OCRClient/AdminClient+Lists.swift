@@ -1,0 +1,91 @@
+// Listing jobs and files.
+
+import AdminCodec
+import ClusterModel
+import FoundationEssentials
+import GRPCCore
+import Reports
+internal import Wire
+
+/// One page of a list of files.
+package struct FilePage: Sendable {
+    /// Each file with its first failed or damaged job, or else its first job.
+    package fileprivate(set) var files: [(job: JobLine, counts: BatchStatus)] = []
+    /// Where the next page starts; nil at the end.
+    package fileprivate(set) var next: [UInt8]?
+    /// Why files may be missing.
+    package fileprivate(set) var gap: OperationError?
+}
+
+extension AdminClient {
+    /// Passes the jobs of a query to `body`. The sequence throws at its end if jobs may be missing.
+    package func jobs<Value: Sendable>(
+        _ query: JobQuery, _ body: @escaping @Sendable (any AsyncSequence<JobLine, any Error>) async throws -> Value
+    ) async throws -> Value {
+        try await stub.jobs(Ocr_V1_JobsRequest(query), options: options) {
+            try await body($0.messages.map { JobLine($0) })
+        }
+    }
+
+    /// Collects a value for each job of a query, unless it is nil.
+    package func collect<Value: Sendable>(_ query: JobQuery, _ value: @escaping @Sendable (JobLine) -> Value?)
+        async throws -> [Value]
+    {
+        try await jobs(query) { lines in
+            var values: [Value] = []
+            for try await line in lines { if let value = value(line) { values.append(value) } }
+            return values
+        }
+    }
+
+    /// Passes on the output of `node jobs`. The nodes format it where they can, which is much faster.
+    package func format(_ query: JobQuery, as form: JobFormatter.Form, to write: @escaping @Sendable ([UInt8]) -> Void)
+        async throws
+    {
+        var request = Ocr_V1_JobsRequest(query)
+        request.form = form == .json ? .json : .text
+        try await stub.jobs(request, options: options) { response in
+            for try await line in response.messages {
+                var text = [UInt8](line.printed.text)
+                if !line.hasPrinted { JobFormatter(form).format(JobLine(line), to: &text) }
+                write(text)
+            }
+        }
+    }
+
+    /// The number of done jobs whose worst page has a confidence of 0 to 1, of 1 to 2, and so on.
+    package func confidences(of batch: String?) async throws -> [UInt64] {
+        var request = Ocr_V1_JobsRequest(JobQuery(batch: batch))
+        request.distribution = true
+        return try await stub.jobs(request, options: options) { response in
+            var counts: [UInt64] = []
+            for try await line in response.messages where !line.distribution.isEmpty { counts = line.distribution }
+            return counts
+        }
+    }
+
+    /// Lists files instead of jobs.
+    ///
+    /// - Parameters:
+    ///   - after: `next` of the previous page.
+    ///   - isNatural: sorts 1, 2, 10 instead of 1, 10, 2.
+    package func files(_ query: JobQuery, after: [UInt8], containing text: String = "", isNatural: Bool = false)
+        async throws -> FilePage
+    {
+        var request = Ocr_V1_JobsRequest(JobQuery(batch: query.batch, state: query.state))
+        (request.files.after, request.files.limit) = (Data(after), UInt32(clamping: query.limit ?? 0))
+        (request.files.contains, request.files.natural) = (text, isNatural)
+        return try await stub.jobs(request, options: options) { response in
+            var page = FilePage()
+            do {
+                for try await line in response.messages {
+                    if line.hasNextFiles { page.next = Array(line.nextFiles) }
+                    if line.hasFile { page.files.append((JobLine(line), BatchStatus(line.file.jobs))) }
+                }
+            } catch  where OperationError(from: error).kind == .incomplete {
+                page.gap = OperationError(from: error)
+            }
+            return page
+        }
+    }
+}
