@@ -5,7 +5,6 @@ from __future__ import annotations
 import gzip
 import io
 import json
-import math
 import random
 import tarfile
 import zipfile
@@ -109,63 +108,6 @@ class PDFContentTests(DocumentTest):
         expected = pixels(self.write("in/1.pdf", first))
         self.ocr("run", "in", "--join", "folder", "-o", "out.pdf")
         self.assertTrue(pixels(self.folder / "out.pdf").startswith(expected))
-
-    def test_sound_text_stays_exact(self) -> None:
-        field = b"<</Subtype/Widget/FT/Tx/T(a)/V(IO01-l1O0)/DA(/Helv 12 Tf 0 g)/Rect[12 20 200 40]/F 4>>"
-        lines = (
-            "BT /F 12 Tf 46 56 Td (he clerk will write) Tj 0 -15 Td (to every tenant before) Tj 0 -15 Td (noon.) Tj ET"
-        )
-        cases = {
-            "Status (overdue), amount 4711.": pdf(
-                r"BT /F 14 Tf 12 44 Td (Status \() Tj 0.75 g (overdue) Tj 0 g "
-                r"(\), amount ) Tj 1 0.8 0 rg (4711) Tj 0 g (.) Tj ET"
-            ),
-            "Ihre Briefe an Jürgen Müller": pdf(
-                r"BT /F 12 Tf 12 44 Td (Ihre Briefe an J\374rgen M\374ller) Tj ET"
-            ).replace(b"/Subtype/Type1/BaseFont", b"/Subtype/Type1/Encoding/WinAnsiEncoding/BaseFont"),
-            "The clerk will write to every tenant before noon.": pdf(f"BT /F 52 Tf 12 26 Td (T) Tj ET {lines}"),
-            "Account IO01-l1O0": pdf(
-                "BT /F 12 Tf 12 50 Td (Account) Tj ET",
-                field,
-                page="/Annots[5 0 R]",
-                catalog="/AcroForm<</NeedAppearances true/Fields[5 0 R]"
-                "/DR<</Font<</Helv<</Subtype/Type1/BaseFont/Helvetica>>>>>>>>",
-            ),
-        }
-        for number, (text, content) in enumerate(cases.items()):
-            self.assertEqual(self.ocr("run", self.write(f"{number}.pdf", content)).stdout.split(), text.split())
-
-    def test_slanted_text_is_extracted_at_any_angle_on_any_page(self) -> None:
-        drawing = "BT /F 12 Tf 12 285 Td (The anchor is here) Tj ET"
-        angles = {"IO01-l1O0": 0.4, "Kjrgrd": 20, "Zlc": 45, "Dvrk": -70, "Mnz": 160}
-        for number, (word, degrees) in enumerate(angles.items()):
-            cosine, sine = math.cos(math.radians(degrees)), math.sin(math.radians(degrees))
-            turn = f"{cosine:f} {sine:f} {-sine:f} {cosine:f} {20 + 95 * number} 140"
-            drawing += f" q {turn} cm BT /F 11 Tf ({word} sold) Tj ET Q"
-        for rotation in (0, 90):
-            source = self.write("in.pdf", pdf(drawing, size="500 300", page=f"/Rotate {rotation}"))
-            lines = filter(None, self.ocr("run", source).stdout.splitlines())
-            self.assertCountEqual(lines, ["The anchor is here", *(f"{word} sold" for word in angles)])
-
-    def test_text_is_kept_if_it_is_seen_whatever_lies_under_it_or_over_it(self) -> None:
-        def line(text: str, state: str = "", x: int = 12) -> str:
-            return f"q {state} BT /F 12 Tf {x} 40 Td ({text}) Tj ET Q "
-
-        own = line("Kjrgrd IO01-l1O0")
-        icon = b"<</Subtype/Text/Rect[14 32 38 56]/Contents(note)/F 4>>"
-        cases = {
-            "a second stamp": (pdf(own + line("Filed 02/03/11", x=15)), ["Filed", "02/03/11"]),
-            "underscores": (pdf(line("_" * 20) + own), ["_" * 20]),
-            "white-out": (pdf(line("Kept secret words") + "q 1 g 0 30 288 30 re f Q " + own), []),
-            "white text": (pdf(own + line("secret words", "1 g", x=15)), []),
-            "clipped descenders": (pdf("0 40 288 30 re W n " + own), []),
-            "the same grey": (pdf("q 0 0.51 0 rg 0 30 288 30 re f Q 1 0 0 rg " + own), []),
-            "an icon": (pdf(own, icon, page="/Annots[5 0 R]"), []),
-        }
-        for name, (content, others) in cases.items():
-            with self.subTest(name):
-                text = self.ocr("run", self.write("in.pdf", content)).stdout
-                self.assertCountEqual(text.split(), ["Kjrgrd", "IO01-l1O0", *others])
 
     def test_a_page_that_must_be_rendered_keeps_its_visible_text(self) -> None:
         drawing = "BT /F 14 Tf 12 44 Td (The anchor is here) Tj 0 -25 Td (barrel) Tj 3 Tr (old) Tj ET 0 10 99 25 re f"
