@@ -89,7 +89,7 @@ package struct RecordLayout {
 
     /// Adds the records that span all columns of a band, or else returns the parts that may have their own.
     private mutating func examine(_ columns: [PhraseColumn]) -> [[Phrase]] {
-        if Self.mayBeTwoLists(columns), areReadAcross(columns) { isAmbiguous = true }
+        if Self.mayMixTwoLists(columns, areJoined: areReadAcross(columns)) { isAmbiguous = true }
         guard mayHaveRecords(columns) else { return columns.map(\.phrases) }
         for groups in Self.divisions(of: columns) {
             let division: [PhraseColumn] = groups.map {
@@ -150,17 +150,21 @@ package struct RecordLayout {
         let evidence: RecordRows.Evidence = records.evidence
         if evidence != .strong, needsReview(records) { isAmbiguous = true }
         guard evidence != .absent else { return areReadAcross(columns) ? [] : columns.map(\.phrases) }
+        if Self.mayMixTwoLists(columns, areJoined: true) { isAmbiguous = true }
         add(records)
         return []
     }
 
-    /// Whether most rows are a date and a text, twice. Rows tell that also where a heading has merged two columns.
-    private static func mayBeTwoLists(_ columns: [PhraseColumn]) -> Bool {
+    /// Whether rows are a date and a text, twice, and are joined or too few to be found as records. Rows tell that also
+    /// where a heading has merged two columns.
+    private static func mayMixTwoLists(_ columns: [PhraseColumn], areJoined: Bool) -> Bool {
         let rows: [[Phrase]] = Phrase.rows(of: columns.flatMap(\.phrases))
-        let full: [[Phrase]] = rows.filter { $0.count == 4 }.map { $0.sorted { $0.box.left < $1.box.left } }
-        return full.count >= RecordRows.leastKeys && 2 * full.count > rows.count
-            && (0..<4).allSatisfy { field in PhraseColumn(full.map { $0[field] }).isDated == field.isMultiple(of: 2) }
-            && full.allSatisfy { !$0[1].hasDigit && !$0[3].hasDigit }
+        let full: [[Phrase]] = rows.filter { $0.count == 4 }
+        guard full.count > 1, rows.share(where: { $0.count == 2 || $0.count == 4 }) > 0.5 else { return false }
+        return [0, 2].allSatisfy { date in
+            PhraseColumn(full.map { $0[date] }).isDated
+                && full.allSatisfy { !$0[date + 1].words[0].hasDigit && $0[date + 1].pattern != $0[date].pattern }
+        } && (full.count < RecordRows.leastKeys || areJoined)
     }
 
     /// Whether columns that form no records need a review: dates are read apart from a text, or two texts across.

@@ -112,11 +112,20 @@ struct RecordRows {
         return shorter == fields.count - 1
     }
 
-    /// Whether several fields have a block of lines for each key, which `rows` take apart.
+    /// Whether one of `rows` has several texts but no value, so that they may continue the cells above them.
     var mayWrap: Bool {
-        guard let count = fields.first(where: \.hasValues)?.lines.count, count >= Self.leastKeys else { return false }
-        return fields.count { !$0.hasValues && $0.lines.count > count && $0.blocks().count == count } > 1
-            && 2 * rows.count > 3 * count
+        let own: [Int] = columns.indices.filter { columns[$0].isSubstantial }
+        let values: [Int] = own.filter { columns[$0].hasValues && columns[$0].lines.count >= Self.leastKeys }
+        func hasValue(_ row: Row) -> Bool { values.contains { !row[$0].isEmpty } }
+        // A record whose date is not repeated has as many words as the one above, and no block in common with it.
+        let blocked: [Int] = own.filter { columns[$0].blocks().count == values.first.map { columns[$0].lines.count } }
+        return rows.neighbours.contains { above, row in
+            values.contains { above[$0].contains(where: \.hasDigit) } && !hasValue(row)
+                && own.count {
+                    !row[$0].isEmpty
+                        && (blocked.contains($0) || row[$0][0].words.count < above[$0].last?.words.count ?? 0)
+                } > 1
+        }
     }
 
     var evidence: Evidence {
