@@ -4,6 +4,7 @@
 #include "contents.h"
 
 #include <qpdf/QPDFEmbeddedFileDocumentHelper.hh>
+#include <qpdf/QPDFFormFieldObjectHelper.hh>
 
 #include <cstdio>
 
@@ -112,7 +113,10 @@ size_t pdf_contents_areas(pdf_contents *contents, int index, pdf_area_kind kind,
             for (const pdf::Box &box : contents->findings.patches) add({box.left, box.bottom, box.right, box.top});
         } else if (annotations.isArray()) {
             for (auto own : annotations.aitems()) {
-                if (own.isDictionaryOfType("", "/Widget")) add(own.getKey("/Rect").getArrayAsRectangle());
+                if (!own.isDictionaryOfType("", "/Widget")) continue;
+                // What a list box has beyond its edge are the other choices.
+                QPDFFormFieldObjectHelper field(own);
+                if (!field.isChoice() || (field.getFlags() & ff_ch_combo) != 0) add(own.getKey("/Rect").getArrayAsRectangle());
             }
         }
         *areas = contents->areas.data();
