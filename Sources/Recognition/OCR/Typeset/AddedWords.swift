@@ -15,6 +15,10 @@ enum AddedWords {
         /// Of a digit that stands alone: its height in pixels, and its greatest width in heights.
         static let digitHeights: ClosedRange<Double> = 16...150
         static let digitAspect: Double = 0.85
+        /// A narrower one is a bar.
+        static let barAspect: Double = 0.36
+        /// Bars, corners, rings, magnifiers, ticks and crosses are read as these.
+        static let icons: String = "ILOQVX"
         /// A reading of one or two characters with less is a speck, which no remark counts.
         static let speck: Float = 50
         /// Rules, bars, boxes and circles are read as these.
@@ -97,7 +101,11 @@ enum AddedWords {
     static func omitted(_ lines: [[PositionedWord]], _ plausible: [[PositionedWord]]) -> [PositionedWord] {
         zip(lines, plausible).flatMap { line, kept in
             line.filter { word in
-                (isWord(word) || word.confidence >= Rules.speck && !letters(of: word).isEmpty)
+                let hasMarks: Bool =
+                    if case .isolated(let count) = word.setting { count > 1 || !letters(of: word).isEmpty } else {
+                        false
+                    }
+                return (hasMarks || isWord(word) || word.confidence >= Rules.speck && !letters(of: word).isEmpty)
                     && !kept.contains { $0.box == word.box }
             }
         }
@@ -106,6 +114,37 @@ enum AddedWords {
     /// Whether a reading is more likely text than a drawing.
     static func isLikely(_ word: PositionedWord) -> Bool {
         word.confidence >= Rules.likely && !letters(of: word).allSatisfy(Rules.shapes.contains)
+    }
+
+    /// Around the plausible phrases that their background refutes: parts of a drawing, and numbers that lack a mark.
+    static func refuted<Problem>(
+        among lines: [[PositionedWord]], background: (PageBox) throws(Problem) -> WordBackground?
+    ) throws(Problem) -> [PageBox] {
+        var boxes: [PageBox] = []
+        for phrase in plausible(among: lines).flatMap(phrases) where !isIsolatedValue(phrase[0]) {
+            let own: [Unicode.Scalar] = phrase.flatMap(letters)
+            let box: PageBox = phrase.reduce(phrase[0].box) { $0.union($1.box) }
+            let isNumber: Bool =
+                phrase.count == 1 && own.count <= Rules.phraseCount && phrase[0].text.allSatisfy(\.isNumber)
+            let mayBeDrawing: Bool =
+                own.count == 1 || own.allSatisfy(Rules.shapes.contains)
+                || own.count < Rules.phraseCount && own.allSatisfy(\.properties.isAlphabetic)
+            guard isNumber || mayBeDrawing, box.height <= Rules.digitHeights.upperBound,
+                let around = try background(box)
+            else { continue }
+            if mayBeDrawing && around.isCluttered || isNumber && around.ownMarkCount > own.count { boxes.append(box) }
+        }
+        return boxes
+    }
+
+    /// The best of the readings of some marks on a plain ground. Without one, a placeholder that counts as omitted.
+    static func value(among readings: [PositionedWord], at box: PageBox, markCount: Int) -> PositionedWord {
+        func rank(_ word: PositionedWord) -> (Int, Float) { (word.text.count == markCount ? 1 : 0, word.confidence) }
+        var word: PositionedWord =
+            readings.filter { !letters(of: $0).isEmpty }.max { rank($0) < rank($1) }
+            ?? PositionedWord(text: "\u{FFFD}", box: box, confidence: 0)
+        (word.box, word.setting) = (box, .isolated(markCount: markCount))
+        return word
     }
 
     /// Whether the readings of a page's pictures are much text, and little else.
@@ -118,7 +157,11 @@ enum AddedWords {
         let isAllText: Bool = isPictureOfText(Array(lines.joined()))
         return lines.map { line in
             phrases(of: line).flatMap { phrase -> [PositionedWord] in
-                guard isAllText || isText(phrase, from: Rules.phraseCount, share: 0.5) || isValue(phrase) else {
+                if phrase.count == 1, isIsolatedValue(phrase[0]) { return phrase }
+                let isRefuted: Bool = phrase.contains { $0.setting == .refuted }
+                guard
+                    isAllText || !isRefuted && (isText(phrase, from: Rules.phraseCount, share: 0.5) || isValue(phrase))
+                else {
                     return []
                 }
                 let isProse: Bool = isText(phrase, from: Rules.proseCount, share: 0.5)
@@ -173,9 +216,96 @@ enum AddedWords {
             }
     }
 
+    /// Whether a reading has a character for each mark on a plain ground, and is no box, bar or icon.
+    static func isIsolatedValue(_ word: PositionedWord) -> Bool {
+        guard case .isolated(word.text.count) = word.setting, Rules.digitHeights.contains(word.box.height) else {
+            return false
+        }
+        let aspect: Double = word.box.width / word.box.height / Double(max(letters(of: word).count, 1))
+        if word.text.last?.isNumber == true, word.text.allSatisfy({ $0.isNumber || "-+.,".contains($0) }) {
+            return word.confidence >= Rules.likely && (Rules.barAspect..<Rules.digitAspect).contains(aspect)
+        }
+        return word.confidence >= Rules.confident && word.text.allSatisfy(\.isUppercase)
+            && !(Set(word.text).count == 1 && word.text.allSatisfy(Rules.icons.contains))
+    }
+
     private static func isWord(_ word: PositionedWord) -> Bool { letters(of: word).count >= Rules.phraseCount }
 
     private static func letters(of word: PositionedWord) -> [Unicode.Scalar] {
         word.text.unicodeScalars.filter(\.isAlphanumeric)
+    }
+}
+
+/// What lies around a word of a picture. A value stands on a plain ground, and a part of a drawing among its other parts.
+struct WordBackground {
+    /// Lengths are in heights of the word.
+    private enum Rules {
+        static let reach: Double = 0.8
+        /// Of the word's own edges.
+        static let blur: Double = 0.12
+        /// Of the word's contrast, by which any ink differs from the ground, and that of a character.
+        static let contrast: Double = 0.15
+        static let stroke: Double = 0.5
+        /// The shares of ink up to which the ground is plain, and from which it is cluttered.
+        static let plain: Double = 0.025
+        static let cluttered: Double = 0.07
+    }
+
+    /// It ends at straight rules, such as the borders of a table's cell.
+    let area: PageBox
+    /// Of the marks that stand side by side in `area`, signs included, or above each other if those are more.
+    let markCount: Int
+    /// Of those that stand side by side in the word's own box.
+    let ownMarkCount: Int
+    /// Around the marks.
+    let extent: PageBox
+    private let inkShare: Double
+
+    var isPlain: Bool { inkShare <= Rules.plain }
+    var isCluttered: Bool { inkShare >= Rules.cluttered }
+
+    /// Nil for a box beside the page.
+    ///
+    /// - Parameter greys: the pixels in a box, column by column, as far as it lies on the page.
+    init?(of box: PageBox, greys: (PageBox) -> [[UInt8]]) {
+        let (reach, blur) = ((Rules.reach * box.height).rounded(), Rules.blur * box.height)
+        let (columns, own): ([[UInt8]], [UInt8]) = (greys(box.grown(reach, reach)), Array(greys(box).joined()))
+        guard let darkest = own.min(), let lightest = own.max(), let rows = columns.first?.indices else { return nil }
+        var counts: [Int] = Array(repeating: 0, count: 0x100)
+        for level in columns.joined() { counts[Int(level)] += 1 }
+        let ground: Int = counts.indices.max { counts[$0] < counts[$1] } ?? 0
+        let full: Int = max(ground - Int(darkest), Int(lightest) - ground)
+        let contrast = Int(Rules.contrast * Double(full))
+        func isInk(_ level: UInt8) -> Bool { abs(Int(level) - ground) > contrast }
+        func between(_ all: Range<Int>, around own: Range<Int>, levels: (Int) -> [UInt8]) -> Range<Int> {
+            func isRule(_ index: Int) -> Bool {
+                let line: [UInt8] = levels(index)
+                return line.allSatisfy { isInk($0) && abs(Int($0) - Int(line[0])) <= contrast }
+            }
+            let before: Int = all[..<own.lowerBound].last(where: isRule) ?? -1
+            return (before + 1)..<(all[own.upperBound...].first(where: isRule) ?? all.count)
+        }
+        let toPage: PageMap = .shift(max(box.left - reach, 0), max(box.top - reach, 0))
+        let word: PageBox = box.grown(blur, blur).mapped(toPage.inverse)
+        let wide: Range<Int> = (Int(word.left)..<Int(word.right)).clamped(to: columns.indices)
+        let high: Range<Int> = (Int(word.top)..<Int(word.bottom)).clamped(to: rows)
+        let across: Range<Int> = between(columns.indices, around: wide) { Array(columns[$0][high]) }
+        let down: Range<Int> = between(rows, around: high) { y in columns[across].map { $0[y] } }
+        func inkCount(_ across: Range<Int>, _ down: Range<Int>) -> Int {
+            columns[across].reduce(0) { $0 + $1[down].count(where: isInk) }
+        }
+        let outside: Int = max(across.count * down.count - wide.count * high.count, 1)
+        inkShare = Double(inkCount(across, down) - inkCount(wide, high)) / Double(outside)
+        func isStroke(_ level: UInt8) -> Bool { Double(abs(Int(level) - ground)) > Rules.stroke * Double(full) }
+        let marks: [Range<Int>] = across.split { !columns[$0][high].contains(where: isStroke) }
+        let (left, right): (Int, Int) = ((marks.first ?? wide).lowerBound, (marks.last ?? wide).upperBound)
+        markCount = max(marks.count, high.split { y in !columns[wide].contains { isStroke($0[y]) } }.count)
+        ownMarkCount = marks.count { $0.clamped(to: wide) == $0 }
+        extent = PageBox(left: Double(left), top: word.top + blur, right: Double(right), bottom: word.bottom - blur)
+            .mapped(toPage)
+        area = PageBox(
+            left: Double(across.lowerBound), top: Double(down.lowerBound), right: Double(across.upperBound),
+            bottom: Double(down.upperBound)
+        ).mapped(toPage)
     }
 }

@@ -13,6 +13,8 @@ extension ExistingText {
     private static let lineMode: Int = 7
     /// Pixels around the marks that are read.
     private static let margin: Double = 40
+    /// Pixels beside a rule that are not read, because `TextInk` widens an area by up to three.
+    private static let ruleMargin: Double = 4
     /// Light text has a ground below this level in this share of its outline, and is read in so many places of a page.
     private static let lightText: (ground: UInt8, share: Double, limit: Int) = (150, 0.9, 40)
     /// Pixels of the rendering. Lower words are not read reliably at its resolution.
@@ -58,11 +60,58 @@ extension ExistingText {
             lines = lines.filter { !$0.words.isEmpty } + own
         }
         // Even that mode passes over one or two characters that stand alone.
-        let found: [PageBox] = lines.flatMap(\.words).map { $0.box.mapped(turn.inverse) }
-        for box in shortWords(besides: found) {
-            lines += try read(box.grown(box.height / 2, 0), margin: box.height / 3, mode: Self.lineMode)
+        try addShortWords(to: &lines, turn: turn, ink) { area throws(Failure) in
+            try read(area, margin: 0, mode: Self.lineMode)
+        }
+        let refuted: [PageBox] = try AddedWords.refuted(among: lines.map(\.words)) { box throws(Failure) in
+            try background(of: box.mapped(turn.inverse), ink)
+        }
+        for box in refuted {
+            for line in lines.indices {
+                for (index, word) in lines[line].words.enumerated() where box.union(word.box) == box {
+                    lines[line].words[index].setting = .refuted
+                }
+            }
         }
         return lines
+    }
+
+    /// Reads the small groups of marks that have no reading, or stand on a plain ground and have no plausible one.
+    ///
+    /// - Parameter turn: from the rendering to `lines`.
+    private func addShortWords(
+        to lines: inout [PositionedLine], turn: PageMap, _ ink: TextInk,
+        read: (PageBox) throws(Failure) -> [PositionedLine]
+    ) throws(Failure) {
+        let found: [PositionedWord] = lines.flatMap(\.words)
+        let kept: [PageBox] = AddedWords.plausible(among: lines.map(\.words)).joined().map(\.box)
+        for box in shortWords(besides: kept.map { $0.mapped(turn.inverse) }) {
+            func isOnMarks(_ word: PositionedWord) -> Bool { word.box.intersection(box.mapped(turn)).area > 0 }
+            var readings: [PositionedWord] = found.filter(isOnMarks)
+            let wide: PageBox = box.grown(5 * box.height / 6, box.height / 3)
+            guard let around = try background(of: box, ink), around.isPlain else {
+                if readings.isEmpty { lines += try read(wide) }
+                continue
+            }
+            var best: PositionedWord {
+                AddedWords.value(among: readings, at: box.mapped(turn), markCount: around.markCount)
+            }
+            // The reading of so few characters varies with their margin.
+            for area in [wide, around.extent.grown(box.height / 3, box.height / 4)]
+            where !AddedWords.isIsolatedValue(best) {
+                readings += try read(area.intersection(around.area.grown(-Self.ruleMargin, 0)).union(box)).flatMap(
+                    \.words)
+            }
+            for index in lines.indices { lines[index].words.removeAll(where: isOnMarks) }
+            lines.append(PositionedLine(words: [best], box: best.box))
+        }
+    }
+
+    private func background(of box: PageBox, _ ink: TextInk) throws(Failure) -> WordBackground? {
+        var area: PageBox = box.grown(box.height, box.height).intersection(rendering.sheet)
+        guard area.area > 0 else { return nil }
+        let part: DecodedPage = try ink.withoutText(in: &area)
+        return WordBackground(of: box) { Self.greys(in: $0.mapped(.shift(-area.left, -area.top)), of: part) }
     }
 
     /// Around the unread marks that stand in a row on a dark ground, with the level of that ground.

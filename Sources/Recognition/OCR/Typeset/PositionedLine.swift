@@ -16,6 +16,15 @@ struct PositionedWord {
     var isTypeset: Bool = false
     /// Whether it is a reading that unread letters continue.
     var isFragment: Bool = false
+    /// Of a short reading of a picture.
+    var setting: Setting?
+
+    enum Setting: Equatable {
+        /// Among other marks, or with more marks than characters.
+        case refuted
+        /// Alone on a plain ground, as so many marks.
+        case isolated(markCount: Int)
+    }
 }
 
 /// A line of text on a page: its words, box, rotation and baseline.
