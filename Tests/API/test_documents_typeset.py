@@ -16,6 +16,12 @@ def jpeg(data: bytes) -> bytes:
     return stream("/Subtype/Image/Width 800/Height 200/ColorSpace/DeviceRGB/BitsPerComponent 8/Filter/DCTDecode", data)
 
 
+def scanned(shown: str, layer: str, font: str = "Helvetica") -> bytes:
+    """A scan of the drawing `shown`, with the text `layer` as its OCR layer."""
+    scan = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(shown, font=font)))
+    return pdf(f"3 Tr {layer} 288 0 0 72 0 0 cm /I Do", scan, resources=PICTURE, font=font)
+
+
 class TypesetTests(DocumentTest):
     def test_words_are_exact_however_they_are_drawn(self) -> None:
         flat = "/FontDescriptor<</FontName/Helvetica/Flags 32/Ascent 20/Descent -200>>"
@@ -23,7 +29,7 @@ class TypesetTests(DocumentTest):
         form = "/Subtype/Form/BBox[0 -9 200 72]"
         step = f"{math.cos(0.1):f} {-math.sin(0.1):f} {math.sin(0.1):f} {math.cos(0.1):f} 6.7 0 cm "
         curve = step.join(f"BT /F 12 Tf ({letter}) Tj ET " for letter in "dnubp 1841")
-        values = pdf("BT /F 12 Tf 12 50 Td (42) Tj 0 -36 Td (7) Tj ET")
+        values = pdf("BT /F 12 Tf 12 50 Td (42) Tj 0 -36 Td (7) Tj 60 0 Td (1) Tj 60 0 Td (M) Tj ET")
         cells = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=values))
         bar = pdf("0 0 0.4 rg 8 30 130 18 re f 1 g BT /F 12 Tf 12 35 Td (Payment overdue) Tj ET")
         banner = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=bar))
@@ -48,6 +54,20 @@ class TypesetTests(DocumentTest):
                 ),
                 "1250000 net",
             ),
+            "list-box": (
+                pdf(
+                    "",
+                    b"<</Subtype/Widget/FT/Ch/T(a)/V(York)/F 4/Rect[12 30 72 50]/AP<</N 6 0 R>>>>",
+                    stream(
+                        "/Subtype/Form/BBox[0 0 60 20]/Resources<</Font<</F 7 0 R>>>>",
+                        b"BT /F 12 Tf 2 6 Td (York) Tj 0 -20 Td (Leeds) Tj ET",
+                    ),
+                    font.replace(flat.encode(), b""),
+                    page="/Annots[5 0 R]",
+                    catalog="/AcroForm<</Fields[5 0 R]>>",
+                ),
+                "York",
+            ),
             "partly-covered": (pdf("BT /F 12 Tf 12 40 Td (1250000) Tj ET 45 30 40 30 re f"), "12500"),
             "zero-advance": (
                 pdf(
@@ -59,7 +79,7 @@ class TypesetTests(DocumentTest):
             ),
             "values-in-a-picture": (
                 pdf(f"q 288 0 0 72 0 0 cm /I Do Q 1 0 0 1 12 150 cm {SHOWN}", cells, resources=PICTURE, size="288 170"),
-                f"{EXACT} 42 7",
+                f"{EXACT} 42 7 1 M",
             ),
             "curve": (pdf(f"0.9 0.43 -0.43 0.9 12 30 cm {curve}"), "dnubp 1841"),
             "faint": (pdf("1 1 0.945 rg 0 0 288 72 re f 1 g BT /F 8 Tf 12 40 Td (Millinium) Tj ET"), "Millinium"),
@@ -211,6 +231,44 @@ class TypesetTests(DocumentTest):
             for text in written, next((self.folder / "out").rglob(f"{font}*.txt")).read_text():
                 with self.subTest(font):
                     self.assertEqual((text.count(word), text.count("1841762")), (1, 0))
+
+    def test_a_layer_is_compared_with_what_its_scan_shows(self) -> None:
+        text = "BT /F 14 Tf 12 50 Td (The register lists the anchor and the rope) Tj 0 -30 Td ({}) Tj ET".format
+        accents, number = text("for Bj\\371rn today"), text("1841762")
+        cases = {
+            "accent": (scanned(accents, accents), "Bjørn"),
+            "dark": (scanned(f"0.4 g 0 0 288 72 re f 0 g {number}", number, "Symbol"), "λιστσ"),
+            "masked": (scanned(text("#######"), number, "Symbol"), "λιστσ"),
+            "negative": (scanned(f"0 0 288 72 re f 1 g {number}", number, "Symbol"), "λιστσ"),
+            "retyped": (scanned(text("2950384"), number, "Symbol"), "2950384"),
+        }
+        for name, (content, _) in cases.items():
+            self.write(f"in/{name}.pdf", content)
+        for (name, (_, word)), row in zip(cases.items(), self.rows("in"), strict=True):
+            with self.subTest(name):
+                self.assertIn(word, row["text"])
+                self.assertEqual("1841762" in row["text"], name in ("dark", "negative"))
+        source = self.write("kept.pdf", scanned(f"{number} 8 12 70 24 re f", number))
+        self.assertIn("may be redacted: 1", self.ocr("run", source, "--existing-text", "keep").stderr)
+
+    def test_records_that_may_be_mixed_up_need_a_review(self) -> None:
+        grooms = ["John Smith", "Peter Miller", "Henry Baker", "Thomas Wright", "Samuel Green"]
+        brides = ["Mary Jones", "Anna Clark", "Jane Lewis", "Sarah Young", "Emma Allen"]
+        dates = [f"{3 + 2 * year} May 180{year}" for year in range(10)]
+        wrapped = [[*own[:2], rest, *own[2:5]] for own, rest in ((dates, ""), (grooms, "Junior"), (brides, "Reed"))]
+        cases = {
+            "ages": [dates[:5], [f"{name}, 41" for name in grooms], dates[5:], brides],
+            "short": [dates[:5], grooms, dates[5:7], brides[:2]],
+            "wrapped": wrapped,
+        }
+        for name, columns in cases.items():
+            cells = (
+                f"BT /F 9 Tf {left} {80 - 12 * row} Td ({cell}) Tj ET"
+                for left, column in zip((20, 105, 240, 325), columns, strict=False)
+                for row, cell in enumerate(column)
+            )
+            self.write(f"in/{name}.pdf", pdf(" ".join(cells), size="400 100"))
+        self.assertEqual(["ambiguous" in (row.get("remark") or "") for row in self.rows("in")], [True] * 3)
 
     def test_concealed_text_on_a_background_is_no_layer(self) -> None:
         paper = stream("/Subtype/Image/Width 1/Height 1/ColorSpace/DeviceGray/BitsPerComponent 8", b"\xfc")

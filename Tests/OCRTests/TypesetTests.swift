@@ -193,6 +193,7 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         #expect(overlaid([word("nal", 40)], on: [("final", 0, 90)], rest: ligature) == ["final"])
         let tick = WordOverlay.Rest(marks: [box(100, "4")], glyphs: [])
         #expect(overlaid([word("0.300", 0)], on: [("0.3004", 0, 90)], rest: tick) == ["0.300"])
+        #expect(overlaid([word("Not", 25)], on: [("ON", 0, 96)]) == ["Not"])
     }
 
     @Test func `boxes and rules are no words, but an uncertain name among confident words is`() {
@@ -281,6 +282,42 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
             TextAudit.Entry(word: $0, source: .visible)
         }
         #expect(TextAudit(entries, against: overlay.lines).missing.map(\.word.placed.text) == ["Wkh"])
+    }
+
+    @Test(
+        arguments: [
+            ("Bill", true, "Bil", 90, "Bill"), ("Bill", false, "Bil", 90, "Bil"), ("tbe", true, "the", 50, "the"),
+            ("I", true, "|", 97, "I"), ("1250", true, "1350", 90, "1350"), ("1250", false, "1350", 40, "1350"),
+            ("Bill", true, "ooze", 10, "Bill"), ("Bill", false, "ooze", 10, "ooze"), ("B~ll", true, "Bil", 10, "Bil"),
+        ] as [(String, Bool, String, Float, String)])
+    func `a layer's word replaces a worse reading where the scan shows it`(
+        own: String, isShown: Bool, read: String, confidence: Float, expected: String
+    ) {
+        let others = (1...8).map { word("leaf", 100 * Double($0)) }
+        let readings =
+            [PositionedWord(text: read, box: box(0, own), confidence: confidence)]
+            + others.map { PositionedWord(text: "leaf", box: $0.placed.box) }
+        let line = PositionedLine(words: readings, box: box(0, own).union(box(800, "leaf")), baseline: 31, height: 40)
+        let entries = ([word(own, 0)] + others).map { TextAudit.Entry(word: $0, source: .layer, isShown: isShown) }
+        let merge = LayerMerge(entries, into: [line]) { ["Bill", "the", "I"].contains($0) }
+        #expect(merge.lines.flatMap(\.words).map(\.text) == [expected] + others.map(\.placed.text))
+    }
+
+    @Test(arguments: [("8", 1, false, false), ("8", 1, true, true), ("15", 2, true, false), ("15", 3, false, true)])
+    func `a digit in a texture is refuted, as is a number that lacks a mark`(
+        text: String, markCount: Int, hasTexture: Bool, isRefuted: Bool
+    ) {
+        let read = PositionedWord(text: text, box: box(100, text, y: 100), confidence: 96)
+        func isInk(_ x: Int, _ y: Int) -> Bool {
+            guard (100..<140).contains(y) else { return hasTexture && (x + y) % 3 == 0 }
+            return (100..<(100 + 10 * markCount)).contains(x) && x % 10 < 5
+        }
+        let around = WordBackground(of: read.box) { area in
+            (Int(area.left)..<Int(area.right)).map { x in
+                (Int(area.top)..<Int(area.bottom)).map { isInk(x, $0) ? 0 : 255 }
+            }
+        }
+        #expect(AddedWords.refuted(among: [[read]]) { _ in around }.isEmpty != isRefuted)
     }
 
     @Test func `two columns of prose need no layout analysis, but a list with labels does`() {

@@ -281,6 +281,8 @@ void ocr_engine_free(ocr_engine *engine) {
 
 int ocr_engine_model_mode(const ocr_engine *engine) { return engine->model_mode; }
 
+bool ocr_engine_has_word(const ocr_engine *engine, const char *word) { return engine->api.IsValidWord(word) != 0; }
+
 void ocr_engine_languages(const ocr_engine *engine, char *buffer, size_t capacity) {
     if (capacity > 0) buffer[0] = 0;
     try {

@@ -177,6 +177,9 @@ final class Engine {
         return isAutomatic && modelMode != Self.libraryMode ? modelMode : profile.pageSegmentationMode
     }
 
+    /// Whether the dictionary of its first model has a word.
+    func hasWord(_ word: String) -> Bool { ocr_engine_has_word(handle, word) }
+
     /// Whether a job leaves the layout of its pages to be found.
     func seeksColumns(_ profile: Profile) -> Bool { [1, 3].contains(mode(of: profile)) }
 

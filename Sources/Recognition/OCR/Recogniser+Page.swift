@@ -27,6 +27,8 @@ struct ForeignLayer {
     let language: String
     /// The boxes of its words where the page shows other words.
     let labelled: [PageBox]
+    /// Those other words, with boxes in shares of the rendering.
+    let labels: [PositionedWord]
 }
 
 /// What a page gave.
@@ -40,6 +42,8 @@ struct ReadPage {
 /// The words of a page, before its layer is placed.
 private struct ReadText {
     let reading: PageReading
+    /// Of the engine that read it.
+    let language: String
     var result: PageResult
     var original: OriginalPage?
     /// The readings of pictures that were left out.
@@ -132,7 +136,7 @@ extension Recogniser {
         return ReadPage(result: read.result, outputs: outputs, original: read.original)
     }
 
-    /// Marks what a reading lacks of the PDF's words, and gives its text layer those that the PDF would lose.
+    /// Merges an OCR layer into a reading, marks the words that it still lacks, and keeps those in its text layer.
     ///
     /// - Returns: the page's OCR layer, if the language reads neither its script nor the scan.
     private func audit(
@@ -150,11 +154,25 @@ extension Recogniser {
             read.result.notes.add(remark: "page \(job.number): not checked for missing words: \(error.detail)")
         }
         let isReadWell: Bool = read.result.reviewConfidence ?? 0 >= TextAudit.foreignConfidence
-        let lines: [PositionedLine] = if let lines = read.layerLines { lines } else { try read.reading.lines() }
+        var lines: [PositionedLine] = if let lines = read.layerLines { lines } else { try read.reading.lines() }
+        var merge: LayerMerge?
+        if job.profile.existingText == .replace, own.unfitLanguage == nil,
+            own.entries.contains(where: { $0.source == .layer })
+        {
+            let engine: Engine = try self.engine(for: read.language, in: job.directory)
+            merge = LayerMerge(own.entries, into: lines, isInDictionary: engine.hasWord)
+        }
+        if let merge, merge.correctedCount + merge.uncheckedCount > 0 {
+            try read.reading.replace(merge.lines, of: page, job, judgesInk: false, isLayerOnly: false)
+            let merged: PageResult = read.reading.result(of: page, job.profile.coordinates)
+            (read.result.text, read.result.wordCount) = (merged.text, merged.wordCount)
+            (read.result.confidence, lines) = (merged.confidence, try read.reading.lines())
+        }
         let audit = TextAudit(own.entries, against: lines)
         if job.profile.existingText != .ignore {
             audit.mark(
-                &read.result.notes, ofPage: job.number, omitted: read.omitted + (existing?.omittedSmallPrint ?? []))
+                &read.result.notes, ofPage: job.number, omitted: read.omitted + (existing?.omittedSmallPrint ?? []),
+                merge: merge)
         }
         if job.writesLayer, job.foreignLayer != nil {
             let rewritten: [PositionedLine] = TextAudit.rewriting(own.entries, in: lines)
@@ -167,7 +185,10 @@ extension Recogniser {
             }
         }
         guard !isReadWell, let language = own.unfitLanguage else { return nil }
-        return ForeignLayer(language: language, labelled: own.entries.filter(audit.isLabelled).compactMap(\.origin))
+        let labelled: [TextAudit.Entry] = own.entries.filter(audit.isLabelled)
+        var labels: [PositionedWord] = audit.labels(on: labelled)
+        for index in labels.indices { labels[index].box = labels[index].box.mapped(page.inFile.left.then(page.shown)) }
+        return ForeignLayer(language: language, labelled: labelled.compactMap(\.origin), labels: labels)
     }
 
     /// Recognises the whole page, and lays its typeset words over that.
@@ -203,7 +224,8 @@ extension Recogniser {
         (result.findings, result.notes.enhancement) = (prepared.findings, enhancement.isNone ? nil : enhancement)
         (result.notes.remark, result.notes.textOrigin) = (remark, origin)
         return ReadText(
-            reading: reading, result: result, original: origin == nil ? original : nil, omitted: omitted,
+            reading: reading, language: engine.language, result: result, original: origin == nil ? original : nil,
+            omitted: omitted,
             layerLines: layerLines)
     }
 
@@ -263,7 +285,7 @@ extension Recogniser {
             let best = zip(names, FunctionWords.scores(of: result.text, among: names)).max { $0.1 < $1.1 }
             result.findings = PageFindings(language: best.flatMap { $0.1 > 0 ? $0.0 : nil })
         }
-        return ReadText(reading: reading, result: result, omitted: overlay.omitted)
+        return ReadText(reading: reading, language: engine.language, result: result, omitted: overlay.omitted)
     }
 
     /// The placeholder for a page that cannot be read, so that later pages keep their numbers: an empty A4 sheet.

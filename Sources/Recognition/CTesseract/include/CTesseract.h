@@ -84,6 +84,8 @@ bool ocr_is_variable(const char *name, const char *value);
 void ocr_engine_free(ocr_engine *engine);
 // The page segmentation mode that the models ask for (vertical scripts do); 6 if they do not.
 int ocr_engine_model_mode(const ocr_engine *engine);
+// Whether the dictionary of the first model has a word, in UTF-8.
+bool ocr_engine_has_word(const ocr_engine *engine, const char *word);
 // Names of the models that are loaded, joined by "+".
 void ocr_engine_languages(const ocr_engine *engine, char *buffer, size_t capacity);
 

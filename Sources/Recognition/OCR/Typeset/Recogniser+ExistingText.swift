@@ -15,7 +15,7 @@ struct ExistingText {
     var needsRecognition: Bool = false
     /// What was not checked, or left out by a threshold.
     var remarks: [String] = []
-    /// What was read in pictures at their own resolution, with boxes in the pixels of `rendering`.
+    /// What was read in pictures at their own resolution, or on a kept layer, with boxes in the pixels of `rendering`.
     var smallPrint: [[PositionedWord]] = []
     /// The readings of it that were left out.
     var omittedSmallPrint: [PositionedWord] = []
@@ -219,6 +219,16 @@ extension Recogniser {
             return
         }
         for index in layer.indices { layer[index].trust = .kept }
+        if case let count = unseen.count(where: { isKept($0) && $0.ground == .covered }), count > 0 {
+            text.remarks.append("words of its kept OCR layer that may be redacted: \(count)")
+        }
+        let toPixels: PageMap = .scale(text.rendering.sheet.width, text.rendering.sheet.height)
+        for var label in job.foreignLayer?.labels ?? [] {
+            label.box = label.box.mapped(toPixels)
+            if !text.smallPrint.joined().contains(where: { $0.box.intersection(label.box).area > label.box.area / 2 }) {
+                text.smallPrint.append([label])
+            }
+        }
         var omitted: [TypesetWord] = unseen.filter { !isKept($0) }.map(\.typeset)
         for index in omitted.indices { omitted[index].trust = .hidden }
         text.words = text.words.filter { $0.trust != .hidden } + layer + omitted
@@ -261,7 +271,8 @@ extension Recogniser {
                 TextAudit.Entry(
                     word: word, source: own.isOfLayer ? .layer : .concealed,
                     isForeign: sorter.areForeign([own.typeset]),
-                    isRemoved: isRemoved && own.ground == .strokes && !text.hasKeptWords, origin: own.typeset.pageBox))
+                    isRemoved: isRemoved && own.ground == .strokes && !text.hasKeptWords,
+                    isShown: own.ground == .strokes, origin: own.typeset.pageBox))
         }
         return (entries, sorter.areForeign(layer) ? language : nil)
     }

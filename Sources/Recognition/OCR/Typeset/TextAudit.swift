@@ -14,6 +14,8 @@ struct TextAudit {
         var isForeign: Bool = false
         /// Whether the searchable PDF loses it unless the new layer has it, although the page shows it.
         var isRemoved: Bool = false
+        /// Whether it is unseen, but the scan has strokes that fit it.
+        var isShown: Bool = false
         /// Of an unseen word, its box in the rendering.
         var origin: PageBox?
     }
@@ -28,14 +30,16 @@ struct TextAudit {
 
     /// The mean confidence from which readings replace words in another script. Those have a wrong character map then.
     static let foreignConfidence: Float = 80
+    /// Of a reading that stands for a different word.
+    static let plausibleConfidence: Float = 60
 
     private enum Rules {
-        /// Of a reading that stands for a different word.
-        static let plausible: Float = 60
-        /// Of that word's letters, how many the reading must have.
+        /// Of a word's letters, how many a reading must have to stand for it.
         static let letterShare: Double = 0.6
         /// A reading is a label from this confidence and length, on the words that have this share of it.
         static let label: (confidence: Float, length: Int, share: Double) = (88, 4, 0.1)
+        /// A label with any confidence, because recognition loses count of equal letters.
+        static let mask: String = "xxx"
         /// A page is reviewed if it lacks this share of its words, and at least so many.
         static let reviewShare: Double = 0.1
         static let reviewCount: Int = 3
@@ -69,7 +73,7 @@ struct TextAudit {
         for (entry, key, near) in open {
             let letterCount: Double = near.filter {
                 readings[$0].isTypeset
-                    || readings[$0].confidence >= Rules.plausible && (readsForeign || !entry.isForeign)
+                    || readings[$0].confidence >= Self.plausibleConfidence && (readsForeign || !entry.isForeign)
             }.reduce(0) {
                 $0 + Double(readings[$1].text.unicodeScalars.count) * Self.share(of: boxes[$1], on: entry.word)
             }
@@ -84,14 +88,25 @@ struct TextAudit {
     }
 
     /// Whether the page clearly shows another word there, such as "REDACTED".
-    func isLabelled(_ entry: Entry) -> Bool {
-        readings.contains {
-            Self.share(of: $0.box, on: entry.word) > Rules.label.share && $0.confidence >= Rules.label.confidence
-                && $0.text.count >= Rules.label.length && !vocabulary.contains($0.text)
-                // Another script is confidently read as the letters that it resembles.
-                && !(entry.isForeign && $0.text.count == entry.word.placed.text.count
-                    && Self.share(of: $0.box, on: entry.word) > Rules.letterShare)
-        }
+    func isLabelled(_ entry: Entry) -> Bool { readings.contains { isLabel($0, on: entry) } }
+
+    /// The readings that the page shows instead of some words.
+    func labels(on entries: [Entry]) -> [PositionedWord] {
+        readings.filter { read in !read.isTypeset && entries.contains { isLabel(read, on: $0) } }
+    }
+
+    private func isLabel(_ read: PositionedWord, on entry: Entry) -> Bool {
+        let share: Double = Self.share(of: read.box, on: entry.word)
+        guard share > Rules.label.share, !vocabulary.contains(read.text) else { return false }
+        // Recognition may divide a word.
+        let whole: String = readings.filter { Self.share(of: $0.box, on: entry.word) > Rules.letterShare }.map(\.text)
+            .joined()
+        guard whole != entry.word.placed.text else { return false }
+        // Another script is confidently read as the letters that it resembles.
+        let mayBeMisread: Bool =
+            entry.isForeign && read.text.count == entry.word.placed.text.count && share > Rules.letterShare
+        return read.text.lowercased().contains(Rules.mask)
+            || read.confidence >= Rules.label.confidence && read.text.count >= Rules.label.length && !mayBeMisread
     }
 
     /// The lines of a text layer that also has the kept words, because the old layer is removed.
@@ -109,8 +124,11 @@ struct TextAudit {
 
     /// Counts what the text lacks in remarks, and lists the page for review if that is much.
     ///
-    /// - Parameter omitted: the readings of pictures that were left out.
-    func mark(_ notes: inout PageNotes, ofPage number: Int, omitted: [PositionedWord]) {
+    /// - Parameters:
+    ///   - omitted: the readings of pictures that were left out.
+    ///   - merge: what the reading has from the OCR layer.
+    func mark(_ notes: inout PageNotes, ofPage number: Int, omitted: [PositionedWord], merge: LayerMerge?) {
+        let uncheckedCount: Int = merge?.uncheckedCount ?? 0
         func count(_ source: Source) -> Int { missing.count { $0.source == source } }
         func length(_ words: [PositionedWord]) -> Int { words.reduce(0) { $0 + $1.text.unicodeScalars.count } }
         let suspects: [PositionedWord] = readings.filter {
@@ -119,12 +137,14 @@ struct TextAudit {
         let counts: [(String, Int)] = [
             ("words that may be missing where the PDF's embedded text is unreliable", count(.visible)),
             ("words of its OCR layer that were not recognised (see --existing-text)", count(.layer)),
+            ("words taken unchecked from its OCR layer", uncheckedCount),
             ("words left out as covered, clipped or too faint", count(.concealed)),
             ("words of pictures left out for their low confidence", omitted.count),
             ("words extracted from a font that may be wrong", suspects.count),
         ]
         for (what, count) in counts where count > 0 { notes.add(remark: "page \(number): \(what): \(count)") }
-        let lostCount: Int = count(.visible) + count(.layer) + omitted.count(where: AddedWords.isLikely)
+        let lostCount: Int =
+            count(.visible) + count(.layer) + uncheckedCount + omitted.count(where: AddedWords.isLikely)
         if lostCount >= max(Rules.reviewCount, Int(Rules.reviewShare * Double(readings.count)))
             || suspects.count >= Rules.reviewCount && 2 * length(suspects) > length(readings)
         {
@@ -141,7 +161,7 @@ struct TextAudit {
         var lines: [PositionedLine] = given
         for index in lines.indices {
             lines[index].words.removeAll { read in
-                let better: [WordOverlay.Word] = read.confidence < Rules.plausible ? words : foreign
+                let better: [WordOverlay.Word] = read.confidence < Self.plausibleConfidence ? words : foreign
                 return !read.isTypeset && better.reduce(0) { $0 + Self.share(of: read.box, on: $1) } > Rules.letterShare
                     && !vocabulary.contains(read.text)
             }
@@ -169,7 +189,7 @@ struct TextAudit {
     }
 
     /// The share of a reading's length that lies on a word; 0 for a reading on another line.
-    private static func share(of box: PageBox, on word: WordOverlay.Word) -> Double {
+    static func share(of box: PageBox, on word: WordOverlay.Word) -> Double {
         let read: PageBox = box.levelled(quarterTurns: word.quarterTurns)
         let own: PageBox = word.placed.box.levelled(quarterTurns: word.quarterTurns)
         let shared: PageBox = read.intersection(own)
@@ -177,7 +197,7 @@ struct TextAudit {
     }
 
     /// Letters and digits in no order, because the PDF has right-to-left words reversed.
-    private static func key(_ text: String) -> [Unicode.Scalar] {
+    static func key(_ text: String) -> [Unicode.Scalar] {
         text.unicodeScalars.filter(\.isAlphanumeric).sorted()
     }
 }

@@ -8,7 +8,7 @@ struct UnseenText {
     /// What the page shows, apart from text, where a word lies.
     enum Ground {
         case blank
-        /// Dark, or painted over.
+        /// Dark, painted over, or masked.
         case covered
         /// They do not fit the word: a label, a mosaic, or text beside which the layer lies.
         case marks
@@ -59,6 +59,8 @@ struct UnseenText {
         }
         let visible: [TypesetWord] = text.words.filter { $0.trust == .sound || $0.trust == .flawed }
         let patches: [PageBox] = document.areas(PDF_AREA_PATCH, ofPage: number, text.rendering)
+        let greys = ScanGreys(
+            pixels, width: Int(region.width), words: found.map { $0.word.pageBox.mapped(.scale(scale, scale)) })
         var fits: [Int: WordPicture.Fit] = [:]
         for (word, isPainted) in found {
             let box: PageBox = word.pageBox
@@ -69,7 +71,7 @@ struct UnseenText {
             let above: [TypesetWord] = visible.filter { $0.pageBox.intersection(box).area > box.area / 2 }
             // A watermark is much larger than the words that it crosses.
             if above.contains(where: { $0.size < 2 * word.size }) { continue }
-            let picture: WordPicture? = WordPicture(of: word, in: pixels, width: Int(region.width), scale: scale)
+            let picture: WordPicture? = WordPicture(of: word, in: greys, scale: scale)
             let (ground, fit) = picture?.measured() ?? (.blank, nil)
             fits[words.count] = fit
             words.append(Word(typeset: word, isPainted: isPainted, ground: ground))
@@ -97,6 +99,47 @@ struct UnseenText {
             }.map { judged[$0].ground }
             if beside.contains(.marks), !beside.contains(.strokes) { words[index].ground = .marks }
         }
+    }
+}
+
+/// The grey levels of a page as dark ink on light paper, also of a negative or an underexposed scan.
+private struct ScanGreys {
+    /// A darker ground is a cover, unless the whole page has it.
+    static let darkestPaper: Int = 112
+    /// The level to which dark paper is raised.
+    private static let raisedPaper: Int = 200
+    /// Samples along each side of the page, and of a word.
+    private static let grid: (page: Int, word: Int) = (30, 8)
+
+    private let pixels: [UInt32]
+    private let width: Int
+    private let sheet: PageBox
+    /// By the level in the rendering.
+    private var tones: [Int] = Array(0...0xFF)
+
+    init(_ pixels: [UInt32], width: Int, words: [PageBox]) {
+        (self.pixels, self.width) = (pixels, width)
+        sheet = PageBox(left: 0, top: 0, right: Double(width), bottom: Double(pixels.count / width))
+        let page: [Int] = samples(in: sheet, grid: Self.grid.page)
+        guard 2 * page.count(where: { $0 < Self.darkestPaper }) > page.count, !words.isEmpty else { return }
+        let levels: [Int] = words.flatMap { samples(in: $0, grid: Self.grid.word) }.sorted()
+        let (dark, paper, light) = (levels[levels.count / 20], levels[levels.count / 2], levels[19 * levels.count / 20])
+        guard paper < Self.darkestPaper else { return }
+        let isNegative: Bool = light - paper > paper - dark
+        tones = isNegative ? tones.reversed() : tones.map { min($0 * Self.raisedPaper / max(paper, 1), 0xFF) }
+    }
+
+    /// White beside the page.
+    func level(_ x: Double, _ y: Double) -> Int {
+        guard x >= 0, y >= 0, x < sheet.right, y < sheet.bottom else { return 0xFF }
+        let pixel: UInt32 = pixels[Int(y) * width + Int(x)]
+        let (red, green, blue): (UInt32, UInt32, UInt32) = (pixel >> 24, pixel >> 16 & 0xFF, pixel >> 8 & 0xFF)
+        return tones[Int(red + 2 * green + blue) / 4]
+    }
+
+    private func samples(in box: PageBox, grid: Int) -> [Int] {
+        let shares: [Double] = (0..<grid).map { (Double($0) + 0.5) / Double(grid) }
+        return shares.flatMap { down in shares.map { level(box.left + $0 * box.width, box.top + down * box.height) } }
     }
 }
 
@@ -133,9 +176,8 @@ private struct WordPicture {
         static let bodyTops: ClosedRange<Int> = (margin + 4)...(margin + 20)
         /// Columns differ from this share of the greatest difference.
         static let edgeShare: Double = 0.05
-        /// Levels by which marks differ from their ground, and below which a ground is no paper.
+        /// Levels by which marks differ from their ground.
         static let contrast: Int = 12
-        static let paper: Int = 112
         /// Of the box, the most that is ink.
         static let inkShare: Double = 0.55
         /// Of a row between two lines, the most that is ink.
@@ -147,6 +189,8 @@ private struct WordPicture {
         static let bar: Int = 6
         /// In the row that crosses the most.
         static let strokesPerLetter: ClosedRange<Double> = 0.8...6
+        /// A mask repeats at one of these distances, at least so often, with all but this share of its ink.
+        static let mask: (periods: ClosedRange<Int>, count: Int, share: Double) = (12...40, 3, 0.05)
     }
 
     private let word: TypesetWord
@@ -155,20 +199,17 @@ private struct WordPicture {
     private let columns: Range<Int>
 
     /// Nil for a box that no word can have.
-    init?(of word: TypesetWord, in pixels: [UInt32], width: Int, scale: Double) {
+    init?(of word: TypesetWord, in greys: ScanGreys, scale: Double) {
         let (box, toPixels) = (word.levelBox, word.levelToPage.then(.scale(scale, scale)))
         let step: Double = box.height / Double(Rules.height)
         guard step > 0, (1...Rules.lengthLimit).contains(box.width / step) else { return nil }
-        let (length, right, bottom) = (Int(box.width / step), Double(width), Double(pixels.count / width))
+        let length = Int(box.width / step)
         self.word = word
         columns = Rules.sideMargin..<(Rules.sideMargin + length)
         rows = (-Rules.margin..<(Rules.height + Rules.margin)).map { row in
             (-Rules.sideMargin..<(length + Rules.sideMargin)).map { column in
                 let (x, y) = toPixels.point(box.left + step * Double(column), box.top + step * Double(row))
-                guard x >= 0, y >= 0, x < right, y < bottom else { return 0xFF }
-                let pixel: UInt32 = pixels[Int(y) * width + Int(x)]
-                let (red, green, blue): (UInt32, UInt32, UInt32) = (pixel >> 24, pixel >> 16 & 0xFF, pixel >> 8 & 0xFF)
-                return Int(red + 2 * green + blue) / 4
+                return greys.level(x, y)
             }
         }
     }
@@ -177,11 +218,12 @@ private struct WordPicture {
     func measured() -> (ground: UnseenText.Ground, fit: Fit?) {
         let levels: [Int] = rows[Rules.margin..<(Rules.margin + Rules.height)].flatMap { $0[columns] }.sorted()
         let (darkest, paper) = (levels[levels.count / 100], levels[2 * levels.count / 3])
-        guard paper >= Rules.paper else { return (.covered, nil) }
+        guard paper >= ScanGreys.darkestPaper else { return (.covered, nil) }
         guard paper - darkest >= Rules.contrast else { return (.blank, nil) }
         let threshold: Int = (darkest + paper) / 2
         guard levels[Int(Rules.inkShare * Double(levels.count))] > threshold else { return (.covered, nil) }
         let ink: [[Bool]] = rows.map { row in row.map { $0 <= threshold } }
+        guard !isMask(ink) else { return (.covered, nil) }
         let strokes: [[Int]] = ink.map { Self.runs(in: $0[columns]) }
         func fits(_ tolerance: Tolerance) -> Bool {
             isLine(ink, tolerance) && fillsBox(ink, tolerance) && areLetters(strokes[tolerance.body], tolerance)
@@ -199,6 +241,30 @@ private struct WordPicture {
         }
         let least: Int = Int(Rules.edgeShare * Double(steps.max() ?? 0))
         return Double(steps.count { $0 > least }) / Double(max(steps.count, 1))
+    }
+
+    /// Whether one sign is repeated, as in "XXXXX" or "#####", where the word has different ones.
+    private func isMask(_ ink: [[Bool]]) -> Bool {
+        guard Set(word.scalars.filter(\.isAlphanumeric)).count >= Rules.mask.count else { return false }
+        let all: [UInt64] = columns.map { column in
+            ink[Rules.margin..<(Rules.margin + Rules.height)].reduce(0) { $0 << 1 | ($1[column] ? 1 : 0) }
+        }
+        // Without the rules that run along the word, and the paper at its ends.
+        let rules: UInt64 = all.reduce(.max, &)
+        let bits: [UInt64] = Array(all.map { $0 & ~rules }.drop { $0 == 0 }.reversed().drop { $0 == 0 })
+        let limit = Int(Rules.mask.share * Double(bits.reduce(0) { $0 + $1.nonzeroBitCount }))
+        return Rules.mask.periods.contains { period in
+            var misses: Int = 0
+            // The period lies between two whole numbers of samples.
+            return Rules.mask.count * period <= bits.count
+                && (0..<(bits.count - period - 1)).allSatisfy {
+                    let (own, one, other): (UInt64, UInt64, UInt64) = (
+                        bits[$0], bits[$0 + period], bits[$0 + period + 1]
+                    )
+                    misses += ((own ^ one) & (own ^ other)).nonzeroBitCount
+                    return misses <= limit
+                }
+        }
     }
 
     /// Grain and hatching continue above and below.

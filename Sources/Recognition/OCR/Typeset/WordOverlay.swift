@@ -47,6 +47,8 @@ struct WordOverlay {
         /// Of the smaller box, for two words to coincide; and of a word's own box, for it to be covered mostly.
         static let sharedArea: Double = 0.35
         static let coveredArea: Double = 0.5
+        /// Of the box of two letters, for one of them to lie on another word.
+        static let letterArea: Double = 0.15
         /// Of a reading that replaces a suspect word.
         static let confident: Float = 80
         static let descender: Double = 0.22
@@ -82,6 +84,24 @@ struct WordOverlay {
         joinInitials()
         add(pictures, rest)
         assignToLines()
+        orderLines(hasLayout: hasLayout)
+    }
+
+    /// Adds words to the lines of a reading, all of whose own words stay.
+    init(adding words: [Word], to lines: [PositionedLine]) {
+        (self.words, self.lines) = (words, lines)
+        // An illegible line may have been found across several, and must take the words of only one.
+        let usual: Double = words.map(\.box.height).sorted().dropFirst(words.count / 2).first ?? 0
+        for (index, line) in lines.enumerated() {
+            self.lines[index].height = line.words.isEmpty ? 0 : min(line.height, usual)
+        }
+        assignToLines()
+        for (index, line) in lines.enumerated() { self.lines[index].height = line.height }
+        orderLines(hasLayout: true)
+        for index in self.lines.indices { self.lines[index].rank = nil }
+    }
+
+    private mutating func orderLines(hasLayout: Bool) {
         let isRightToLeft: Bool = self.lines.areRightToLeft
         for index in self.lines.indices where self.lines[index].rank != nil {
             self.lines[index].order(isPageRightToLeft: isRightToLeft)
@@ -123,9 +143,16 @@ struct WordOverlay {
                     replacing[index].append(read)
                     contained += repeated.filter { !Self.letters(words[$0].placed.text).isEmpty }
                 } else if share(counted) < Rules.coveredArea, repeated.isEmpty {
-                    if rest.mayBeText(read.box) {
+                    // A checkbox and the first letter of its label are read as a short word.
+                    let borrowsLetter: Bool =
+                        found.count == 2
+                        && words.contains {
+                            $0.counts && !$0.isErased
+                                && $0.box.intersection(read.box).area > Rules.letterArea * read.box.area
+                        }
+                    if rest.mayBeText(read.box), !borrowsLetter {
                         added[index].append(read)
-                    } else if own.isEmpty, AddedWords.isLikely(read) {
+                    } else if own.isEmpty || borrowsLetter, AddedWords.isLikely(read) {
                         omitted.append(read)
                     }
                 }

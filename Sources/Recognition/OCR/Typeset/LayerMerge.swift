@@ -1,0 +1,186 @@
+// Gives the reading of a scan the words that its earlier OCR layer has better (docs/guides/pdfs.md#existing-text).
+//
+// Invariants:
+// - The layer adds letters or changes digits only where the scan shows the word's strokes, so redacted words stay out.
+// - No word of the layer is added where a reading stays.
+
+import PageLayout
+import SystemSupport
+
+struct LayerMerge {
+    /// Confidences, unless they say otherwise.
+    private enum Rules {
+        /// A layer is reliable if it has this share of the confident readings, of which there are at least so many.
+        static let reliable: (share: Double, count: Int) = (0.85, 8)
+        static let confident: Float = 90
+        /// From this, a reading stays although no dictionary has it.
+        static let certain: Float = 95
+        /// Of the letters of the longer text, those that a similar text has too.
+        static let commonShare: Double = 0.5
+        /// Of a word's length, to lie on another, and to touch it.
+        static let coveredShare: Double = 0.5
+        static let touchedShare: Double = 0.3
+        /// In characters. Longer texts are not compared.
+        static let lengthLimit: Int = 60
+    }
+
+    private(set) var lines: [PositionedLine]
+    /// The words of the layer that replaced similar readings.
+    private(set) var correctedCount: Int = 0
+    /// Those that no reading confirms.
+    private(set) var uncheckedCount: Int = 0
+    private let isReliable: Bool
+    private let isInDictionary: (String) -> Bool
+
+    /// - Parameter entries: all words of the PDF.
+    init(_ entries: [TextAudit.Entry], into lines: [PositionedLine], isInDictionary: @escaping (String) -> Bool) {
+        (self.lines, self.isInDictionary) = (lines, isInDictionary)
+        let layer: [TextAudit.Entry] = entries.filter { $0.source == .layer }
+        let keys: Set<[Unicode.Scalar]> = Set(layer.map { TextAudit.key($0.word.placed.text) })
+        let confident: [[Unicode.Scalar]] = lines.flatMap(\.words)
+            .filter { !$0.isTypeset && $0.confidence >= Rules.confident }.map { TextAudit.key($0.text) }
+            .filter { $0.count > 1 }
+        isReliable =
+            confident.count >= Rules.reliable.count
+            && Double(confident.count(where: keys.contains)) >= Rules.reliable.share * Double(confident.count)
+        for index in lines.indices { correct(line: index, from: layer) }
+        if isReliable { complete(from: TextAudit(entries, against: self.lines)) }
+    }
+
+    // MARK: Similar words
+
+    private mutating func correct(line index: Int, from layer: [TextAudit.Entry]) {
+        let line: PositionedLine = lines[index]
+        let near: [TextAudit.Entry] = layer.filter { $0.word.placed.box.intersection(line.box).area > 0 }
+        lines[index].words = line.words.flatMap { read -> [PositionedWord] in
+            let under: [TextAudit.Entry] = near.filter { Self.overlap(read, $0.word) > Rules.coveredShare }
+            guard !read.isTypeset, !under.isEmpty, !under.contains(where: { $0.word.placed.text == read.text }),
+                under.allSatisfy({ own in line.words.count { Self.overlap($0, own.word) > Rules.coveredShare } == 1 })
+            else { return [read] }
+            var own = PositionedLine(words: under.map(\.word.placed), box: read.box, quarterTurns: line.quarterTurns)
+            own.order(isPageRightToLeft: read.isRightToLeft)
+            guard prefers(own.words.map(\.text), to: read, areShown: under.allSatisfy(\.isShown)) else { return [read] }
+            correctedCount += under.count
+            return own.words.enumerated().map { position, word in
+                var taken: PositionedWord = read
+                (taken.text, taken.spaces) = (word.text, position == 0 ? read.spaces : 1)
+                if under.count > 1 { taken.box = word.box.intersection(read.box) }
+                return taken
+            }
+        }
+    }
+
+    private func prefers(_ words: [String], to read: PositionedWord, areShown: Bool) -> Bool {
+        let text: String = words.joined()
+        guard max(text.count, read.text.count) <= Rules.lengthLimit, words.allSatisfy(Self.isWellFormed),
+            Self.withPlainSigns(words.joined(separator: " ")) != Self.withPlainSigns(read.text)
+        else { return false }
+        let (areKnown, isReadKnown): (Bool, Bool) = (words.allSatisfy(isKnown), isKnown(read.text))
+        // Many fonts have one shape for the three, so confidence says nothing.
+        if areKnown, text.first == "I", ["l", "|"].contains(where: { $0 + text.dropFirst() == read.text }) {
+            return !isReadKnown || read.confidence < Rules.certain
+        }
+        let (own, other): ([Unicode.Scalar], [Unicode.Scalar]) = (Self.letters(text), Self.letters(read.text))
+        let common: Int = own.count - own.difference(from: other).insertions.count
+        guard Double(common) >= Rules.commonShare * Double(max(own.count, other.count)),
+            areShown || own == other || own.count <= other.count && !text.contains(where: \.isNumber)
+        else { return false }
+        // A model reads a letter that it lacks as another, and its dictionary has many names without their accents.
+        if isReliable, words.count == 1, text.contains(where: { $0.isCased && !$0.isASCII }),
+            read.text.allSatisfy({ $0.isASCII || !$0.isLetter })
+        {
+            return read.confidence < Rules.certain || Self.core(of: text).first?.isUppercase == true
+        }
+        guard read.confidence < Rules.certain else { return false }
+        // Layers also have spaces within words and numbers.
+        if words.count > 1 {
+            return isReliable && areKnown && !isReadKnown && Self.core(of: text).allSatisfy(\.isLetter)
+                && (own.dropFirst() == other.dropFirst() || read.confidence < TextAudit.plausibleConfidence)
+        }
+        if areKnown, !isReadKnown, Self.core(of: text).count(where: \.isLetter) > 2 { return true }
+        guard isReliable else { return false }
+        if own == other { return read.confidence < Rules.confident }
+        return (areKnown || !isReadKnown) && read.confidence < TextAudit.plausibleConfidence
+    }
+
+    // MARK: Unread words
+
+    /// Adds the words without a plausible reading, instead of what was read there.
+    private mutating func complete(from audit: TextAudit) {
+        var words: [WordOverlay.Word] = audit.missing.filter {
+            $0.isShown && Self.isWellFormed($0.word.placed.text) && !audit.isLabelled($0)
+        }.map(\.word)
+        func yields(_ read: PositionedWord) -> Bool {
+            guard !read.isTypeset, read.confidence < TextAudit.plausibleConfidence else { return false }
+            let under: [WordOverlay.Word] = words.filter { TextAudit.share(of: read.box, on: $0) > 0 }
+            return under.reduce(0) { $0 + TextAudit.share(of: read.box, on: $1) } > Rules.coveredShare
+                && under.map(\.placed.text).contains {
+                    isKnown($0) && (Self.letters($0).count > 1 || $0.allSatisfy(\.isNumber))
+                }
+        }
+        // Each word that is withdrawn may let another reading stay.
+        var count: Int = 0
+        while count != words.count {
+            count = words.count
+            let staying: [PositionedWord] = lines.flatMap(\.words).filter {
+                !yields($0) && !$0.text.allSatisfy(\.isWhitespace)
+            }
+            words.removeAll { word in staying.contains { Self.overlap($0, word) > Rules.touchedShare } }
+        }
+        guard !words.isEmpty else { return }
+        var rest: [PositionedLine] = lines
+        for index in rest.indices { rest[index].words.removeAll(where: yields) }
+        for index in words.indices {
+            var own = PositionedLine(words: [words[index].placed], box: words[index].placed.box)
+            own.order(isPageRightToLeft: false)
+            words[index].placed = own.words[0]
+            (words[index].placed.isTypeset, words[index].placed.confidence) = (false, WordOverlay.suspectWordConfidence)
+        }
+        (lines, uncheckedCount) = (WordOverlay(adding: words, to: rest).lines, words.count)
+    }
+
+    // MARK: Words
+
+    /// The share of the shorter of the two that lies on the other.
+    private static func overlap(_ read: PositionedWord, _ word: WordOverlay.Word) -> Double {
+        guard read.box.intersection(word.placed.box).area > 0 else { return 0 }
+        let lengths: [Double] = [read.box, word.placed.box].map { $0.levelled(quarterTurns: word.quarterTurns).width }
+        return TextAudit.share(of: read.box, on: word) * max(lengths[0] / lengths[1], 1)
+    }
+
+    /// Whether it is a number, or made of words that the dictionary has.
+    private func isKnown(_ text: String) -> Bool {
+        let core: String = Self.core(of: text)
+        return !core.isEmpty
+            && core.split(separator: "-").allSatisfy {
+                !$0.contains(where: \.isLetter) || isInDictionary(String($0)) || isInDictionary($0.lowercased())
+            }
+    }
+
+    /// Whether it is spelled as words and numbers are, unlike "c0n~ent" and "fiIl".
+    private static func isWellFormed(_ text: String) -> Bool {
+        let (plain, core): (String, String) = (withPlainSigns(text), core(of: text))
+        return !core.isEmpty && plain.drop(while: "\"'([«„¿¡$£€".contains).starts(with: core)
+            && plain.reversed().drop(while: "\"')]».,;:!?%-".contains).starts(with: core.reversed())
+            && (core.allSatisfy { $0.isNumber || ".,:/-".contains($0) }
+                || core.split(omittingEmptySubsequences: false, whereSeparator: "-'".contains).allSatisfy { part in
+                    !part.isEmpty && part.allSatisfy(\.isLetter)
+                        && (part.allSatisfy(\.isUppercase) || !part.dropFirst().contains(where: \.isUppercase))
+                })
+    }
+
+    /// Without the signs around it.
+    private static func core(of text: String) -> String {
+        func isSign(_ character: Character) -> Bool { !character.isLetter && !character.isNumber }
+        return String(withPlainSigns(text).drop(while: isSign).reversed().drop(while: isSign).reversed())
+    }
+
+    /// Most layers have no typographic quotation marks and dashes.
+    private static func withPlainSigns(_ text: String) -> String {
+        String(text.map { "“”".contains($0) ? "\"" : "‘’".contains($0) ? "'" : "–—".contains($0) ? "-" : $0 })
+    }
+
+    private static func letters(_ text: String) -> [Unicode.Scalar] {
+        text.folded.unicodeScalars.filter(\.isAlphanumeric)
+    }
+}
