@@ -19,6 +19,8 @@ constexpr double mark_reach = 0.6;
 // Three dots close together are an ellipsis.
 constexpr size_t least_leader_count = 3;
 constexpr double least_leader_length = 1.6, leader_tolerance = 0.35;
+// Of a minus sign: its length, and the widest gap to its number.
+constexpr double shortest_sign = 0.25, longest_sign = 1.2, sign_gap = 0.4;
 constexpr size_t least_cross_letters = 5;
 
 bool by_left(const Area &a, const Area &b) { return a.left < b.left; }
@@ -102,6 +104,21 @@ size_t level_count(const std::vector<Piece> &pieces, size_t first, size_t end, d
     return static_cast<size_t>(std::count_if(heights.begin(), heights.end(), [&](double y) { return std::fabs(y - usual) < leader_tolerance * size; }));
 }
 
+// Where a minus sign, and perhaps a decimal point, begin among the marks from `first` to before `end`; otherwise `end`.
+size_t sign_begin(const std::vector<Piece> &pieces, size_t first, size_t end, const Piece &letter, double size) {
+    const auto is_dash = [&](const Piece &mark) {
+        return mark.width() > std::max(2 * mark.height(), shortest_sign * size) && mark.width() < longest_sign * size
+            && std::fabs(mark.middle().y - letter.middle().y) < letter.height() / 4;
+    };
+    for (size_t index = end; index-- > first && end - index <= 2;) {
+        if (pieces[index + 1].left - pieces[index].right > sign_gap * size) break;
+        if (!is_dash(pieces[index])) continue;
+        const bool ends_dashes = index > first && is_dash(pieces[index - 1]) && pieces[index].left - pieces[index - 1].right < 2 * size;
+        return ends_dashes ? end : index;
+    }
+    return end;
+}
+
 // Moves leaders and specks from `pieces`, which are sorted, to the row's fillers. Gives the right ends of the leaders.
 std::vector<double> take_fillers(std::vector<Piece> &pieces, double size, Row &row) {
     std::vector<Piece> kept;
@@ -118,6 +135,7 @@ std::vector<double> take_fillers(std::vector<Piece> &pieces, double size, Row &r
         const double letters_begin = next < pieces.size() ? pieces[next].left : HUGE_VAL;
         size_t end = next;
         while (end > index && pieces[end - 1].middle().x > letters_begin) end--;
+        if (next < pieces.size()) end = sign_begin(pieces, index, end, pieces[next], size);
         const double length = end > index ? pieces[end - 1].right - pieces[index].left : 0;
         const bool is_leader = level_count(pieces, index, end, size) >= least_leader_count
             && (length >= least_leader_length * size || std::min(letters_begin - pieces[end - 1].right, pieces[index].left - letters_end) > size);
