@@ -189,6 +189,8 @@ private struct WordPicture {
         static let bar: Int = 6
         /// In the row that crosses the most.
         static let strokesPerLetter: ClosedRange<Double> = 0.8...6
+        /// These have only horizontal strokes, so they resemble a mosaic.
+        static let flatLetters: Set<Unicode.Scalar> = Set("一二三ーニ".unicodeScalars)
         /// A mask repeats at one of these distances, at least so often, with all but this share of its ink.
         static let mask: (periods: ClosedRange<Int>, count: Int, share: Double) = (12...40, 3, 0.05)
     }
@@ -236,6 +238,8 @@ private struct WordPicture {
     }
 
     private func detail(_ ink: [[Bool]], in body: Range<Int>) -> Double {
+        let letters: [Unicode.Scalar] = word.scalars.filter(\.isAlphanumeric)
+        guard letters.isEmpty || !letters.allSatisfy(Rules.flatLetters.contains) else { return 1 }
         let steps: [Int] = columns.filter { column in body.contains { ink[$0][column] } }.map { column in
             rows[body].reduce(0) { $0 + abs($1[column] - $1[column + 1]) }
         }
@@ -298,11 +302,14 @@ private struct WordPicture {
     /// A mosaic or a blur has fewer and wider marks than letters have.
     private func areLetters(_ strokes: ArraySlice<[Int]>, _ tolerance: Tolerance) -> Bool {
         let letterCount: Int = word.scalars.count {
-            $0.isAlphanumeric && $0.properties.generalCategory != .nonspacingMark
+            $0.isAlphanumeric && $0.properties.generalCategory != .nonspacingMark && !Rules.flatLetters.contains($0)
         }
         guard letterCount > 0 else { return true }
         let widths: [Int] = strokes.joined().sorted()
-        return Rules.strokesPerLetter.contains(Double(strokes.map(\.count).max() ?? 0) / Double(letterCount))
+        let most = Double(strokes.map(\.count).max() ?? 0)
+        // Signs may add strokes, but need not.
+        return most >= Rules.strokesPerLetter.lowerBound * Double(letterCount)
+            && most <= Rules.strokesPerLetter.upperBound * Double(word.glyphs.count)
             && widths[widths.count / 2] <= tolerance.stroke && 2 * strokes.count(where: \.isEmpty) <= strokes.count
     }
 
