@@ -155,6 +155,21 @@ class TypesetTests(DocumentTest):
                 if name == "partly-covered":
                     self.assertRegex(row.get("remark") or "", "a part was left out.*: 1")
 
+    def test_better_quality_keeps_the_values_of_a_picture(self) -> None:
+        values = pdf("BT /F 12 Tf 12 50 Td (0) Tj 60 0 Td (1) Tj 60 0 Td (M) Tj 60 0 Td (I) Tj ET")
+        cells = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=values))
+        page = pdf(f"q 288 0 0 72 0 0 cm /I Do Q 1 0 0 1 12 150 cm {SHOWN}", cells, resources=PICTURE, size="288 170")
+        result = self.ocr("run", self.write("in.pdf", page), "--quality", "better")
+        self.assertEqual(result.stdout.split(), f"{EXACT} 0 1 M".split())
+        self.assertIn("low confidence: 1", result.stderr)
+
+    def test_a_minus_sign_is_no_part_of_a_leader(self) -> None:
+        rows = {"Balance:": "-25", "Interest:": "-12", "Charges:": "370", "Total" + "." * 20: "-48", "Rent:": "560"}
+        cells = "".join(f"({name}) Tj 104 0 Td ({value}) Tj -104 -20 Td " for name, value in rows.items())
+        page = pdf(f"BT /F 12 Tf 20 100 Td {cells} ET", size="200 130")
+        source = self.write("in.png", tool("pdftoppm", "-r", "300", "-png", "-", given=page))
+        self.assertEqual(self.ocr("run", source, "--quality", "better").stdout.split()[1::2], list(rows.values()))
+
     def test_small_print_is_read_at_the_resolution_of_its_picture(self) -> None:
         drawing = f"q 48 0 0 12 12 10 cm /I Do Q 1 0 0 1 12 50 cm {SHOWN}"
         source = self.write("in.pdf", pdf(drawing, jpeg(image("anchor", "-jpeg")), resources=PICTURE))
@@ -241,6 +256,7 @@ class TypesetTests(DocumentTest):
             "masked": (scanned(text("#######"), number, "Symbol"), "λιστσ"),
             "negative": (scanned(f"0 0 288 72 re f 1 g {number}", number, "Symbol"), "λιστσ"),
             "retyped": (scanned(text("2950384"), number, "Symbol"), "2950384"),
+            "signs": (scanned(text("(9%)"), text("(9%)"), "Symbol"), "(9%)"),
         }
         for name, (content, _) in cases.items():
             self.write(f"in/{name}.pdf", content)
@@ -248,6 +264,7 @@ class TypesetTests(DocumentTest):
             with self.subTest(name):
                 self.assertIn(word, row["text"])
                 self.assertEqual("1841762" in row["text"], name in ("dark", "negative"))
+                self.assertEqual("readings replaced" in (row.get("remark") or ""), name == "accent")
         source = self.write("kept.pdf", scanned(f"{number} 8 12 70 24 re f", number))
         self.assertIn("may be redacted: 1", self.ocr("run", source, "--existing-text", "keep").stderr)
 

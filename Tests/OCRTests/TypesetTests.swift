@@ -289,6 +289,8 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
             ("Bill", true, "Bil", 90, "Bill"), ("Bill", false, "Bil", 90, "Bil"), ("tbe", true, "the", 50, "the"),
             ("I", true, "|", 97, "I"), ("1250", true, "1350", 90, "1350"), ("1250", false, "1350", 40, "1350"),
             ("Bill", true, "ooze", 10, "Bill"), ("Bill", false, "ooze", 10, "ooze"), ("B~ll", true, "Bil", 10, "Bil"),
+            ("Bill", true, "Bille", 90, "Bille"), ("05", true, "+0.5%", 85, "+0.5%"), ("±3", true, "+3", 94, "±3"),
+            ("±3", false, "+3", 94, "+3"), ("Jörg", true, "Jérg", 70, "Jörg"), ("Jérg", true, "Jörg", 70, "Jörg"),
         ] as [(String, Bool, String, Float, String)])
     func `a layer's word replaces a worse reading where the scan shows it`(
         own: String, isShown: Bool, read: String, confidence: Float, expected: String
@@ -299,7 +301,9 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
             + others.map { PositionedWord(text: "leaf", box: $0.placed.box) }
         let line = PositionedLine(words: readings, box: box(0, own).union(box(800, "leaf")), baseline: 31, height: 40)
         let entries = ([word(own, 0)] + others).map { TextAudit.Entry(word: $0, source: .layer, isShown: isShown) }
-        let merge = LayerMerge(entries, into: [line]) { ["Bill", "the", "I"].contains($0) }
+        let merge = LayerMerge(entries, into: [line], isReadable: { $0.isASCII || $0 == "é" }) {
+            ["Bill", "the", "I"].contains($0)
+        }
         #expect(merge.lines.flatMap(\.words).map(\.text) == [expected] + others.map(\.placed.text))
     }
 

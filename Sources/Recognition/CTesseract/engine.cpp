@@ -283,6 +283,8 @@ int ocr_engine_model_mode(const ocr_engine *engine) { return engine->model_mode;
 
 bool ocr_engine_has_word(const ocr_engine *engine, const char *word) { return engine->api.IsValidWord(word) != 0; }
 
+bool ocr_engine_has_character(const ocr_engine *engine, const char *character) { return engine->api.IsValidCharacter(character); }
+
 void ocr_engine_languages(const ocr_engine *engine, char *buffer, size_t capacity) {
     if (capacity > 0) buffer[0] = 0;
     try {

@@ -180,6 +180,9 @@ final class Engine {
     /// Whether the dictionary of its first model has a word.
     func hasWord(_ word: String) -> Bool { ocr_engine_has_word(handle, word) }
 
+    /// Whether its first model can read a character.
+    func hasCharacter(_ scalar: Unicode.Scalar) -> Bool { ocr_engine_has_character(handle, String(scalar)) }
+
     /// Whether a job leaves the layout of its pages to be found.
     func seeksColumns(_ profile: Profile) -> Bool { [1, 3].contains(mode(of: profile)) }
 

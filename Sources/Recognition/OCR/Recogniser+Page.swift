@@ -18,6 +18,10 @@ struct PageJob {
     /// Set where the layer is kept although the user did not ask for that.
     var foreignLayer: ForeignLayer?
 
+    /// Whether the page is read once, as it lies and in a known language.
+    var isPlain: Bool {
+        profile.quality == .plain && !profile.rotatesPages && !LanguageSpecification.isAutomatic(language)
+    }
     /// Whether an output has a text layer.
     var writesLayer: Bool { profile.outputs.contains { $0 == .pdf || $0 == .pdfLayer } }
 }
@@ -160,7 +164,8 @@ extension Recogniser {
             own.entries.contains(where: { $0.source == .layer })
         {
             let engine: Engine = try self.engine(for: read.language, in: job.directory)
-            merge = LayerMerge(own.entries, into: lines, isInDictionary: engine.hasWord)
+            merge = LayerMerge(
+                own.entries, into: lines, isReadable: engine.hasCharacter, isInDictionary: engine.hasWord)
         }
         if let merge, merge.correctedCount + merge.uncheckedCount > 0 {
             try read.reading.replace(merge.lines, of: page, job, judgesInk: false, isLayerOnly: false)
@@ -201,6 +206,8 @@ extension Recogniser {
         let engine: Engine = try self.engine(for: prepared.language, in: job.directory)
         used(engine)
         let original: OriginalPage? = keepsPicture ? OriginalPage(page) : nil
+        let checksPictures: Bool = !job.isPlain && job.profile.existingText != .ignore
+        let pictures: [PositionedLine] = checksPictures ? try existing?.readPictures(with: engine, job) ?? [] : []
         let (reading, enhancement, remark, survey) = try read(&page, with: engine, job, keepsLayout: keepsLayout)
         var origin: PageNotes.TextOrigin?
         var omitted: [PositionedWord] = []
@@ -208,7 +215,8 @@ extension Recogniser {
         if let existing, existing.hasVisibleText {
             let extracts: Bool = job.profile.existingText != .ignore
             let (words, rest) = existing.placed(on: page, isUncovered: extracts)
-            let overlay = WordOverlay(words, on: try reading.lines(), rest: rest)
+            let overlay = WordOverlay(
+                words, on: try reading.lines(), rest: rest, checkedBy: existing.locatedPictures(pictures, on: page))
             let judgesInk: Bool = reading.page.has_ink || existing.isScan && !overlay.omitted.isEmpty
             try reading.replace(overlay.lines, of: page, job, judgesInk: judgesInk, isLayerOnly: !extracts)
             if extracts, survey != nil || !existing.isScan, engine.seeksColumns(job.profile) {
@@ -253,10 +261,7 @@ extension Recogniser {
     )
         throws(Failure) -> ReadText?
     {
-        let isPlain: Bool =
-            job.profile.quality == .plain && !job.profile.rotatesPages
-            && !LanguageSpecification.isAutomatic(job.language)
-        guard !existing.needsRecognition, isPlain || !existing.hasPictures else { return nil }
+        guard !existing.needsRecognition, job.isPlain || !existing.hasPictures else { return nil }
         let engine: Engine = try self.engine(for: sampleLanguage(job, for: existing.words), in: job.directory)
         used(engine)
         let survey: PageSurvey? =

@@ -86,6 +86,8 @@ void ocr_engine_free(ocr_engine *engine);
 int ocr_engine_model_mode(const ocr_engine *engine);
 // Whether the dictionary of the first model has a word, in UTF-8.
 bool ocr_engine_has_word(const ocr_engine *engine, const char *word);
+// Whether the first model can read a character, in UTF-8.
+bool ocr_engine_has_character(const ocr_engine *engine, const char *character);
 // Names of the models that are loaded, joined by "+".
 void ocr_engine_languages(const ocr_engine *engine, char *buffer, size_t capacity);
 

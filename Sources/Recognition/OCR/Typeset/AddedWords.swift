@@ -101,8 +101,11 @@ enum AddedWords {
     static func omitted(_ lines: [[PositionedWord]], _ plausible: [[PositionedWord]]) -> [PositionedWord] {
         zip(lines, plausible).flatMap { line, kept in
             line.filter { word in
+                let mayBeLetterI: Bool = word.box.width < Rules.barAspect * word.box.height
                 let hasMarks: Bool =
-                    if case .isolated(let count) = word.setting { count > 1 || !letters(of: word).isEmpty } else {
+                    if case .isolated(let count) = word.setting {
+                        count > 1 || mayBeLetterI || !letters(of: word).isEmpty
+                    } else {
                         false
                     }
                 return (hasMarks || isWord(word) || word.confidence >= Rules.speck && !letters(of: word).isEmpty)

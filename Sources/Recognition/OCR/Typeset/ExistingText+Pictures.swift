@@ -22,14 +22,29 @@ extension ExistingText {
     /// A picture is read by itself at so many times the resolution of its page, and with no more pixels than the page has.
     private static let enlargements: ClosedRange<Double> = 2...8
 
+    private var toUpright: PageMap {
+        .turn(
+            Orientation(quarterTurns: uprightTurns, isMirrored: false), width: rendering.sheet.width,
+            height: rendering.sheet.height)
+    }
+
+    /// The lines of `readPictures` on the page as it lies now; none if it has been turned otherwise since.
+    func locatedPictures(_ lines: [PositionedLine], on page: borrowing DecodedPage) -> [[PositionedWord]] {
+        guard Int((page.inFile.left_degrees / 90).rounded()) & 3 == uprightTurns else { return [] }
+        let (toRendering, toPage) = (toUpright.inverse, mapping(to: page))
+        return lines.filter { $0.quarterTurns == 0 }.map { line in
+            var words: [PositionedWord] = line.words
+            for index in words.indices { words[index].box = toPage(words[index].box.mapped(toRendering)) }
+            return words
+        }
+    }
+
     /// Reads `pictureArea`, and gives its lines on the page as `uprightTurns` turn it.
     ///
     /// - Throws: as `Engine.read`.
     func readPictures(with engine: Engine, _ job: PageJob) throws(Failure) -> [PositionedLine] {
         guard hasPictures, let pictureArea, let ink else { return [] }
-        let turn: PageMap = .turn(
-            Orientation(quarterTurns: uprightTurns, isMirrored: false), width: rendering.sheet.width,
-            height: rendering.sheet.height)
+        let turn: PageMap = toUpright
         func read(_ box: PageBox, margin: Double, mode: Int, ground: UInt8? = nil) throws(Failure) -> [PositionedLine] {
             var area: PageBox = box.grown(margin, margin).intersection(rendering.sheet)
             var part: DecodedPage = try ink.withoutText(in: &area)

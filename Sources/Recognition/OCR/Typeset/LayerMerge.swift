@@ -13,6 +13,8 @@ struct LayerMerge {
         /// A layer is reliable if it has this share of the confident readings, of which there are at least so many.
         static let reliable: (share: Double, count: Int) = (0.85, 8)
         static let confident: Float = 90
+        /// From this, a reading keeps the letters that the layer merely lacks.
+        static let likely: Float = 80
         /// From this, a reading stays although no dictionary has it.
         static let certain: Float = 95
         /// Of the letters of the longer text, those that a similar text has too.
@@ -31,10 +33,16 @@ struct LayerMerge {
     private(set) var uncheckedCount: Int = 0
     private let isReliable: Bool
     private let isInDictionary: (String) -> Bool
+    private let isReadable: (Unicode.Scalar) -> Bool
 
-    /// - Parameter entries: all words of the PDF.
-    init(_ entries: [TextAudit.Entry], into lines: [PositionedLine], isInDictionary: @escaping (String) -> Bool) {
-        (self.lines, self.isInDictionary) = (lines, isInDictionary)
+    /// - Parameters:
+    ///   - entries: all words of the PDF.
+    ///   - isReadable: whether the model has a character.
+    init(
+        _ entries: [TextAudit.Entry], into lines: [PositionedLine], isReadable: @escaping (Unicode.Scalar) -> Bool,
+        isInDictionary: @escaping (String) -> Bool
+    ) {
+        (self.lines, self.isReadable, self.isInDictionary) = (lines, isReadable, isInDictionary)
         let layer: [TextAudit.Entry] = entries.filter { $0.source == .layer }
         let keys: Set<[Unicode.Scalar]> = Set(layer.map { TextAudit.key($0.word.placed.text) })
         let confident: [[Unicode.Scalar]] = lines.flatMap(\.words)
@@ -72,7 +80,9 @@ struct LayerMerge {
 
     private func prefers(_ words: [String], to read: PositionedWord, areShown: Bool) -> Bool {
         let text: String = words.joined()
+        if isReliable, areShown, words.count == 1, restoresCharacters(text, of: read) { return true }
         guard max(text.count, read.text.count) <= Rules.lengthLimit, words.allSatisfy(Self.isWellFormed),
+            !Self.omitsPart(text, of: read),
             Self.withPlainSigns(words.joined(separator: " ")) != Self.withPlainSigns(read.text)
         else { return false }
         let (areKnown, isReadKnown): (Bool, Bool) = (words.allSatisfy(isKnown), isKnown(read.text))
@@ -101,6 +111,28 @@ struct LayerMerge {
         guard isReliable else { return false }
         if own == other { return read.confidence < Rules.confident }
         return (areKnown || !isReadKnown) && read.confidence < TextAudit.plausibleConfidence
+    }
+
+    /// Whether a text differs from a reading only in letters and symbols that the model lacks, as "±3" does from "+3".
+    private func restoresCharacters(_ text: String, of read: PositionedWord) -> Bool {
+        let pairs: [(own: Character, read: Character)] = zip(text, read.text).filter { $0 != $1 }
+        return read.confidence < Rules.certain && text.count == read.text.count && 2 * pairs.count <= text.count
+            && pairs.allSatisfy { own, other in
+                // Among letters, a symbol is more likely an error of the layer.
+                let isSymbol: Bool = (own.isMathSymbol || own.isCurrencySymbol) && text.contains(where: \.isNumber)
+                return !own.isASCII && (own.isCased || own.isNumber || isSymbol)
+                    && !own.unicodeScalars.allSatisfy(isReadable) && other.unicodeScalars.allSatisfy(isReadable)
+            }
+    }
+
+    /// Whether a text is a reading without some of its letters, or a number without its sign, point or unit.
+    private static func omitsPart(_ text: String, of read: PositionedWord) -> Bool {
+        let (own, other): (String, String) = (withPlainSigns(text), withPlainSigns(read.text))
+        guard own.count < other.count, own.difference(from: other).insertions.isEmpty else { return false }
+        // A speck behind a number does not change its value.
+        if other == own + "." || other == own + "," { return false }
+        if own.contains(where: \.isNumber) { return read.confidence >= TextAudit.plausibleConfidence }
+        return read.confidence >= Rules.likely && letters(own) != letters(other)
     }
 
     // MARK: Unread words

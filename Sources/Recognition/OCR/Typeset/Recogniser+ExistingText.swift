@@ -63,7 +63,7 @@ struct ExistingText {
     }
 
     /// Maps boxes from `rendering` to the page as it lies now.
-    private func mapping(to page: borrowing DecodedPage) -> (PageBox) -> PageBox {
+    func mapping(to page: borrowing DecodedPage) -> (PageBox) -> PageBox {
         let pixels = (
             across: rendering.inches.width * rendering.resolution, down: rendering.inches.height * rendering.resolution
         )

@@ -138,6 +138,7 @@ struct TextAudit {
             ("words that may be missing where the PDF's embedded text is unreliable", count(.visible)),
             ("words of its OCR layer that were not recognised (see --existing-text)", count(.layer)),
             ("words taken unchecked from its OCR layer", uncheckedCount),
+            ("readings replaced by a word of its OCR layer", merge?.correctedCount ?? 0),
             ("words left out as covered, clipped or too faint", count(.concealed)),
             ("words of pictures left out for their low confidence", omitted.count),
             ("words extracted from a font that may be wrong", suspects.count),

@@ -87,6 +87,31 @@ struct WordOverlay {
         orderLines(hasLayout: hasLayout)
     }
 
+    /// Lays the words on a reading of the whole page. A separate reading of its pictures refutes what is part of a
+    /// drawing, and supplies its plausible words where no other word stays.
+    init(_ words: [Word], on given: [PositionedLine], rest: Rest, checkedBy pictures: [[PositionedWord]]) {
+        func touches(_ word: PositionedWord, _ others: [PositionedWord]) -> Bool {
+            others.contains { $0.box.intersection(word.box).area > 0 }
+        }
+        let refuted: [PositionedWord] = pictures.joined().filter { $0.setting == .refuted }
+        var lines: [PositionedLine] = given
+        for line in lines.indices where !refuted.isEmpty {
+            for (index, word) in lines[line].words.enumerated()
+            where touches(word, refuted.filter { $0.text == word.text }) {
+                lines[line].words[index].setting = .refuted
+            }
+        }
+        self.init(words, on: lines, rest: rest)
+        let staying: [PositionedWord] = self.lines.flatMap(\.words)
+        let open: [[PositionedWord]] = pictures.map { $0.filter { rest.mayBeText($0.box) && !touches($0, staying) } }
+        let plausible: [[PositionedWord]] = AddedWords.plausible(among: open)
+        let added: [Word] = plausible.enumerated().flatMap { line, own in
+            own.map { Word(placed: $0, trust: .sound, phrase: -1 - line) }
+        }
+        if !added.isEmpty { self = WordOverlay(words + added, on: lines, rest: rest) }
+        omitted += AddedWords.omitted(open, plausible).filter { !touches($0, omitted) }
+    }
+
     /// Adds words to the lines of a reading, all of whose own words stay.
     init(adding words: [Word], to lines: [PositionedLine]) {
         (self.words, self.lines) = (words, lines)
