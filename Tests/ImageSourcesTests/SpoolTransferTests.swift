@@ -114,6 +114,26 @@ import Testing
         #expect(report.stored == 2 && report.unreadable == 1 && report.left == 0)
     }
 
+    @Test func `files whose whole folder has vanished are left, because its mount may come back`() throws {
+        _ = FakeNode(2, in: network, spool: try spool("n2"))
+        let job = specification(try folder.directory("mount") + "/scan.png", origin: nodeID(1), fingerprint: nil)
+        let report = try send([SpoolCandidate(key: jobKey(0), specification: job)], to: [nodeID(2)])
+        #expect(report.left == 1 && report.unreadable == 0)
+    }
+
+    @Test func `an origin without its file reads, serves and hands over its copy`() throws {
+        let kept = try spool("n2")
+        _ = FakeNode(2, in: network, spool: kept)
+        let jobs = try jobs(1)
+        #expect(try send(jobs, to: [nodeID(2)]).stored == 1)
+        unlink(jobs[0].specification.source.text)
+        let origin = FakeNode(1, in: network, spool: kept, origins: [jobs[0].key])
+        for node in [origin, FakeNode(3, in: network, spool: try spool("n3"))] {
+            #expect(try bytes(node.open(0, jobs[0].specification).get()) == pattern(100, seed: 0))
+        }
+        #expect(try send(jobs, to: [nodeID(3)], spool: kept).stored == 1)
+    }
+
     @Test func `a file that changes while it is sent is left`() throws {
         let kept = try spool("n2")
         _ = FakeNode(2, in: network, spool: kept)

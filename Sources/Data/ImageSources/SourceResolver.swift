@@ -163,9 +163,18 @@ package struct SourceResolver: Sendable {
             return fetchRemote(specification, cancellation: cancellation, grant: grant)
         }
         if specification.isUpload { return fetchUpload(key, specification, cancellation: cancellation, grant: grant) }
+        // An origin that has handed its files over may have come back without them.
+        func recover(_ failure: Failure) -> Result<ResolvedSource, Failure> {
+            guard specification.source.isPath, [.sourceMissing, .sourceUnreachable].contains(failure.code) else {
+                return .failure(failure)
+            }
+            let holders: [NodeID] = neighbourhood.firstJob(specification).map { neighbourhood.replicas($0.key) } ?? []
+            return fetchCopy(key, specification, alsoFrom: holders, cancellation: cancellation, grant: grant)
+                ?? .failure(failure)
+        }
         guard let origin = specification.origin, origin != node, specification.source.isPath else {
             return ownFiles.open(specification.source, maximumBytes: maximumBytes)
-                .map { ResolvedSource($0, way: .local) }
+                .map { ResolvedSource($0, way: .local) }.flatMapError(recover)
         }
         if let copy = spool?.open(key, specification.fingerprint), copy.facts.byteCount <= maximumBytes {
             return .success(ResolvedSource(copy, way: .spooled))
@@ -177,15 +186,27 @@ package struct SourceResolver: Sendable {
         let reason: String
         switch fetch(request, from: origin, cancellation: cancellation, grant: grant) {
         case .file(let source): return .success(source)
-        case .failed(let failure): return .failure(Self.failure(failure, on: neighbourhood.name(origin)))
+        case .failed(let failure): return recover(Self.failure(failure, on: neighbourhood.name(origin)))
         case .cancelled: return .failure(Self.cancelled)
         case .notHere(let why): reason = "which cannot serve it: \(why)"
         case .unreachable(let why): reason = "which cannot be reached" + (why.isEmpty ? "" : " (\(why))")
         }
-        if let source = openHandedOver(specification) { return .success(source) }
+        return fetchCopy(
+            key, specification, alsoFrom: neighbourhood.holders(specification), cancellation: cancellation, grant: grant
+        )
+            ?? .failure(Failure(.sourceUnreachable, "its file is on \(neighbourhood.name(origin)), \(reason)"))
+    }
+
+    /// A copy that a drain has handed over to this node, a replica of the job or one of `holders`; nil if none has one.
+    private func fetchCopy(
+        _ key: JobKey, _ specification: JobSpecification, alsoFrom holders: [NodeID], cancellation: SourceCancellation,
+        grant: (Int) -> MemoryGrant?
+    ) -> Result<ResolvedSource, Failure>? {
+        if let source = openHandedOver(key, specification) { return .success(source) }
+        let request = SourceRequest(key: key, specification)
         let replicas: [NodeID] = neighbourhood.replicas(key)
-        let others: [NodeID] = neighbourhood.holders(specification).filter { !replicas.contains($0) }
-        for holder in replicas + others where holder != node && holder != origin {
+        let others: [NodeID] = holders.filter { !replicas.contains($0) }
+        for holder in replicas + others where holder != node && holder != specification.origin {
             // A node without the job's record cannot tell that another file of that path has replaced its own.
             let time: Int64? = replicas.contains(holder) ? nil : specification.fingerprint?.modifiedNanoseconds
             switch fetch(request, from: holder, modifiedAt: time, cancellation: cancellation, grant: grant) {
@@ -195,13 +216,12 @@ package struct SourceResolver: Sendable {
             case .failed, .notHere, .unreachable: continue
             }
         }
-        return .failure(
-            Failure(.sourceUnreachable, "its file is on \(neighbourhood.name(origin)), \(reason)"))
+        return nil
     }
 
     /// The file of a job, if a node that left has handed it over to this one.
-    private func openHandedOver(_ specification: JobSpecification) -> ResolvedSource? {
-        guard let first = neighbourhood.firstJob(specification) else { return nil }
+    private func openHandedOver(_ key: JobKey, _ specification: JobSpecification) -> ResolvedSource? {
+        let first = neighbourhood.firstJob(specification) ?? (key: key, isOrigin: false)
         if let copy = spool?.open(first.key, specification.fingerprint), copy.facts.byteCount <= maximumBytes {
             return ResolvedSource(copy, way: .spooled)
         }

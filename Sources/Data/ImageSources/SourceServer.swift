@@ -108,7 +108,9 @@ package struct SourceServer: Sendable {
             let opened = resolver.ownFiles.open(request.source, maximumBytes: resolver.maximumBytes)
             // In place of another origin, only the very file that was submitted will do.
             let isOwn: Bool = specification?.origin ?? resolver.node == resolver.node
-            if isOwn || (try? opened.get())?.facts.fingerprint == request.fingerprint {
+            let found: SourceFingerprint? = (try? opened.get())?.facts.fingerprint
+            let hasOnlyCopy: Bool = found == nil && resolver.spool?.contains(request.key, request.fingerprint) == true
+            if !hasOnlyCopy, isOwn || found == request.fingerprint {
                 return opened.mapError { .failed($0) }.flatMap { serve($0, request) }
             }
         }

@@ -75,7 +75,7 @@ package struct SpoolReport: Hashable, Sendable {
         examples.append(Left(key: candidate.key, source: candidate.specification.source, why: why))
     }
 
-    /// Counts a file that could not be opened. An I/O error does not prove that it is gone.
+    /// Counts a file that could not be opened. Neither an I/O error nor a missing folder proves that it is gone.
     mutating func note(_ failure: Failure, opening candidate: SpoolCandidate) {
         if failure.code == .sourceUnreadable { leave(candidate, failure.text) } else { unreadable += 1 }
     }
@@ -281,7 +281,13 @@ package struct SpoolSender: Sendable {
     private func open(_ candidate: SpoolCandidate) -> Result<OpenFile, Failure> {
         let specification = candidate.specification
         if specification.origin == nil || specification.origin == node {
-            return FileSource.openFile(specification.source, maximumBytes: resolver.maximumBytes)
+            return FileSource.openFile(specification.source, maximumBytes: resolver.maximumBytes).flatMapError {
+                failure in
+                if let copy = resolver.spool?.open(candidate.key, specification.fingerprint) { return .success(copy) }
+                guard failure.code == .sourceMissing, let problem = VanishedFolders.problem(above: specification.source)
+                else { return .failure(failure) }
+                return .failure(Failure(.sourceUnreadable, problem))
+            }
         }
         guard let copy = resolver.spool?.open(candidate.key, specification.fingerprint) else {
             let isThere: Bool = resolver.spool?.contains(candidate.key, specification.fingerprint) == true
