@@ -113,10 +113,11 @@ extension BatchSinks {
         JobSpecification.origin(origin, movedTo: loop.snapshot?.servingNodes.first { $0 == origin } ?? facts.id)
     }
 
-    /// Whether the sink of a batch has segments of another cluster or of an earlier release.
+    /// Whether the sink of a batch has segments of another cluster or of an earlier release. The next admission lists it again.
     func hasOtherWriters(_ id: BatchID) async throws -> Bool {
         guard let batch = try await state(of: id)?.batch, let sink = batch.sink else { return false }
         let storage = try Sink.storage(sink, stores).child(id.name)
+        await indexes.expire(storage)
         return try await !storage.jobFiles(storage.label()).writers.isSubset(of: [batch.identity])
     }
 

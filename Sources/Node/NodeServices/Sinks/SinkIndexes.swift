@@ -87,6 +87,9 @@ package actor SinkIndexes {
         }
     }
 
+    /// Has the next request for the contents of a sink list it again.
+    func expire(_ storage: any SinkStorage) { entries[storage.text]?.listed = nil }
+
     /// A new index of some files of a sink. It is not kept.
     func index(of files: [SinkJobFiles.File], in storage: any SinkStorage) async throws -> SinkIndex {
         let index: SinkIndex = try await makeIndex()

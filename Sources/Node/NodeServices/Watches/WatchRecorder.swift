@@ -52,7 +52,7 @@ final class WatchRecorder: ClusterUser {
         return await admissions.submit(entries, of: watch, isDryRun: false)
     }
 
-    /// Whether another submission, watch or restore has reached the batch since the last call, or another cluster has
+    /// Whether another submission, watch or restore has reached the batch since the last call, or another cluster may have
     /// written to its sink. That may have given a job another version of its file than the runner remembers.
     func haveOthersSubmitted() async throws -> Bool {
         let records = try await changes.inventory(of: watch.batch).submissions.values
@@ -63,9 +63,8 @@ final class WatchRecorder: ClusterUser {
         .map { WatchRecords($0, among: all).id }
         let others: Set<Int> = Set(
             records.filter { $0.isWatch ? overlapping.contains($0.id) : $0.kind != .repair }.map(\.hashValue))
-        guard others.isSubset(of: state.withLock { exchange(&$0.others, with: others) }) else { return true }
-        // A watch must be able to stop while its sink is down, which keeps the batch from being complete anyway.
-        return (try? await admissions.sinks.hasOtherWriters(watch.batch)) ?? false
+        let isShared: Bool = (try? await admissions.sinks.hasOtherWriters(watch.batch)) ?? true
+        return !others.isSubset(of: state.withLock { exchange(&$0.others, with: others) }) || isShared
     }
 
     /// Brings the record up to date with the runner, without waiting.
