@@ -164,11 +164,12 @@ class TypesetTests(DocumentTest):
         self.assertIn("low confidence: 1", result.stderr)
 
     def test_a_minus_sign_is_no_part_of_a_leader(self) -> None:
-        rows = {"Balance:": "-25", "Interest:": "-12", "Charges:": "370", "Total" + "." * 20: "-48", "Rent:": "560"}
+        rows = {"Balance:": "-25", "Interest:": "-12", "Charges:": "- 370", "Total" + "." * 20: "-48", "Rent:": "560"}
         cells = "".join(f"({name}) Tj 104 0 Td ({value}) Tj -104 -20 Td " for name, value in rows.items())
         page = pdf(f"BT /F 12 Tf 20 100 Td {cells} ET", size="200 130")
         source = self.write("in.png", tool("pdftoppm", "-r", "300", "-png", "-", given=page))
-        self.assertEqual(self.ocr("run", source, "--quality", "better").stdout.split()[1::2], list(rows.values()))
+        lines = self.ocr("run", source, "--quality", "better").stdout.strip().splitlines()
+        self.assertEqual([line.split("\t")[1] for line in lines], list(rows.values()))
 
     def test_small_print_is_read_at_the_resolution_of_its_picture(self) -> None:
         drawing = f"q 48 0 0 12 12 10 cm /I Do Q 1 0 0 1 12 50 cm {SHOWN}"

@@ -19,8 +19,8 @@ constexpr double mark_reach = 0.6;
 // Three dots close together are an ellipsis.
 constexpr size_t least_leader_count = 3;
 constexpr double least_leader_length = 1.6, leader_tolerance = 0.35;
-// Of a minus sign: its length, and the widest gap to its number.
-constexpr double shortest_sign = 0.25, longest_sign = 1.2, sign_gap = 0.4;
+// Of a minus sign: its length, and the widest gap to its number, which may be a space.
+constexpr double shortest_sign = 0.25, longest_sign = 1.2, sign_gap = 0.8;
 constexpr size_t least_cross_letters = 5;
 
 bool by_left(const Area &a, const Area &b) { return a.left < b.left; }
