@@ -33,7 +33,14 @@ class TypesetTests(DocumentTest):
         cells = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=values))
         bar = pdf("0 0 0.4 rg 8 30 130 18 re f 1 g BT /F 12 Tf 12 35 Td (Payment overdue) Tj ET")
         banner = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=bar))
+        line = "BT /F 8 Tf 12 30 Td (social card filling in 1250 until April) Tj ET"
+        stamp = "q 1 0 0 rg 1 0 0 RG 4 w BT /F 60 Tf 2 Tr 0.98 0.2 -0.2 0.98 14 2 Tm (PAID) Tj ET Q"
+        span = "BT /F 12 Tf 12 40 Td /Span<</ActualText(\\tMiller filed)>>BDC [( )-5000(Miller \\256led)] TJ EMC ET"
         cases = {
+            "on-a-watermark": (pdf(f"{stamp} {line}"), "social card filling in 1250 until April PAID"),
+            "stamped-redaction": (pdf(f"{line} 80 26 20 13 re f {stamp}"), "social card filling in until April PAID"),
+            "indented-actual-text": (pdf(span), "Miller filed"),
+            "redacted-actual-text": (pdf(f"{span} 74 36 31 15 re f"), "filed"),
             "light-on-a-dark-picture": (
                 pdf(
                     f"q 288 0 0 72 0 0 cm /I Do Q 1 0 0 1 12 150 cm {SHOWN}", banner, resources=PICTURE, size="288 170"

@@ -527,7 +527,7 @@ bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
         look->has_other = findings.has_other;
         look->has_graphics = findings.has_graphics;
         look->finest_images = bounds_of(findings, density_of(findings));
-        for (const pdf::Text &text : findings.texts) look->text_kinds |= text.kind;
+        for (const pdf::Text &text : findings.texts) look->text_kinds |= text.kind | (text.ended_count > 0 ? PDF_TEXT_ACTUAL : 0);
         if (!findings.icons.empty()) look->text_kinds |= PDF_TEXT_ICON;
         look->is_one_image = findings.images.size() == 1 && findings.missing_count == 0 && !findings.has_other
                              && !findings.is_special && covered >= 0.5 && is_opaque(findings.images[0].object)

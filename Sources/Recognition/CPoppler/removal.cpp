@@ -54,12 +54,17 @@ bool is_graphics(const std::string &name) {
 // Passes operators on, and edits some of those that show text.
 class TextEditor : public Object::TokenFilter {
   public:
-    TextEditor(const Changes &changes, bool omits_graphics) : changes(changes), omits_graphics(omits_graphics) {}
+    TextEditor(const Changes &changes, unsigned kinds)
+        : changes(changes), omits_graphics((kinds & PDF_TEXT_GRAPHICS) != 0), omits_actual_text((kinds & PDF_TEXT_ACTUAL) != 0) {}
 
     void handleToken(const QPDFTokenizer::Token &token) override {
         if (token.getType() == QPDFTokenizer::tt_string) string_start = pending.size();
         const bool is_actual_text = token.getType() == QPDFTokenizer::tt_string && last_name == "/ActualText";
-        pending += is_actual_text && !changes.ended_counts.empty() ? without_controls(token.getValue()) : token.getRawValue();
+        if (is_actual_text && !changes.ended_counts.empty()) {
+            pending += omits_actual_text ? " null " : without_controls(token.getValue());
+        } else {
+            pending += token.getRawValue();
+        }
         if (token.getType() != QPDFTokenizer::tt_space) last_name = token.getType() == QPDFTokenizer::tt_name ? token.getValue() : "";
         if (token.getType() != QPDFTokenizer::tt_word) return;
         const std::string &name = token.getValue();
@@ -99,7 +104,7 @@ class TextEditor : public Object::TokenFilter {
     }
 
     const Changes &changes;
-    const bool omits_graphics;
+    const bool omits_graphics, omits_actual_text;
     const Edit *active = nullptr;
     // The operands so far, and where the last string among them begins.
     std::string pending;
@@ -152,7 +157,7 @@ pdf::Operators pdf::without_text(pdf_contents &contents, int index, unsigned kin
     for (auto &[id, own] : streams) {
         Object &form = own.form;
         Collector collector(changed[id], SIZE_MAX);
-        TextEditor editor(own, (kinds & PDF_TEXT_GRAPHICS) != 0);
+        TextEditor editor(own, kinds);
         if (form.isStream()) {
             form.filterAsContents(&editor, &collector);
         } else {

@@ -109,6 +109,8 @@ enum {
     PDF_TEXT_GRAPHICS = 32,
     /// The glyphs that fonts name without embedding them. An excerpt has a letter for each that any substitute can draw.
     PDF_TEXT_NAMED_GLYPHS = 64,
+    /// The /ActualText of marked content. An excerpt without it has the characters of the glyphs instead.
+    PDF_TEXT_ACTUAL = 128,
 };
 
 /// Text operators in a row that have one font, angle, colour and clip, with nothing painted between them.

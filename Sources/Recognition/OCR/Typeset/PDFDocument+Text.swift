@@ -19,6 +19,7 @@ struct TextKinds: OptionSet {
     static let icon = TextKinds(rawValue: UInt32(PDF_TEXT_ICON))
     static let graphics = TextKinds(rawValue: UInt32(PDF_TEXT_GRAPHICS))
     static let namedGlyphs: TextKinds = TextKinds(rawValue: UInt32(PDF_TEXT_NAMED_GLYPHS))
+    static let actualText: TextKinds = TextKinds(rawValue: UInt32(PDF_TEXT_ACTUAL))
     static let painted: TextKinds = [.inFront, .behind, .optional]
 }
 
@@ -62,8 +63,9 @@ extension PDFDocument {
 
     /// The pieces of the words of some kinds on a page, whether they are seen or not.
     ///
+    /// - Parameter omitted: `actualText` gives the glyphs as they are drawn.
     /// - Throws: `undecodable`, `outOfMemory`.
-    func pieces(_ kinds: TextKinds, ofPage number: Int, _ rendering: Rendering, limits: RecognitionLimits)
+    func pieces(_ kinds: TextKinds, without omitted: TextKinds = [], ofPage number: Int, _ rendering: Rendering, limits: RecognitionLimits)
         throws(Failure) -> [TypesetWord]
     {
         let runs: [pdf_run] = runs(ofPage: number)
@@ -74,10 +76,16 @@ extension PDFDocument {
         }
         let areLevel: [Bool] = zip(runs, slants).map { kinds.rawValue & $0.kind != 0 && $1 == nil }
         let hasSlants: Bool = slants.contains { $0 != nil }
+        // Never of the page itself: only its excerpt has credible font metrics, and an /ActualText that poppler can place.
+        func moved(_ moves: [PageMap]) throws(Failure) -> [Piece] {
+            try withExcerpt(ofPage: number, without: [.icon, .graphics, omitted], moving: moves, limits: limits) {
+                $0.pieces(ofPage: 1)
+            }
+        }
         var words: [TypesetWord] = []
         if kinds.contains(.optional) || areLevel.contains(true) {
             let moves: [PageMap] = areLevel.map { $0 ? .identity : Self.offSheet }
-            let own: [Piece] = try self.pieces(ofPage: number, moves, limits: limits)
+            let own: [Piece] = try moved(moves)
             words = own.compactMap { Self.word($0, .scale(scale, scale), slant: nil) }
             let fontCount: Int = Set(zip(runs, areLevel).filter(\.1).map(\.0.font)).count
             // Runs matter only to tell apart overlapping words, fonts of one name, and the values of form fields.
@@ -87,7 +95,7 @@ extension PDFDocument {
                         || !TypesetWord.overlaps(in: words, by: Self.leastOverlap).isEmpty)
             {
                 // Those values may have no operator, and so no run.
-                words = try withRuns(own, ofPage: number, moves, limits: limits)
+                words = try withRuns(own, ofPage: number, moves, moved: moved)
                     .filter { kinds.contains(.optional) || $0.glyphs[0].run != nil }
                     .compactMap { Self.word($0, .scale(scale, scale), slant: nil) }
             }
@@ -100,8 +108,8 @@ extension PDFDocument {
         let moves: [PageMap] = slants.map { slant in
             slant.map { PageMap.scale(scale, scale).then($0.toPage.inverse).then(shrink) } ?? Self.offSheet
         }
-        let own: [Piece] = try self.pieces(ofPage: number, moves, limits: limits)
-        let levelled: [(run: Int, word: TypesetWord)] = try withRuns(own, ofPage: number, moves, limits: limits)
+        let own: [Piece] = try moved(moves)
+        let levelled: [(run: Int, word: TypesetWord)] = try withRuns(own, ofPage: number, moves, moved: moved)
             .compactMap { piece in
                 guard let run = piece.glyphs.lazy.compactMap(\.run).first, let slant = slants[run] else { return nil }
                 return Self.word(piece, shrink.inverse, slant: slant).map { (run, $0) }
@@ -132,7 +140,7 @@ extension PDFDocument {
     }
 
     /// The pieces of a page whose runs are moved, with the run and the font of each glyph.
-    private func withRuns(_ pieces: [Piece], ofPage number: Int, _ moves: [PageMap], limits: RecognitionLimits)
+    private func withRuns(_ pieces: [Piece], ofPage number: Int, _ moves: [PageMap], moved: ([PageMap]) throws(Failure) -> [Piece])
         throws(Failure) -> [Piece]
     {
         var own: [Piece] = pieces
@@ -142,7 +150,7 @@ extension PDFDocument {
             return move.then(.scale(factor, factor))
         }
         // These cannot stand for the words, because poppler ends a word wherever the size changes.
-        let marked: [Piece] = try self.pieces(ofPage: number, marks, limits: limits)
+        let marked: [Piece] = try moved(marks)
         var locations: [UInt32: [(piece: Int, glyph: Int, middle: (x: Double, y: Double))]] = [:]
         for (index, piece) in own.enumerated() {
             for (position, glyph) in piece.glyphs.enumerated() {
@@ -174,13 +182,6 @@ extension PDFDocument {
             }
         }
         return own
-    }
-
-    /// Never of the page itself: only its excerpt has credible font metrics, and an /ActualText that poppler can place.
-    private func pieces(ofPage number: Int, _ moves: [PageMap], limits: RecognitionLimits) throws(Failure) -> [Piece] {
-        try withExcerpt(ofPage: number, without: [.icon, .graphics], moving: moves, limits: limits) {
-            $0.pieces(ofPage: 1)
-        }
     }
 
     /// Until its run is known, the font of a glyph is a negative number for its name.

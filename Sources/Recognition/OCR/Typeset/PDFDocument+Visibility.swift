@@ -24,6 +24,8 @@ extension PDFDocument {
     static let leastOverlap: Double = 0.06
     /// Of the resolution, for renderings in colour.
     private static let colourScale: Double = 0.5
+    /// A stamp or a watermark is at least so many times as large as the words that it crosses.
+    private static let stampSize: Double = 1.5
 
     /// Nil where the page has no painted text.
     ///
@@ -38,10 +40,18 @@ extension PDFDocument {
             page,
             withoutText: withoutText(rendering.region, ofPage: number, resolution: rendering.resolution, limits: limits)
         )
-        for index in pieces.indices {
-            pieces[index].noteInk { _, box in ink.contrast(in: box, upTo: Self.leastContrast) >= Self.leastContrast }
+        func hasInk(_: Int, _ box: PageBox) -> Bool { ink.contrast(in: box, upTo: Self.leastContrast) >= Self.leastContrast }
+        for index in pieces.indices { pieces[index].noteInk(hasInk) }
+        let incomplete: [Int] = pieces.indices.filter { index in pieces[index].glyphs.contains { !$0.isSeen && $0.scalar.isAlphanumeric } }
+        if !incomplete.isEmpty, textKinds(ofPage: number).contains(.actualText) {
+            let drawn: [TypesetWord] = try self.pieces(.painted, without: .actualText, ofPage: number, rendering, limits: limits)
+            for index in incomplete {
+                pieces[index].align(with: drawn)
+                pieces[index].noteInk(hasInk)
+            }
         }
         try measureInColour(&pieces, ofPage: number, rendering, limits: limits)
+        try measureUnderStamps(&pieces, ofPage: number, rendering, limits: limits)
         completeFields(&pieces, ofPage: number, rendering)
         var hidden: [TypesetWord] = TypesetWord.assembled(pieces.filter { $0.seenParts.isEmpty })
         for index in hidden.indices { hidden[index].trust = .hidden }
@@ -56,6 +66,28 @@ extension PDFDocument {
                     piece.seenParts.flatMap(\.scalars).count(where: \.isAlphanumeric))
         }
         return PaintedText(visible: visible, hidden: hidden, ink: ink, partialCount: partialCount)
+    }
+
+    /// Measures the words that lack glyphs where much larger text crosses them again, without that text.
+    private func measureUnderStamps(
+        _ pieces: inout [TypesetWord], ofPage number: Int, _ rendering: Rendering, limits: RecognitionLimits
+    ) throws(Failure) {
+        guard pieces.contains(where: \.hasUnseenGlyphs) else { return }
+        let pairs: [(own: Int, other: Int)] = TypesetWord.overlaps(in: pieces, by: Self.leastOverlap)
+            .flatMap { [($0, $1), ($1, $0)] }.filter { pieces[$0.own].hasUnseenGlyphs }
+        func runs(_ index: Int) -> Set<Int> { Set(pieces[index].glyphs.compactMap(\.run)) }
+        let larger: [Int] = pairs.filter { pieces[$1].size >= Self.stampSize * pieces[$0].size }.map(\.other)
+        let masks: [Int] = pairs.map(\.other).filter { pieces[$0].mayBeMask }
+        let stamps: Set<Int> = Set(larger.flatMap(runs)).subtracting(masks.flatMap(runs))
+        let crossed: Set<Int> = Set(pairs.filter { !runs($0.other).isDisjoint(with: stamps) }.map(\.own))
+        // With their other neighbours, whose ink must not count as theirs.
+        let indices: [Int] = crossed.union(pairs.filter { crossed.contains($0.own) }.map(\.other))
+            .filter { index in pieces[index].glyphs.contains { $0.run.map(stamps.contains) != true } }.sorted()
+        var measured: [TypesetWord] = indices.map { pieces[$0] }
+        try measureInColour(&measured, without: stamps, ofPage: number, rendering, limits: limits)
+        for (index, word) in zip(indices, measured) where crossed.contains(index) {
+            pieces[index].keepObscured { word.glyphs[$0].isSeen }
+        }
     }
 
     /// Keeps the whole value of each form field that is too small for it, unless something covers a part of it.
@@ -82,7 +114,7 @@ extension PDFDocument {
                     !$0.isSeen && $0.scalar.isAlphanumeric && word.core(of: $0).intersection(inside).area > 0
                 }
             }
-            for index in value where !isCovered { pieces[index].keepOverflow() }
+            for index in value where !isCovered { pieces[index].keepObscured() }
         }
     }
 
@@ -109,8 +141,10 @@ extension PDFDocument {
 
     /// Measures the pieces again of which the grey rendering of all text says too little: a glyph without ink may only have
     /// the grey of its ground, and the ink in an overlapped one may be that of the other word.
+    ///
+    /// - Parameter stamps: the runs that no rendering has.
     private func measureInColour(
-        _ pieces: inout [TypesetWord], ofPage number: Int, _ rendering: Rendering, limits: RecognitionLimits
+        _ pieces: inout [TypesetWord], without stamps: Set<Int> = [], ofPage number: Int, _ rendering: Rendering, limits: RecognitionLimits
     ) throws(Failure) {
         var suspects: Set<Int> = Set(pieces.indices.filter { pieces[$0].hasUnseenGlyphs })
         var rivals: [Int: Set<Int>] = [:]
@@ -138,8 +172,11 @@ extension PDFDocument {
         let region = pdf_region(
             dpi: scale * rendering.unitResolution, left: Int32(scale * area.left), top: Int32(scale * area.top),
             width: Int32(scale * area.width) + 1, height: Int32(scale * area.height) + 1)
-        func rendered(without kinds: TextKinds, moving moves: [PageMap] = []) throws(Failure) -> [UInt32] {
-            try withExcerpt(ofPage: number, without: kinds, moving: moves, limits: limits) { copy throws(Failure) in
+        let runs: Range<Int> = runs(ofPage: number).indices
+        func rendered(without kinds: TextKinds, layer: Int? = nil) throws(Failure) -> [UInt32] {
+            let omitted: Set<Int> = stamps.union(layers.filter { $0.value == layer }.keys)
+            let moves: [PageMap] = omitted.isEmpty ? [] : runs.map { omitted.contains($0) ? Self.offSheet : .identity }
+            return try withExcerpt(ofPage: number, without: kinds, moving: moves, limits: limits) { copy throws(Failure) in
                 try copy.colours(region, ofPage: 1)
             }
         }
@@ -153,11 +190,9 @@ extension PDFDocument {
             }
         }
         let (whole, bare) = (try rendered(without: .icon), try rendered(without: [.painted, .icon]))
-        let runs: Range<Int> = runs(ofPage: number).indices
         let inGrey: [TypesetWord] = pieces
         for layer in [nil] + Set(layers.values).sorted() {
-            let moves: [PageMap] = runs.map { layers[$0] == layer ? Self.offSheet : .identity }
-            let others: [UInt32] = layer == nil ? bare : try rendered(without: .icon, moving: moves)
+            let others: [UInt32] = layer == nil ? bare : try rendered(without: .icon, layer: layer)
             // White text that is drawn over other text changes pixels too, but only toward the colour of the ground.
             func hasInk(_ box: PageBox, from contrast: Int) -> Bool {
                 hasPixel(in: box) {

@@ -13,8 +13,8 @@ struct TypesetWord {
         /// The `pdf_run` that draws it, if it has one.
         var run: Int?
         var isSeen: Bool = true
-        /// It lies beyond the edge of its form field.
-        var overflows: Bool = false
+        /// It counts as seen, but lies under a stamp or beyond the edge of its form field.
+        var isObscured: Bool = false
     }
 
     struct Slant {
@@ -142,14 +142,43 @@ struct TypesetWord {
         for index in glyphs.indices { glyphs[index].isSeen = hasInk(index, core(of: glyphs[index])) }
     }
 
-    /// Counts the glyphs that a form field cuts off as seen.
-    mutating func keepOverflow() {
-        for index in glyphs.indices where !glyphs[index].isSeen {
-            (glyphs[index].isSeen, glyphs[index].overflows) = (true, true)
+    /// poppler spreads the characters of an /ActualText evenly over its span, also over indents and gaps. This gives them the
+    /// boxes of the glyphs that are drawn there, if those differ only in case, spaces and ligatures.
+    mutating func align(with drawn: [TypesetWord]) {
+        func letters(_ glyph: Glyph) -> [Unicode.Scalar] {
+            glyph.scalar.properties.uppercaseMapping.unicodeScalars.filter { !$0.properties.isWhitespace }
+        }
+        func start(_ glyph: Glyph) -> Double { glyph.box.levelled(quarterTurns: quarterTurns).left }
+        let line: [TypesetWord] = drawn.filter {
+            $0.quarterTurns == quarterTurns && $0.slant?.degrees == slant?.degrees
+                && abs($0.levelBox.bottom - levelBox.bottom) < Gap.raised * size
+        }
+        let shown: [Glyph] = line.flatMap(\.glyphs).filter { 2 * $0.box.intersection(box).area > $0.box.area }
+            .sorted { start($0) < start($1) }
+        guard shown.flatMap(letters) == glyphs.flatMap(letters) else { return }
+        var boxes: ArraySlice<PageBox> = shown.flatMap { repeatElement($0.box, count: letters($0).count) }[...]
+        for (index, glyph) in glyphs.enumerated() {
+            let own: ArraySlice<PageBox> = boxes.prefix(letters(glyph).count)
+            if let first = own.first { glyphs[index].box = own.reduce(first) { $0.union($1) } }
+            boxes.removeFirst(own.count)
+        }
+    }
+
+    /// Counts the glyphs at some indices as seen, although a stamp or a form field hides them.
+    mutating func keepObscured(where isKept: (Int) -> Bool = { _ in true }) {
+        for index in glyphs.indices where !glyphs[index].isSeen && isKept(index) {
+            (glyphs[index].isSeen, glyphs[index].isObscured) = (true, true)
         }
     }
 
     var hasUnseenGlyphs: Bool { glyphs.contains { !$0.isSeen && !$0.scalar.properties.isWhitespace } }
+
+    /// Whether it may be meant to hide text: it has solid shapes, or repeats a letter, which a symbol font may draw as one.
+    var mayBeMask: Bool {
+        scalars.contains { (0x2580...0x25FF).contains($0.value) || (0x2B1B...0x2B2F).contains($0.value) }
+            || scalars.allSatisfy { $0.properties.generalCategory == .privateUse }
+            || glyphs.count > 2 && Set(scalars).count == 1
+    }
 
     /// The word without what is covered or clipped away, and split there. A sign has too little ink to be judged beside
     /// letters, so it shares their fate.
@@ -256,7 +285,7 @@ extension TypesetWord {
         for (first, second) in overlaps(in: words, by: Gap.overlap) {
             (words[first].isOverlapped, words[second].isOverlapped) = (true, true)
         }
-        for index in words.indices where words[index].glyphs.contains(where: \.overflows) {
+        for index in words.indices where words[index].glyphs.contains(where: \.isObscured) {
             words[index].isOverlapped = true
         }
         return words
