@@ -83,6 +83,29 @@ class METSTests(DocumentTest):
     def submit(self, *options: str) -> subprocess.CompletedProcess[str]:
         return self.ocr("submit", "--manifest", "m.xml", *self.batch, *options)
 
+    def test_what_the_structure_map_leaves_open_is_reported(self) -> None:
+        for name in "ab":
+            self.write(f"{name}.png", blank(1200, 40))
+        book, volumes = mets({"A": ["a.png", "b.png"]}), mets({"A": ["a.png"], "B": ["b.png"]})
+        last = b'<m:div TYPE="page"><m:fptr FILEID="A-1"/></m:div>'
+        for warning, document in {
+            "not taken from the file group B (1)": volumes.replace(b'<m:fptr FILEID="B-0"/>', b""),
+            "divisions skipped": book.replace(last, last + b'<m:div><m:mptr xlink:href="2.xml"/></m:div>'),
+            "out of order": book.replace(last, b""),
+        }.items():
+            with self.subTest(warning):
+                self.write("m.xml", document)
+                self.assertIn(warning, self.submit().stderr)
+
+    def test_the_order_comes_from_a_physical_map_of_any_spelling(self) -> None:
+        for name in "harbour", "garden":
+            self.write(f"{name}.png", image(name))
+        book = mets({"A": ["harbour.png", "garden.png"]})
+        book = book.replace(b'"PHYSICAL"', b'"LOGICAL"/><m:structMap TYPE="physical_map"')
+        self.write("m.xml", book.replace(b'TYPE="page"', b'ORDER=" 2"', 1).replace(b'TYPE="page"', b'ORDER=" 1"'))
+        self.ocr("run", "m.xml", "--join", "m.xml", "--to", "out")
+        self.assertRegex(next((self.folder / "out").rglob("*.txt")).read_text(), "(?s)garden.*harbour")
+
     def test_every_format_is_measured_here_and_on_a_server(self) -> None:
         pyramid = io.BytesIO()
         small, large = Image.new("L", (105, 150)), Image.new("L", (1050, 1500))

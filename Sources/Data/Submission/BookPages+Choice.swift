@@ -266,12 +266,38 @@ extension BookPages {
         if lesserCount > 0 {
             warnings.append("pages that take a lesser image, because \(groups[first].name) lacks them: \(lesserCount)")
         }
-        if let longer = groups.indices.first(where: {
-            groups[$0].isDeclaredImage && loose[$0]?.count ?? 0 > selection.count
-        }) {
+        return warnings + structureWarnings(about: selection, main: first, measurements)
+    }
+
+    /// Reports what the structure map does not account for.
+    private func structureWarnings(about selection: [SelectedPage], main: Int, _ measurements: Measurements) -> [String]
+    {
+        var warnings: [String] = []
+        let sources: Set<SourceReference> = Set(selection.flatMap { $0?.images ?? [] }.map(\.source))
+        let side: Double = evidence(of: main, measurements)?.side ?? 1
+        let omitted: [Int] = groups.indices.map { loose[$0, default: []].count { !sources.contains($0.source) } }
+        let suspects: [Int] = groups.indices.filter { group in
+            guard omitted[group] > 0 else { return false }
+            if groups[group].isDeclaredImage, loose[group, default: []].count > selection.count { return true }
+            // It may be another volume, unless both its name and its size suggest a lesser version.
+            return order.contains(group)
+                && (groups[group].rank <= groups[main].rank
+                    || (evidence(of: group, measurements)?.side ?? 1) * Self.tieFactor > side)
+        }
+        if !suspects.isEmpty {
             warnings.append(
-                "pages may be missing: the file group \(groups[longer].name) has \(loose[longer]?.count ?? 0) images "
-                    + "outside the structure map, and \(selection.count) are taken")
+                "pages may be missing: images outside the structure map are not taken from the file group "
+                    + names(suspects) { " (\(omitted[$0]))" } + "; submit another volume with --file-group")
+        }
+        if skippedCount > 0 {
+            warnings.append(
+                "pages may be missing: divisions skipped because they link to no image, "
+                    + "but to a PDF, a METS file or other data: \(skippedCount)")
+        }
+        if selection.count > pages.count, pages.contains(where: { !$0.isEmpty }) {
+            warnings.append(
+                "pages may be out of order: images that come last, because no page of the structure map names them: "
+                    + "\(selection.count - pages.count)")
         }
         return warnings
     }

@@ -45,6 +45,8 @@ package struct BookPages: Sendable {
     let commonPages: [Int]
     /// The groups that pages may take their images from, the best first.
     var order: [Int] = []
+    /// Of the divisions that are not taken although they may hold pages, such as a PDF or another METS file.
+    var skippedCount: Int = 0
 
     init(name: String, groups: [Group] = [Group()], pages: [Versions], loose: Versions = [:], unwanted: Versions = [:])
     {

@@ -47,6 +47,9 @@ struct METSDocument {
             if locations.contains(where: { ImageFormat.hasExtension($0) }) { return true }
             return METSDocument.otherExtensions.contains(fileExtension) ? false : nil
         }
+
+        /// False for transcriptions, metadata and recordings.
+        var mayHavePages: Bool { isImage != false || mediaType.contains("pdf") || mediaType.contains("zip") }
     }
 
     /// A `div` of a structure map.
@@ -54,6 +57,8 @@ struct METSDocument {
         let order: Int?
         let type: String
         var fileIDs: [String] = []
+        /// Whether it points to another METS file.
+        var isExternal: Bool = false
         /// Those inside it, each with the files of each of its pages.
         var children: [(order: Int?, pages: [Page])] = []
     }
@@ -61,6 +66,7 @@ struct METSDocument {
     private struct Page {
         var fileIDs: [String]
         let type: String
+        let isExternal: Bool
 
         /// Without this in its type, a division is a page only if others of its type have images.
         var isDeclared: Bool { type == "page" || type.hasSuffix("_page") }
@@ -79,7 +85,7 @@ struct METSDocument {
 
     private let name: String
     private var files: [File] = []
-    private var maps: [(isPhysical: Bool, pages: [Page])] = []
+    private var maps: [(type: String, pages: [Page])] = []
 
     init(_ document: [UInt8], name: String) throws(SubmissionError) {
         self.name = name
@@ -110,16 +116,17 @@ struct METSDocument {
                     let (link, reference) = (try reader.attribute("href"), try reader.attribute("LOCREF"))
                     let location: [UInt8] = Self.source(link ?? reference ?? "")
                     if !location.isEmpty { files[files.count - 1].locations.append(location) }
-                case .start("structMap"): maps.append((try reader.attribute("TYPE")?.lowercased() == "physical", []))
+                case .start("structMap"): maps.append((try reader.attribute("TYPE")?.lowercased() ?? "", []))
                 case .start("div"):
                     open.append(
                         Division(
-                            order: try reader.attribute("ORDER").flatMap { Int($0) },
+                            order: try reader.attribute("ORDER").flatMap { Int($0.trimmed) },
                             type: try reader.attribute("TYPE")?.lowercased() ?? ""))
                 case .start("fptr"), .start("area"):
                     if !open.isEmpty, let id = try reader.attribute("FILEID") {
                         open[open.count - 1].fileIDs.append(id)
                     }
+                case .start("mptr") where !open.isEmpty: open[open.count - 1].isExternal = true
                 case .end("div"):
                     guard let division = open.popLast(), !maps.isEmpty else { continue }
                     if open.isEmpty {
@@ -144,7 +151,7 @@ struct METSDocument {
     func book(group wanted: String?, image: ([[UInt8]]) -> BookPages.Image) throws(SubmissionError) -> BookPages {
         let all: [Int] = files.indices.filter { !files[$0].locations.isEmpty && files[$0].isImage != false }
         let byID: [String: Int] = Dictionary(all.map { (files[$0].id, $0) }) { first, _ in first }
-        let pages: [[Int]] = pages(byID)
+        let (pages, skippedCount): ([[Int]], Int) = pages(byID)
         var pagesOfFile: [Int: [Int]] = [:]
         for (page, members) in pages.enumerated() {
             for file in members { pagesOfFile[file, default: []].append(page) }
@@ -174,7 +181,9 @@ struct METSDocument {
         for (page, own) in pages.enumerated() {
             for (group, image) in own.compactMap({ images[$0] }) { named[page][group, default: []].append(image) }
         }
-        return BookPages(name: name, groups: groups, pages: named, loose: loose, unwanted: unwanted)
+        var book = BookPages(name: name, groups: groups, pages: named, loose: loose, unwanted: unwanted)
+        book.skippedCount = skippedCount
+        return book
     }
 
     /// The names in `--file-group`, in lower case. A name may contain a comma itself.
@@ -237,9 +246,10 @@ struct METSDocument {
 
     // MARK: Pages
 
-    /// The files of each page. A page whose image is lost keeps its position.
-    private func pages(_ byID: [String: Int]) -> [[Int]] {
-        let pages: [Page] = (maps.first(where: \.isPhysical) ?? maps.first)?.pages ?? []
+    /// The files of each page, and `BookPages.skippedCount`. A page whose image is lost keeps its position.
+    private func pages(_ byID: [String: Int]) -> (pages: [[Int]], skippedCount: Int) {
+        let physical = maps.first { $0.type == "physical" } ?? maps.first { $0.type.contains("physical") }
+        let pages: [Page] = (physical ?? maps.first)?.pages ?? []
         let knownIDs: Set<String> = Set(files.map(\.id))
         // Files of an unknown kind count only where there are no others.
         let hasImages: Bool = byID.values.contains { files[$0].isImage == true }
@@ -247,9 +257,15 @@ struct METSDocument {
             page.fileIDs.contains { byID[$0].map { !hasImages || files[$0].isImage == true } ?? false }
         }
         let pageTypes: Set<String> = Set(pages.filter(hasImage).map(\.type)).subtracting([""])
-        return pages.filter {
-            hasImage($0) || $0.isDeclared || pageTypes.contains($0.type) || !$0.fileIDs.allSatisfy(knownIDs.contains)
-        }.map { $0.fileIDs.compactMap { byID[$0] } }
+        func isPage(_ page: Page) -> Bool {
+            hasImage(page) || page.isDeclared || pageTypes.contains(page.type)
+                || !page.fileIDs.allSatisfy(knownIDs.contains)
+        }
+        let contentIDs: Set<String> = Set(files.filter(\.mayHavePages).map(\.id))
+        return (
+            pages.filter(isPage).map { $0.fileIDs.compactMap { byID[$0] } },
+            pages.count { !isPage($0) && ($0.isExternal || !contentIDs.isDisjoint(with: $0.fileIDs)) }
+        )
     }
 
     /// `ORDER` counts among siblings, and what lies inside a page belongs to it.
@@ -257,7 +273,7 @@ struct METSDocument {
         var children: [(order: Int?, pages: [Page])] = division.children
         if children.allSatisfy({ $0.order != nil }) { children.sort { $0.order ?? 0 < $1.order ?? 0 } }
         let inner: [Page] = children.flatMap(\.pages)
-        var page = Page(fileIDs: division.fileIDs, type: division.type)
+        var page = Page(fileIDs: division.fileIDs, type: division.type, isExternal: division.isExternal)
         guard inner.isEmpty || page.isDeclared && !inner.contains(where: \.isDeclared) else { return inner }
         var seen: Set<String> = []
         page.fileIDs = (page.fileIDs + inner.flatMap(\.fileIDs)).filter { seen.insert($0).inserted }
