@@ -170,6 +170,19 @@ class TypesetTests(DocumentTest):
         self.assertEqual(result.stdout.split(), f"{EXACT} 0 1 M".split())
         self.assertIn("low confidence: 1", result.stderr)
 
+    def test_text_that_differs_from_what_is_drawn_has_a_remark(self) -> None:
+        span = "/Span<</ActualText(paid Miller)>>BDC (paid {}) Tj EMC ET"
+        for content, text, remark in [
+            (span.format("XXXXX"), "paid XXXXX", "/ActualText, which was ignored: 1"),
+            (span.format("Jones"), "paid", "/ActualText, which was used: 1"),
+            ("(Total ) Tj 1 g (-) Tj 0 g (1250) Tj ET", "1250", "sign does not show"),
+            ("(Total - 1250) Tj ET 1.5 w 10 33.3 m 90 33.3 l S", "1250", "sign does not show"),
+        ]:
+            with self.subTest(content):
+                result = self.ocr("run", self.write("in.pdf", pdf(f"BT /F 12 Tf 12 30 Td {content}")))
+                self.assertIn(text, result.stdout)
+                self.assertIn(remark, result.stderr)
+
     def test_a_minus_sign_is_no_part_of_a_leader(self) -> None:
         rows = {"Balance:": "-25", "Interest:": "-12", "Charges:": "- 370", "Total" + "." * 20: "-48", "Rent:": "560"}
         cells = "".join(f"({name}) Tj 104 0 Td ({value}) Tj -104 -20 Td " for name, value in rows.items())
@@ -177,6 +190,14 @@ class TypesetTests(DocumentTest):
         source = self.write("in.png", tool("pdftoppm", "-r", "300", "-png", "-", given=page))
         lines = self.ocr("run", source, "--quality", "better").stdout.strip().splitlines()
         self.assertEqual([line.split("\t")[1] for line in lines], list(rows.values()))
+
+    def test_two_readings_of_a_row_do_not_repeat_a_word(self) -> None:
+        names = ["Balance:", "Interest:", "Charges:", "Total" + "." * 20, "Rent:"]
+        rows = zip(names, ["25-", "125 -", "- .75", "\\261 48", "560"], strict=True)
+        cells = "".join(f"({name}) Tj 104 0 Td ({value}) Tj 60 0 Td (paid) Tj -164 -20 Td " for name, value in rows)
+        page = pdf(f"BT /F 12 Tf 20 100 Td {cells} ET", size="250 130")
+        source = self.write("in.png", tool("pdftoppm", "-r", "300", "-png", "-", given=page))
+        self.assertRegex(self.ocr("run", source, "--quality", "better").stdout, "\nTotal\t[-–—] ?48\t")
 
     def test_small_print_is_read_at_the_resolution_of_its_picture(self) -> None:
         drawing = f"q 48 0 0 12 12 10 cm /I Do Q 1 0 0 1 12 50 cm {SHOWN}"

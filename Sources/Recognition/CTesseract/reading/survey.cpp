@@ -168,6 +168,18 @@ bool are_mostly_words(const std::vector<Block> &tables) {
     return balance > 0;
 }
 
+// A word with a wrong box lands in the next cell and leaves its own empty. Where `others` has it in its own, the stray copy
+// is dropped, or the row would have the word twice.
+void drop_spills(std::vector<Line> &lines, const std::vector<Line> &others) {
+    for (size_t right = 1; right < lines.size(); right++) {
+        const std::vector<Word> &first = others[right - 1].words, &second = others[right].words;
+        if (first.empty() || second.empty()) continue;
+        std::vector<Word> &before = lines[right - 1].words, &after = lines[right].words;
+        if (before.empty() && after.size() > second.size() && after.front().text == first.front().text) after.erase(after.begin());
+        if (after.empty() && before.size() > first.size() && before.back().text == second.back().text) before.pop_back();
+    }
+}
+
 // A row with a doubtful cell is read in both ways, and each cell keeps the surer reading.
 std::vector<Line> read_row(const std::vector<Snippet> &snippets, Pix *grey, StripReader &reader) {
     const auto confidence = [](const Line &line) { return line.words.empty() ? -1 : sureness(line.words).confidence(); };
@@ -175,8 +187,10 @@ std::vector<Line> read_row(const std::vector<Snippet> &snippets, Pix *grey, Stri
     for (Line &line : lines) drop_remains(line.words);
     if (std::all_of(lines.begin(), lines.end(), [&](const Line &line) { return confidence(line) >= table_confidence; })) return lines;
     std::vector<Line> others = reader.read(grey, snippets, true);
+    for (Line &line : others) drop_remains(line.words);
+    drop_spills(lines, others);
+    drop_spills(others, lines);
     for (size_t index = 0; index < lines.size(); index++) {
-        drop_remains(others[index].words);
         if (confidence(others[index]) > confidence(lines[index])) lines[index] = std::move(others[index]);
     }
     return lines;

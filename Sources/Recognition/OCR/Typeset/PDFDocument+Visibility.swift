@@ -11,8 +11,8 @@ struct PaintedText {
     var visible: [TypesetWord]
     var hidden: [TypesetWord]
     let ink: TextInk
-    /// Of the words that lack some of their letters.
-    let partialCount: Int
+    /// Where `visible` may differ from what the page shows.
+    let remarks: [String]
 }
 
 extension PDFDocument {
@@ -26,6 +26,10 @@ extension PDFDocument {
     private static let colourScale: Double = 0.5
     /// A stamp or a watermark is at least so many times as large as the words that it crosses.
     private static let stampSize: Double = 1.5
+    /// What is typed in place of a redacted word, in upper case.
+    private static let redactionLabels: [String] = ["XXX", "***", "███", "REDACTED"]
+    /// Shorter words that an /ActualText replaces are usually ligatures or symbols.
+    private static let leastReplacedLength: Int = 3
 
     /// Nil where the page has no painted text.
     ///
@@ -40,11 +44,21 @@ extension PDFDocument {
             page,
             withoutText: withoutText(rendering.region, ofPage: number, resolution: rendering.resolution, limits: limits)
         )
-        func hasInk(_: Int, _ box: PageBox) -> Bool { ink.contrast(in: box, upTo: Self.leastContrast) >= Self.leastContrast }
+        func hasInk(_: Int, _ box: PageBox) -> Bool {
+            ink.contrast(in: box, upTo: Self.leastContrast) >= Self.leastContrast
+        }
+        let drawn: [TypesetWord] =
+            textKinds(ofPage: number).contains(.actualText)
+            ? try self.pieces(.painted, without: .actualText, ofPage: number, rendering, limits: limits) : []
+        let replaced: [String] = Self.words(of: drawn, missingFrom: pieces)
+        // An editor that overtypes a name may leave it in the /ActualText.
+        let isStale: Bool = replaced.contains { word in Self.redactionLabels.contains { word.contains($0) } }
+        if isStale { pieces = drawn }
         for index in pieces.indices { pieces[index].noteInk(hasInk) }
-        let incomplete: [Int] = pieces.indices.filter { index in pieces[index].glyphs.contains { !$0.isSeen && $0.scalar.isAlphanumeric } }
-        if !incomplete.isEmpty, textKinds(ofPage: number).contains(.actualText) {
-            let drawn: [TypesetWord] = try self.pieces(.painted, without: .actualText, ofPage: number, rendering, limits: limits)
+        if !drawn.isEmpty {
+            let incomplete: [Int] = pieces.indices.filter { index in
+                pieces[index].glyphs.contains { !$0.isSeen && $0.scalar.isAlphanumeric }
+            }
             for index in incomplete {
                 pieces[index].align(with: drawn)
                 pieces[index].noteInk(hasInk)
@@ -65,7 +79,40 @@ extension PDFDocument {
                 && (1..<max(piece.scalars.count(where: \.isAlphanumeric), 1)).contains(
                     piece.seenParts.flatMap(\.scalars).count(where: \.isAlphanumeric))
         }
-        return PaintedText(visible: visible, hidden: hidden, ink: ink, partialCount: partialCount)
+        let counts: [(what: String, count: Int)] = [
+            ("words of which a part was left out as covered or clipped", partialCount),
+            ("numbers whose sign does not show, and may be wrong", Self.unseenSignCount(in: pieces)),
+            ("words that differ from the PDF's /ActualText, which was \(isStale ? "ignored" : "used")", replaced.count),
+        ]
+        let remarks: [String] = counts.filter { $0.count > 0 }.map { "\($0.what): \($0.count)" }
+        return PaintedText(visible: visible, hidden: hidden, ink: ink, remarks: remarks)
+    }
+
+    /// The drawn words, in upper case, for which an /ActualText gives something else. Only ASCII and block glyphs count,
+    /// because other scripts need an /ActualText to reorder and compose their letters.
+    private static func words(of drawn: [TypesetWord], missingFrom pieces: [TypesetWord]) -> [String] {
+        func key(_ word: TypesetWord) -> String {
+            String(String.UnicodeScalarView(word.scalars.filter { $0.isAlphanumeric || $0 == "*" || $0 == "█" }))
+                .uppercased()
+        }
+        guard !drawn.isEmpty else { return [] }
+        let keys: [String] = pieces.map(key)
+        let (known, text) = (Set(keys), keys.joined())
+        return drawn.filter { $0.scalars.allSatisfy { $0.isASCII && $0 >= " " || $0 == "█" } }.map(key).filter {
+            $0.count >= leastReplacedLength && !known.contains($0) && !text.contains($0)
+        }
+    }
+
+    /// Of the signs without ink before a visible digit. Such a sign may be erased, or only struck through.
+    private static func unseenSignCount(in pieces: [TypesetWord]) -> Int {
+        let glyphs: [TypesetWord.Glyph] = pieces.flatMap(\.glyphs)
+        return glyphs.indices.count { index in
+            guard !glyphs[index].isSeen,
+                [.dashPunctuation, .mathSymbol].contains(glyphs[index].scalar.properties.generalCategory),
+                let next = glyphs[(index + 1)...].prefix(3).first(where: \.scalar.isAlphanumeric)
+            else { return false }
+            return next.isSeen && next.scalar.properties.numericType != nil
+        }
     }
 
     /// Measures the words that lack glyphs where much larger text crosses them again, without that text.
@@ -144,7 +191,8 @@ extension PDFDocument {
     ///
     /// - Parameter stamps: the runs that no rendering has.
     private func measureInColour(
-        _ pieces: inout [TypesetWord], without stamps: Set<Int> = [], ofPage number: Int, _ rendering: Rendering, limits: RecognitionLimits
+        _ pieces: inout [TypesetWord], without stamps: Set<Int> = [], ofPage number: Int, _ rendering: Rendering,
+        limits: RecognitionLimits
     ) throws(Failure) {
         var suspects: Set<Int> = Set(pieces.indices.filter { pieces[$0].hasUnseenGlyphs })
         var rivals: [Int: Set<Int>] = [:]
@@ -176,7 +224,8 @@ extension PDFDocument {
         func rendered(without kinds: TextKinds, layer: Int? = nil) throws(Failure) -> [UInt32] {
             let omitted: Set<Int> = stamps.union(layers.filter { $0.value == layer }.keys)
             let moves: [PageMap] = omitted.isEmpty ? [] : runs.map { omitted.contains($0) ? Self.offSheet : .identity }
-            return try withExcerpt(ofPage: number, without: kinds, moving: moves, limits: limits) { copy throws(Failure) in
+            return try withExcerpt(ofPage: number, without: kinds, moving: moves, limits: limits) {
+                copy throws(Failure) in
                 try copy.colours(region, ofPage: 1)
             }
         }

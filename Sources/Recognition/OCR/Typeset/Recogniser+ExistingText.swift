@@ -189,9 +189,7 @@ extension Recogniser {
         text.needsRecognition =
             text.isScan || text.rest.glyphs?.isEmpty != true
             || judged.contains { $0.trust == .refuted || $0.trust == .suspect }
-        if painted.partialCount > 0 {
-            text.remarks.append("words of which a part was left out as covered or clipped: \(painted.partialCount)")
-        }
+        text.remarks += painted.remarks
         if uncheckedCount > 0 {
             text.remarks.append(
                 "words extracted unchecked, because \(language) does not read their script: \(uncheckedCount)")
