@@ -89,7 +89,8 @@ import Testing
     @Test
     func `all kinds of fault together lose nothing, and the cluster comes to rest`() {
         var faults: [String] = []
-        for seed in Tier.seeds(6, long: 5_000) {
+        // In seed 786, a second pass ends while a draining node has the only copy of its first result.
+        for seed in Array(Tier.seeds(5, long: 5_000)) + [786] {
             var plan = ClusterPlan(seed: seed)
             plan.enableEverything()
             faults += expectNothing(of: plan).faults

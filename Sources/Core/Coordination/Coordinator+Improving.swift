@@ -157,9 +157,10 @@ extension Coordinator {
     }
 
     /// Whether a first result that is missing here is lost. It existed when the second pass was requested, so after a
-    /// membership change it may still be in transit, or on a node that will return.
+    /// membership change it may still be in transit, or on a node that will return. A node that is draining or passed over
+    /// may have yet to hand it over.
     private mutating func isLost(_ key: JobKey, at now: Instant) -> Bool {
-        now - improvements.missing(key, at: now) >= timing.replaceAfter
+        now - improvements.missing(key, at: now) >= timing.replaceAfter && placement.alive.isSubset(of: servingNodes)
     }
 
     /// The first job with the new result; nil where that is not better.

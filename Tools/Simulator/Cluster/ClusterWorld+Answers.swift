@@ -38,7 +38,11 @@ extension ClusterWorld {
     private func survey(
         _ batch: BatchID, _ requester: ClusterNode, _ placement: Placement
     ) throws(LedgerError) -> SimulatedAnswer {
-        let answering = open.filter { isInReach($0, of: requester) && !world.isHeldUp($0.member) || $0 === requester }
+        // A survey has one answer for each ID, also while the copy of a disk runs under that of its original.
+        var ids: Set<NodeID> = [requester.id]
+        let answering = open.filter {
+            $0 === requester || isInReach($0, of: requester) && !world.isHeldUp($0.member) && ids.insert($0.id).inserted
+        }
         var shards: [NodeID: ShardReport] = [:]
         for node in answering {
             guard let snapshot = node.core?.snapshot else { continue }
