@@ -106,19 +106,14 @@ import Testing
         #expect(network.fetches.isEmpty)
     }
 
-    @Test func `a file that is not here any more is nobody's loss`() throws {
+    @Test func `a missing file is left unless another node has it, because its mount may come back`() throws {
         _ = FakeNode(2, in: network, spool: try spool("n2"))
         let jobs = try jobs(3)
         unlink(jobs[1].specification.source.text)
         let report = try send(jobs, to: [nodeID(2)])
-        #expect(report.stored == 2 && report.unreadable == 1 && report.left == 0)
-    }
-
-    @Test func `files whose whole folder has vanished are left, because its mount may come back`() throws {
-        _ = FakeNode(2, in: network, spool: try spool("n2"))
-        let job = specification(try folder.directory("mount") + "/scan.png", origin: nodeID(1), fingerprint: nil)
-        let report = try send([SpoolCandidate(key: jobKey(0), specification: job)], to: [nodeID(2)])
-        #expect(report.left == 1 && report.unreadable == 0)
+        #expect(report.stored == 2 && report.unreadable == 0 && report.left == 1)
+        unlink(jobs[0].specification.source.text)
+        #expect(try send(jobs, to: [nodeID(2)]).present == 2)
     }
 
     @Test func `an origin without its file reads, serves and hands over its copy`() throws {

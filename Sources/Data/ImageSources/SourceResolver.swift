@@ -165,7 +165,8 @@ package struct SourceResolver: Sendable {
         if specification.isUpload { return fetchUpload(key, specification, cancellation: cancellation, grant: grant) }
         // An origin that has handed its files over may have come back without them.
         func recover(_ failure: Failure) -> Result<ResolvedSource, Failure> {
-            guard specification.source.isPath, [.sourceMissing, .sourceUnreachable].contains(failure.code) else {
+            guard specification.source.isPath, [.sourceMissing, .sourceUnreachable, .emptyFile].contains(failure.code)
+            else {
                 return .failure(failure)
             }
             let holders: [NodeID] = neighbourhood.firstJob(specification).map { neighbourhood.replicas($0.key) } ?? []

@@ -64,7 +64,7 @@ package struct SpoolReport: Hashable, Sendable {
     /// Files that only this machine can read, and the first of them, at most `Limits.spoolReportCount`.
     package var left = 0
     package var examples: [Left] = []
-    /// Files that are gone, or that no job could use: nothing is lost by its going.
+    /// Copies that are gone, and files that no job could use: nothing is lost by its going.
     package var unreadable = 0
 
     package init() {}
@@ -75,7 +75,7 @@ package struct SpoolReport: Hashable, Sendable {
         examples.append(Left(key: candidate.key, source: candidate.specification.source, why: why))
     }
 
-    /// Counts a file that could not be opened. Neither an I/O error nor a missing folder proves that it is gone.
+    /// Counts a file that could not be opened. An I/O error does not prove that it is gone.
     mutating func note(_ failure: Failure, opening candidate: SpoolCandidate) {
         if failure.code == .sourceUnreadable { leave(candidate, failure.text) } else { unreadable += 1 }
     }
@@ -156,17 +156,20 @@ package struct SpoolSender: Sendable {
                 run.change { $0.leave(candidate, "the deadline passed") }
                 continue
             }
+            let byteCount: Int64
             switch open(candidate) {
-            case .failure(let failure): run.change { $0.note(failure, opening: candidate) }
-            case .success(let file):
-                parcels.append(
-                    Parcel(
-                        candidate: candidate,
-                        offer: SpoolOffer(
-                            key: candidate.key, specification: candidate.specification,
-                            byteCount: file.facts.byteCount),
-                        targets: targets(candidate.key).filter { $0 != node }))
+            case .success(let file): byteCount = file.facts.byteCount
+            case .failure(let failure):
+                guard failure.code == .sourceUnreadable, let submitted = candidate.specification.fingerprint else {
+                    run.change { $0.note(failure, opening: candidate) }
+                    continue
+                }
+                // Another node may have it.
+                byteCount = submitted.byteCount
             }
+            let offer = SpoolOffer(key: candidate.key, specification: candidate.specification, byteCount: byteCount)
+            parcels.append(
+                Parcel(candidate: candidate, offer: offer, targets: targets(candidate.key).filter { $0 != node }))
         }
         // One round for each choice: those that were refused try their next node.
         while !parcels.isEmpty {
@@ -280,21 +283,17 @@ package struct SpoolSender: Sendable {
 
     private func open(_ candidate: SpoolCandidate) -> Result<OpenFile, Failure> {
         let specification = candidate.specification
+        if let copy = resolver.spool?.open(candidate.key, specification.fingerprint) { return .success(copy) }
         if specification.origin == nil || specification.origin == node {
-            return FileSource.openFile(specification.source, maximumBytes: resolver.maximumBytes).flatMapError {
-                failure in
-                if let copy = resolver.spool?.open(candidate.key, specification.fingerprint) { return .success(copy) }
-                guard failure.code == .sourceMissing, let problem = VanishedFolders.problem(above: specification.source)
-                else { return .failure(failure) }
-                return .failure(Failure(.sourceUnreadable, problem))
+            // A deleted file looks the same as one that was moved, or whose mount is down.
+            return FileSource.openFile(specification.source, maximumBytes: resolver.maximumBytes).mapError {
+                $0.code == .sourceMissing
+                    ? Failure(.sourceUnreadable, "it is missing; restore it, or cancel its job") : $0
             }
         }
-        guard let copy = resolver.spool?.open(candidate.key, specification.fingerprint) else {
-            let isThere: Bool = resolver.spool?.contains(candidate.key, specification.fingerprint) == true
-            return .failure(
-                Failure(isThere ? .sourceUnreadable : .sourceMissing, "no copy of it can be read from the spool"))
-        }
-        return .success(copy)
+        let isThere: Bool = resolver.spool?.contains(candidate.key, specification.fingerprint) == true
+        return .failure(
+            Failure(isThere ? .sourceUnreadable : .sourceMissing, "no copy of it can be read from the spool"))
     }
 }
 

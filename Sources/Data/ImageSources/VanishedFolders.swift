@@ -54,13 +54,6 @@ package final class VanishedFolders: Sendable {
         return .failure(Failure(.sourceUnreachable, "\(text) (\(reason))"))
     }
 
-    /// Why a missing file may only be out of reach; nil if its folder looks intact.
-    static func problem(above source: SourceReference) -> String? {
-        suspect(above: source.bytes).map {
-            "\(complaint(about: SourceReference(bytes: $0.folder).text)) (\($0.reason))"
-        }
-    }
-
     private static func complaint(about folder: String) -> String { "the folder \(folder) is unavailable" }
 
     private static func parent(of path: [UInt8]) -> [UInt8] { Array(path.prefix(path.lastIndex(of: slash) ?? 0)) }
