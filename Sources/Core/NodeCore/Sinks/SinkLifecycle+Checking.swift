@@ -79,7 +79,7 @@ extension SinkLifecycle {
         let closes: Bool = state.isRecorded && (!state.isWatched || check == .shutdown)
         var (token, earlier): (String, SinkSurvey?) = (header.proof.token, earlier)
         // Without an opening, the inventory would also cover a later submission whose opening is lost in turn.
-        if header.proof.opening == nil, state.isRecorded, check.writes {
+        if header.proof.opening == nil && state.isRecorded || Self.hasMissedOpening(header.proof, state), check.writes {
             (token, earlier) = (try writeOpening(of: state, after: nil, ask).token, nil)
         }
 
@@ -136,6 +136,16 @@ extension SinkLifecycle {
         try ask { .write(inventory, $0) }
         try ask { .remember({ $0.opened = nil }, $0) }
         return proved
+    }
+
+    /// Whether this cluster has closed the sink before an unfinished submission or watch began, which could not reopen it.
+    private static func hasMissedOpening(_ proof: SinkProof, _ state: SinkBatchState) -> Bool {
+        guard let closed = proof.inventory, closed.token == proof.token, closed.identity == state.batch.identity else {
+            return false
+        }
+        return SinkSubmission.listed(state.inventory.orderedSubmissions.filter(\.isUnfinished)).contains { open in
+            !closed.submissions.contains { $0.id == open.id && $0.run >= open.run }
+        }
     }
 
     private func provedForExport(_ inventory: SinkInventory, _ ask: SinkSteps) throws -> Finding {
