@@ -89,8 +89,9 @@ import Testing
     @Test
     func `all kinds of fault together lose nothing, and the cluster comes to rest`() {
         var faults: [String] = []
-        // In seed 786, a second pass ends while a draining node has the only copy of its first result.
-        for seed in Array(Tier.seeds(5, long: 5_000)) + [786] {
+        // In seed 786, a second pass ends while a draining node has the only copy of its first result. In 4358, a
+        // first part is cancelled while it admits the others.
+        for seed in Array(Tier.seeds(5, long: 5_000)) + [786, 4_358] {
             var plan = ClusterPlan(seed: seed)
             plan.enableEverything()
             faults += expectNothing(of: plan).faults

@@ -175,7 +175,7 @@ extension ClusterWorld {
     func checkAbsences() {
         for gone in nodes where gone.isGone && byID[gone.id] === gone {
             guard let since = gone.goneSince else { continue }
-            for node in open where !world.isHeldUp(node.member) {
+            for node in open where !world.isHeldUp(node.member) && node.stalledStep == nil {
                 guard let openSince = node.openSince, now - openSince > Self.replacementDelay else { continue }
                 guard node.core?.placement.table.members.contains(where: { $0.id == gone.id }) == true,
                     let view = node.member.core.view(of: gone.id), !view.status.isPresent

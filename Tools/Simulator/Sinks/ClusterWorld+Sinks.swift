@@ -118,7 +118,11 @@ extension ClusterWorld {
         func writeReceipts() {
             node.planner[id].noteWritten(owed)
             guard !receipts.isEmpty else { return end() }
-            shell.label { shell.append(receipts, of: delivery.batch, to: $0, then: end) }
+            shell.label { [unowned self] label in
+                // Only the lost label knew the journal's name, so these receipts may never be read.
+                for receipt in receipts where label == nil { jobs.edit(receipt.record.key) { $0.hasLostLine = true } }
+                shell.append(receipts, of: delivery.batch, to: label, then: end)
+            }
         }
         guard !lines.isEmpty else { return writeReceipts() }
         let name: String = store.makeName("segment")
@@ -182,6 +186,7 @@ extension ClusterWorld {
                         else { break }
                         failures[part.key] = Failure(.sourceUnreachable, "the nodes disagree about its parts")
                     case .retry: failures[part.key] = Failure(.sourceUnreachable, "some parts are not in the cluster")
+                    case .nobody: break
                     case .now:
                         let digests: [Bits128] = jobs.compactMap(\.resultDigest)
                         if digests.allSatisfy(store.layers.contains) { files += digests }

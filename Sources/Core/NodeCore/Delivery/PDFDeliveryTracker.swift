@@ -64,11 +64,15 @@ package struct PDFDeliveryTracker: Sendable {
         case laterPart
         /// The part still owes it. Those that are missing may come back from the sink as delivered, and would owe nothing.
         case retry
+        /// The first part ended before it had admitted the others. It owes the PDF if it is retried.
+        case nobody
     }
 
     /// - Parameter file: the parts that the cluster has at this moment.
     package static func turn(for file: FileResult) -> Turn {
-        file.hasEnded ? .now : file.parts.contains { $0.outcome == .pending } ? .laterPart : .retry
+        if file.hasEnded { return .now }
+        if file.parts.contains(where: { $0.outcome == .pending }) { return .laterPart }
+        return file.parts.contains { $0.pages == .all && $0.outcome != .done } ? .nobody : .retry
     }
 
     /// The record that says of a done job that its PDF cannot be made, or with a nil `damage` that it is to be made again.

@@ -101,6 +101,7 @@ package struct SinkPDFWriter: Sendable {
             let file: FileJobs? = try await sinks.questions.file(job.source, in: batch)
             switch PDFDeliveryTracker.turn(for: file?.result ?? FileResult()) {
             case .now: break
+            case .nobody: return
             case .laterPart:
                 return try await storage.requireLaterPart(of: file, after: own.values.first) { Self.layerName(job, $0) }
             case .retry: throw Failure(.sourceUnreachable, "some of its parts are not in the cluster")
