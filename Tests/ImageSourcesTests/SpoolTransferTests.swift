@@ -113,7 +113,9 @@ import Testing
         let report = try send(jobs, to: [nodeID(2)])
         #expect(report.stored == 2 && report.unreadable == 0 && report.left == 1)
         unlink(jobs[0].specification.source.text)
-        #expect(try send(jobs, to: [nodeID(2)]).present == 2)
+        _ = try folder.write("f1", [])
+        let again = try send(jobs, to: [nodeID(2)])
+        #expect(again.present == 2 && again.left == 1)
     }
 
     @Test func `an origin without its file reads, serves and hands over its copy`() throws {

@@ -285,10 +285,11 @@ package struct SpoolSender: Sendable {
         let specification = candidate.specification
         if let copy = resolver.spool?.open(candidate.key, specification.fingerprint) { return .success(copy) }
         if specification.origin == nil || specification.origin == node {
-            // A deleted file looks the same as one that was moved, or whose mount is down.
+            // The file may have been moved, be on a mount that is down, or be in the middle of a rewrite.
+            let wasUsable: Bool =
+                specification.fingerprint.map { $0.byteCount > 0 && $0.byteCount <= resolver.maximumBytes } ?? true
             return FileSource.openFile(specification.source, maximumBytes: resolver.maximumBytes).mapError {
-                $0.code == .sourceMissing
-                    ? Failure(.sourceUnreadable, "it is missing; restore it, or cancel its job") : $0
+                wasUsable ? Failure(.sourceUnreadable, $0.detail) : $0
             }
         }
         let isThere: Bool = resolver.spool?.contains(candidate.key, specification.fingerprint) == true
