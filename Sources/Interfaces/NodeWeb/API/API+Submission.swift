@@ -25,10 +25,13 @@ extension API {
         try await rules.check(sources: sources)
         let webhook: Webhook? = try call["webhook"].map { try self.webhook(url: $0["url"], secret: $0["secret"]) }
         let receipt = Receipt()
-        // Paths are read by this node and URLs by any, so they are two submissions to one batch.
+        // Paths are read by this node and URLs by any, so they are two submissions. The hold spans both.
+        var hold: OpenStreams.Hold? = call.text("batch").map(service.incomingUploads.hold)
+        defer { withExtendedLifetime(hold) {} }
         for group in [sources.filter { !$0.isPath }, sources.filter(\.isPath)] where !group.isEmpty {
             let filter = SourceFilter(api: self, receipt: receipt, named: sources, isLocal: group[0].isPath)
             try await submit(group, call, filter, receipt)
+            hold = receipt.batch.map(service.incomingUploads.hold)
         }
         guard receipt.hasJobs else {
             throw OperationError.refused(

@@ -39,6 +39,8 @@ actor SubmissionIntake {
     private var parts: [Part] = []
     /// A list whose first entry has not arrived.
     private var unidentified: Ocr_V1_SubmitRecipe?
+    /// The sources that the header names and its recipe omits, sorted. They tell apart requests with the same first input.
+    private var omitted: [SourceReference] = []
     /// Stands in for the record of such a list, whose client may be uploading the first files.
     private var hold: OpenStreams.Hold?
     /// Lasts as long as `submit --watch -` is connected.
@@ -60,6 +62,9 @@ actor SubmissionIntake {
     /// Records the submission, and starts or joins the listing of its prefixes.
     func open(_ header: Ocr_V1_SubmitHeader) async throws {
         let (prefixes, rest) = Ocr_V1_SubmitRecipe(header, language: batch.language, origin: admissions.facts.id).split
+        if header.recipe.omitsSources {
+            omitted = header.sources.map { SourceReference(bytes: Array($0)).withoutSecrets }.sorted()
+        }
         if header.recipe.live { connection = admissions.own.watches.liveInputs.hold(batch: batch.id.selector) }
         if let rest, let first = header.firstUpload {
             // Before its files are spooled, so that a node which dies in between leaves an interrupted submission.
@@ -81,7 +86,11 @@ actor SubmissionIntake {
     private func open(_ given: Ocr_V1_SubmitRecipe, first: Data?, command: String? = nil) async throws {
         let node = admissions.facts.id
         let known = try await admissions.changes.inventory(of: batch.id).submissions
-        let shared = given.id(first: first)
+        var shared = given.id(first: first)
+        // Earlier releases know a request by its first input alone.
+        if first != nil, known[shared] == nil {
+            shared = Ocr_V1_SubmitRecipe.id(omitted.reduce(shared) { InventoryHash.of($1.bytes, seed: $0) })
+        }
         let other = known[shared].flatMap { SubmissionCodec.recipe($0.recipe) }
         let (recipe, isSame) = await admissions.tasks.files.run {
             var recipe = given
@@ -171,6 +180,9 @@ actor SubmissionIntake {
                 problem =
                     "the submission stays unfinished: an earlier run with the same first entry named \(required) "
                     + "inputs, and this one only \(received)"
+            } else if received == 0, part.isResumed, part.recipe.hasPaths {
+                record.state = .interrupted
+                problem = "the submission stays unfinished: its sources are empty now, and may not be mounted"
             } else {
                 var isWithdrawn = !part.hadFailures
                 if part.hadFailures, rejected.count < Self.rejectedLimit {
