@@ -65,7 +65,10 @@ extension PDFDocument {
     ///
     /// - Parameter omitted: `actualText` gives the glyphs as they are drawn.
     /// - Throws: `undecodable`, `outOfMemory`.
-    func pieces(_ kinds: TextKinds, without omitted: TextKinds = [], ofPage number: Int, _ rendering: Rendering, limits: RecognitionLimits)
+    func pieces(
+        _ kinds: TextKinds, without omitted: TextKinds = [], ofPage number: Int, _ rendering: Rendering,
+        limits: RecognitionLimits
+    )
         throws(Failure) -> [TypesetWord]
     {
         let runs: [pdf_run] = runs(ofPage: number)
@@ -140,7 +143,9 @@ extension PDFDocument {
     }
 
     /// The pieces of a page whose runs are moved, with the run and the font of each glyph.
-    private func withRuns(_ pieces: [Piece], ofPage number: Int, _ moves: [PageMap], moved: ([PageMap]) throws(Failure) -> [Piece])
+    private func withRuns(
+        _ pieces: [Piece], ofPage number: Int, _ moves: [PageMap], moved: ([PageMap]) throws(Failure) -> [Piece]
+    )
         throws(Failure) -> [Piece]
     {
         var own: [Piece] = pieces
