@@ -24,8 +24,8 @@ package enum ModelDirectory {
     /// The most entries that Tesseract accepts in a model's table of contents.
     private static let componentLimit: Int32 = 1_000
 
-    /// The most that is read of the settings inside a model.
-    private static let settingsByteLimit: Int64 = 64 << 10
+    /// The most that is read of a component. The alphabet of a Chinese model has about 350 KiB.
+    private static let componentByteLimit: Int64 = 1 << 20
     /// The directory under which Debian and Ubuntu packages install Tesseract's models.
     private static let debianDirectory: String = "/usr/share/tesseract-ocr/"
 
@@ -190,20 +190,32 @@ package enum ModelDirectory {
 
     /// The models that Tesseract loads together with this one (`tessedit_load_sublangs`), such as `chi_sim_vert`.
     package static func dependencies(of language: String, in directory: String) -> [String] {
-        let settings: [UInt8]? = withComponents(of: language, in: directory) { file, offsets in
-            // The settings are the first component.
-            guard offsets[0] >= 0, let end = offsets.dropFirst().first(where: { $0 >= 0 }), end > offsets[0],
-                fseek(file, Int(offsets[0]), SEEK_SET) == 0
-            else { return [] }
-            var bytes = [UInt8](repeating: 0, count: Int(min(end - offsets[0], settingsByteLimit)))
-            let count: Int = fread(&bytes, 1, bytes.count, file)
-            return Array(bytes[..<count])
-        }
-        let lines: [[Substring]] = String(decoding: settings ?? [], as: UTF8.self).split(whereSeparator: \.isNewline)
+        let settings: String = text(of: .settings, of: language, in: directory) ?? ""
+        let lines: [[Substring]] = settings.split(whereSeparator: \.isNewline)
             .map { $0.split(whereSeparator: \.isWhitespace) }
         let value: Substring = lines.last { $0.count > 1 && $0[0] == "tessedit_load_sublangs" }?[1] ?? ""
         // This also drops "~name", which excludes a model, and names that would leave the directory.
         return value.split(separator: "+").flatMap { LanguageSpecification.names(in: String($0)) ?? [] }
+    }
+
+    /// The parts of a model that are text, by their index in its table of contents.
+    enum TextComponent: Int {
+        case settings = 0
+        case alphabet = 21
+        case version = 23
+    }
+
+    /// Up to `componentByteLimit` of a component; empty if the model has none. Nil if the model is missing or damaged.
+    static func text(of component: TextComponent, of language: String, in directory: String) -> String? {
+        withComponents(of: language, in: directory) { file, offsets in
+            let rest = offsets.dropFirst(component.rawValue)
+            guard let start = rest.first, start >= 0, let end = rest.dropFirst().first(where: { $0 >= 0 }), end > start,
+                fseek(file, Int(start), SEEK_SET) == 0
+            else { return "" }
+            var bytes = [UInt8](repeating: 0, count: Int(min(end - start, componentByteLimit)))
+            let count = fread(&bytes, 1, bytes.count, file)
+            return String(decoding: bytes[..<count], as: UTF8.self)
+        }
     }
 
     /// Calls `body` with a model's file and the offsets of its components, which are negative for absent ones and end with the
