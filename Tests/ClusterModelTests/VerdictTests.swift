@@ -64,7 +64,9 @@ import Testing
     @Test func `an empty backup replaces none that has batches, or that cannot be read`() {
         func holds(_ completeness: Completeness?, _ count: Int, _ replaces: Bool?) -> Bool {
             Verdict(
-                BackupClaim(completeness: completeness, batchCount: count, replacesBatches: replaces, lostBatches: [])
+                BackupClaim(
+                    completeness: completeness, batchCount: count, replacesBatches: replaces, lostBatches: [],
+                    models: .proved("none"))
             ).isProved
         }
         #expect(holds(.complete, 0, false) && holds(.complete, 1, true) && holds(.short(1), 1, true))

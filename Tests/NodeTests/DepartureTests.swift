@@ -20,7 +20,11 @@ import Testing
         DrainParameters(deadline: deadline, endsAtDeadline: endsAtDeadline, isFinal: isFinal, reason: reason)
     }
 
-    private static let noFiles = SpoolingProgress(uncounted: nil)
+    private static let noFiles = {
+        var progress = SpoolingProgress(uncounted: nil)
+        progress.models = .proved("none")
+        return progress
+    }()
 
     /// Makes one whole pass over the files.
     private static func pass(_ departure: Departure, _ begun: Departure.DrainStart, _ found: SpoolingProgress) throws {
@@ -35,6 +39,8 @@ import Testing
         #expect(departure.stage == .draining && departure.claim.originals.state == .unknown)
         try Self.pass(departure, begun, SpoolingProgress(filesLeft: 1, uncounted: nil))
         #expect(departure.stage == .draining && departure.claim.originals.state == .refuted)
+        try Self.pass(departure, begun, SpoolingProgress(uncounted: nil))
+        #expect(departure.end == nil, "its models were not checked")
         try Self.pass(departure, begun, SpoolingProgress(uncounted: "a replica is silent"))
         #expect(departure.stage == .draining && departure.claim.originals.state == .unknown)
         try Self.pass(departure, begun, Self.noFiles)

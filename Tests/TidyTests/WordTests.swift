@@ -41,6 +41,7 @@ import Testing
         ("Sources/Interfaces/Backups/BackupOperation.swift", "Task.sleep", "polls an unsettled batch"),
         ("Sources/Interfaces/node/IdleCommand.swift", "Task.sleep", "pause before a failed command is run again"),
         ("Sources/Interfaces/OCRClient/Connection/RemoteServer.swift", "Task.sleep", "a stalled request has no event"),
+        ("Sources/Node/NodeServices/Models/ClusterModels.swift", "Task.sleep", "rate of checks of the model files"),
         ("Sources/Node/NodeEngine/Sources/SpoolSweeper.swift", "Task.sleep", "rate of sweeps"),
         ("Sources/Node/NodeRuntime/Node.swift", "Task.sleep", "gives open streams a bounded time to end"),
         ("Sources/Node/NodeServices/Admin/AdminService+Watches.swift", "Task.sleep", "polls a watch on any node"),

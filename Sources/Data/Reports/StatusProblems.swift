@@ -194,7 +194,10 @@ extension StatusReport {
             return StatusProblem(
                 text: "\(Self.count(found.jobs, hasMore: found.hasMore)): no node has the language "
                     + "\(HumanText.printable(found.wait.what))\(models)",
-                fix: "install it on any node (`node doctor` shows the command)", outlook: Self.resuming)
+                fix: AdaptedModel.all(in: found.wait.what).isEmpty
+                    ? "install it on any node (`node doctor` shows the command)"
+                    : "submit again from a machine that has this version of the model, to a node of release 0.4 or later",
+                outlook: Self.resuming)
         }
     }
 

@@ -16,6 +16,8 @@ package struct BackupSummary: Sendable {
     package let sink: String?
     /// What is missing; empty if nothing is.
     package var problems: [String]
+    /// The adapted models that the batch or its jobs name, while a backup is written.
+    var models: Set<AdaptedModel> = []
 
     init(_ header: Ocr_V1_BackupBatch, _ counts: Ocr_V1_BackupBatchEnd) {
         name = header.batch.name

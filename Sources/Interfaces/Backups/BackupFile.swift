@@ -82,6 +82,8 @@ final class BackupReader: Sendable {
     }
 
     let sections: [Section]
+    /// The offsets of the chunks of each adapted model.
+    let models: [String: [Int]]
     /// The first 64 bits of the file's checksum.
     let id: UInt64
     private let blocks: BlockFile
@@ -97,7 +99,7 @@ final class BackupReader: Sendable {
         } catch {
             throw OperationError("\(name) cannot be read: \(error.reason)")
         }
-        (sections, id) = try blocks.verify()
+        (sections, models, id) = try blocks.verify()
     }
 
     /// False if there is no file at a path, or one that is known to be something else. Blocks.
@@ -105,6 +107,13 @@ final class BackupReader: Sendable {
         guard FileStatus(path)?.isFile == true else { return false }
         let start: [UInt8]? = try? Files.read(String(decoding: path, as: UTF8.self), upTo: BackupFormat.family.count)
         return start?.starts(with: BackupFormat.family) ?? true
+    }
+
+    /// One of `models`.
+    func model(_ name: String) throws -> ModelFile {
+        var receiver = ModelFile.Receiver()
+        for offset in models[name] ?? [] { try receiver.add(block(at: offset).block.model) }
+        return try receiver.finish()
     }
 
     /// The block at an offset, and the offset of the next.
@@ -127,11 +136,12 @@ private final class BlockFile: Sendable {
 
     deinit { descriptor.release() }
 
-    func verify() throws -> (sections: [BackupReader.Section], id: UInt64) {
+    func verify() throws -> (sections: [BackupReader.Section], models: [String: [Int]], id: UInt64) {
         try checkSignature()
         var digest = StreamDigest()
         digest.update(BackupFormat.signature)
         var sections: [BackupReader.Section] = []
+        var models: [String: [Int]] = [:]
         var open: (header: Ocr_V1_BackupBatch, offset: Int)?
         while let frame = try frame(at: digest.byteCount) {
             let offset: Int = digest.byteCount
@@ -139,6 +149,7 @@ private final class BlockFile: Sendable {
             switch (try unpack(frame, at: offset).kind, open) {
             case (.batch(let header), nil): open = (header, digest.byteCount)
             case (.jobs, .some): break
+            case (.model(let chunk), nil): models[chunk.model, default: []].append(offset)
             case (.end(let counts), let begun?):
                 sections.append(BackupReader.Section(header: begun.header, counts: counts, offset: begun.offset))
                 open = nil
@@ -150,7 +161,7 @@ private final class BlockFile: Sendable {
         guard stored.count >= BackupFormat.digestByteCount else { throw truncation }
         guard open == nil, stored == Array(digest.sha256.utf8), let id = UInt64(digest.sha256.prefix(16), radix: 16)
         else { throw OperationError("\(name) is damaged: its checksum does not match", hint: Self.hint) }
-        return (sections, id)
+        return (sections, models, id)
     }
 
     private func checkSignature() throws {

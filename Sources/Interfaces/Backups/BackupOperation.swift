@@ -49,13 +49,15 @@ extension OperationContext {
                 let completeness: CompletenessReport = status.work.completeness
                 var claim = BackupClaim(
                     completeness: request.batches.isEmpty ? completeness.value : .complete, batchCount: chosen.count,
-                    replacesBatches: replaced.hasBatches, lostBatches: [])
+                    replacesBatches: replaced.hasBatches, lostBatches: [],
+                    models: .proved("no batch has been copied yet"))
                 try Self.require(claim, completeness)
                 var summaries: [BackupSummary] = []
                 // Second passes first: a job of one is done only after it has improved the result of the first pass.
                 for batch in chosen.reversed() {
                     if let summary = try await run.copy(batch.counts) { summaries.append(summary) }
                 }
+                claim.models = try await run.copyModels(of: &summaries)
                 // A batch may be left out if the cluster has all its text, but not for the sake of an empty backup.
                 run.writer = nil
                 for batch in known.batches
@@ -84,9 +86,11 @@ extension OperationContext {
         guard verdict.success == nil else { return }
         throw OperationError(
             "\(verdict.reason)\(completeness.problem.map { ", because \($0)" } ?? "")",
-            hint: verdict[.membership].state == .proved
-                ? "choose another file, or replace this one with --partial"
-                : "try again, or name the batches with --batch",
+            hint: verdict[.models].state != .proved
+                ? "install it on any node; --partial backs up what is available"
+                : verdict[.membership].state == .proved
+                    ? "choose another file, or replace this one with --partial"
+                    : "try again, or name the batches with --batch",
             kind: .incomplete)
     }
 }
@@ -125,6 +129,25 @@ private struct BackupRun: Sendable {
         }
     }
 
+    /// Appends the adapted models of some batches, and notes in their summaries those that the cluster lacks.
+    func copyModels(of summaries: inout [BackupSummary]) async throws -> Finding {
+        for model in Set(summaries.flatMap(\.models)).sorted() {
+            do {
+                for chunk in try await admin.model(model).chunks {
+                    var block = Ocr_V1_BackupBlock()
+                    block.model = chunk
+                    try await write([block])
+                }
+            } catch  where OperationError(from: error).code == "model-missing" {
+                guard request.acceptsPartial else { return .refuted(OperationError(from: error).message) }
+                for index in summaries.indices where summaries[index].models.contains(model) {
+                    summaries[index].problems.append("the backup lacks the model \(model)")
+                }
+            }
+        }
+        return .proved("every adapted model was copied or reported")
+    }
+
     private func receive(
         _ messages: RPCAsyncSequence<Ocr_V1_ExportMessage, any Error>, _ listed: BatchStatus, mayWait: Bool
     ) async throws -> BackupSummary? {
@@ -141,6 +164,7 @@ private struct BackupRun: Sendable {
         block.batch = batch
         try await write([block])
         var blocks = BackupBlocks()
+        var languages: Set<String> = [batch.batch.language]
         var (rows, sent): (UInt64, UInt64?) = (0, nil)
         while let message = try await stream.next() {
             if case .summary(let summary) = message.kind { sent = summary.rows }
@@ -148,6 +172,7 @@ private struct BackupRun: Sendable {
             guard row.hasRecord else { throw Self.olderNode }
             rows += 1
             let job: Ocr_V1_CopyMessage = BackupCodec.job(of: row)
+            languages.insert(job.record.specification.language)
             try await replaced.match(job, of: listed.name, queue: queue)
             let full = try blocks.add(job)
             guard !full.isEmpty else { continue }
@@ -161,7 +186,9 @@ private struct BackupRun: Sendable {
                 hint: "run the backup again; `node status` shows whether shards are being moved", kind: .incomplete)
         }
         try await write(blocks.finish())
-        return BackupSummary(batch, blocks.counts)
+        var summary = BackupSummary(batch, blocks.counts)
+        summary.models = Set(languages.flatMap(AdaptedModel.all))
+        return summary
     }
 
     /// The entry of a batch in the file. Throws if the batch may lack jobs and that is not accepted.

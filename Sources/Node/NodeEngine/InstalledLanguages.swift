@@ -14,15 +14,28 @@ package struct InstalledLanguages: LanguageCatalogue {
     private var directory: String { workers.tessdata }
     private var best: String? { workers.bestTessdata() }
 
-    package init(_ workers: WorkerPoolConfiguration) { self.workers = workers }
+    private let store: ModelStore?
 
-    package func installed() -> [String] { ModelDirectory.installed(in: directory).sorted() }
+    /// - Parameter store: the adapted models of a running node.
+    package init(_ workers: WorkerPoolConfiguration, store: ModelStore? = nil) {
+        (self.workers, self.store) = (workers, store)
+    }
+
+    package func installed() -> [String] {
+        ModelDirectory.installed(in: directory).union(store?.held.map(\.description) ?? []).sorted()
+    }
 
     package func complaint(
         about specification: String, models: Profile.ModelSet
     ) -> (message: String, hint: String)? {
         guard let names = LanguageSpecification.names(in: specification) else {
             return ("'\(specification)' is not valid", "join language codes with '+', for example deu+eng")
+        }
+        for model in AdaptedModel.all(in: specification) {
+            guard models == .fast else {
+                return ("the adapted model \(model.name) has no tessdata_best version", "use --model fast")
+            }
+            if store?.held.contains(model) != true { return Self.complaint(aboutMissing: model) }
         }
         let isAutomatic = LanguageSpecification.isAutomatic(specification)
         if isAutomatic, !ModelDirectory.hasOrientationModel(in: directory) {
@@ -35,7 +48,7 @@ package struct InstalledLanguages: LanguageCatalogue {
             )
         }
         let installed = ModelDirectory.installed(in: directory)
-        let missing = names.dropFirst(isAutomatic ? 1 : 0).filter { !installed.contains($0) }
+        let missing = names.dropFirst(isAutomatic ? 1 : 0).filter { !installed.contains($0) && AdaptedModel($0) == nil }
         guard !missing.isEmpty else {
             return names.filter(installed.contains).compactMap { name in
                 Self.defect(of: name, in: directory).map {
@@ -104,6 +117,14 @@ extension Profile.ModelSet {
 }
 
 extension InstalledLanguages {
+    /// What to tell a user about an adapted model that cannot be fetched.
+    package static func complaint(aboutMissing model: AdaptedModel) -> (message: String, hint: String) {
+        (
+            "no reachable node or sink has the model \(model)",
+            "submit from a machine that has it, or install it on any node with `node models install fast --from DIR`"
+        )
+    }
+
     /// Why a model that a directory lists cannot be loaded, as far as its header shows.
     package static func defect(of name: String, in directory: String) -> String? {
         guard !ModelDirectory.isComplete(name, in: directory) else { return nil }

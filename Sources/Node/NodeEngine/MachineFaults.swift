@@ -43,6 +43,7 @@ package final class MachineFaults: Sendable {
     private static let failedStartCount: Int = 2
 
     package let usedModels: UsedModels
+    package let store: ModelStore
     private let workers: WorkerPoolConfiguration
     private let installed: ModelFiles
     private let logger: Logger
@@ -60,6 +61,7 @@ package final class MachineFaults: Sendable {
         self.onSlotChange = onSlotChange
         installed = ModelFiles(workers)
         usedModels = UsedModels(workers)
+        store = ModelStore(workers)
     }
 
     // MARK: Questions
@@ -70,6 +72,7 @@ package final class MachineFaults: Sendable {
         var abilities = NodeAbilities()
         abilities.closedSlots = closed
         var usable = closed.count < workers.slots ? installed.listings.mapValues(\.readable) : [:]
+        usable[.fast]?.formUnion(store.held.map(\.description))
         let automatic = LanguageSpecification.automatic
         for model in broken {
             usable[model.set]?.remove(model.name)
@@ -164,6 +167,7 @@ package final class MachineFaults: Sendable {
         let failedAt = ContinuousClock.now
         let isFullSize = failure.code == .outOfMemory || failure.code == .workerKilled
         installed.forget()
+        for model in AdaptedModel.all(in: assignment.specification.language) { _ = store.read(model) }
         if canRun(assignment) { tests.sync { examine(assignment, failedAt: failedAt, isFullSize: isFullSize) } }
         return canRun(assignment) && !isStopped ? outcome : .returned
     }
@@ -269,7 +273,7 @@ package final class MachineFaults: Sendable {
     }
 
     private func directory(of model: Model) -> String {
-        (model.set == .best ? workers.bestTessdata() : nil) ?? workers.tessdata
+        workers.directory(of: model.name, model.set) ?? workers.tessdata
     }
 
     private func path(of model: Model) -> String {

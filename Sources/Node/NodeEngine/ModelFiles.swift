@@ -78,6 +78,8 @@ final class ModelFiles: Sendable {
                     continue
                 }
                 let name: String = prefix + file.dropLast(suffix.count)
+                // Jobs load such a model only from the `ModelStore`.
+                guard AdaptedModel(name) == nil else { continue }
                 if access(folder + file, R_OK) == 0 {
                     listing.readable.insert(name)
                 } else if FileStatus(folder + file) != nil {

@@ -80,7 +80,7 @@ struct NodeParts: Sendable {
         let (prefetcher, deduplicator) = (engine.sources.prefetcher, engine.sources.deduplicator)
         let answers = NodeAnswers(
             facts: facts, loop: loop, reader: reader, indexes: indexes,
-            languages: InstalledLanguages(options.workers),
+            languages: InstalledLanguages(options.workers, store: engine.workerNote.faults.store),
             workers: WorkerMetrics(
                 reports: { executor.reports() },
                 slots: {
@@ -160,6 +160,7 @@ struct NodeParts: Sendable {
             ShutdownStep { await parts.engine.stop(parts.ending.departure, logger) { await parts.sinks.flush() } },
             ShutdownStep { await BlockingQueue("stop-verify").run { parts.verifyWorkers.stop() } },
             ClosureService { await parts.service.sinks.keeper.run(parts.service.sinks, logger) },
+            ClosureService { await parts.service.sinks.models.run(logger) },
             ClosureService { await parts.watches.run(parts.service.admissions) },
             notices,
             ClosureService { await parts.drainControl.idle.run(parts.service) },

@@ -138,6 +138,12 @@ package final class PeerCallGate: Sendable {
         answers.receive(PeerMethod.WriteSpool.self) { [self] chunks, _ in
             try await service.sources.writeSpool(chunks)
         }
+        answers.stream(PeerMethod.ReadModel.self) { [self] request, _, send in
+            for chunk in try await service.commands.sinks.models.chunks(for: request) { try await send(chunk) }
+        }
+        answers.answer(PeerMethod.HoldModel.self) { [self] request, peer in
+            try await service.commands.sinks.models.hold(request, for: peer)
+        }
         answers.answer(PeerMethod.Contents.self) { [self] request, _ in
             let service = try service
             let message: ContentMessage

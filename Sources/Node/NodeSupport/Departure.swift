@@ -56,6 +56,8 @@ package struct SpoolingProgress: Hashable, Sendable {
     package var sharedCount: Int
     /// Why there may be more; nil if the count is complete.
     package var uncounted: String?
+    /// The evidence about its adapted models, which a pass hands over last.
+    package var models: Finding = .modelsUnchecked
 
     package init(filesLeft: Int = 0, examples: [SourceReference] = [], sharedCount: Int = 0, uncounted: String?) {
         (self.filesLeft, self.examples, self.sharedCount, self.uncounted) = (
@@ -148,7 +150,8 @@ package final class Departure: Sendable {
             return NodeClaim(
                 membership: records.state == .proved
                     ? .proved("the remaining nodes know this node") : .unknown("membership was not checked"),
-                records: records, originals: spooling.finding, requests: .none(requestCount, "running requests"))
+                records: records, originals: spooling.finding, models: spooling.models,
+                requests: .none(requestCount, "running requests"))
         }
     }
 

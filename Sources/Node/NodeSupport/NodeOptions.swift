@@ -70,5 +70,6 @@ package struct NodeOptions: Sendable {
         self.dataDirectory = dataDirectory
         self.name = name
         self.workers = workers
+        self.workers.adaptedModels = dataDirectory + "/adapted-models"
     }
 }

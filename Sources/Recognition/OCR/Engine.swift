@@ -78,7 +78,11 @@ final class Engine {
     private static func digests(of names: String, in tessdata: String) throws(Failure) -> String {
         var parts: [String] = []
         for name in names.split(separator: "+") {
-            parts.append("\(name):\(try ModelDirectory.digest(of: String(name), in: tessdata))")
+            let digest = try ModelDirectory.digest(of: String(name), in: tessdata)
+            guard digest == AdaptedModel(name)?.digest ?? digest else {
+                throw Failure(.languageUnavailable, "\(name): the file does not have its digest")
+            }
+            parts.append("\(name):\(digest)")
         }
         return parts.joined(separator: ",")
     }

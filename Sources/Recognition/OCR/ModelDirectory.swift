@@ -90,7 +90,8 @@ package enum ModelDirectory {
             .filter { !$0.hasPrefix(root + "/") }
     }
 
-    static func resolved(_ path: String) -> String? {
+    /// The absolute path without links; nil if it does not exist.
+    package static func resolved(_ path: String) -> String? {
         guard let found = realpath(path, nil) else { return nil }
         defer { free(found) }
         return String(cString: found)

@@ -16,6 +16,8 @@ package final class Recogniser {
     package let tessdata: String
     /// Directory of the better ones; nil where there are none.
     private let bestTessdata: String?
+    /// The directory for the languages that name an `AdaptedModel`.
+    package var adaptedModels: String?
     private let lineModelFiles: LineModelFiles?
     private var loadedLineModel: LineModel?
     private let handleCount: Int
@@ -45,7 +47,10 @@ package final class Recogniser {
 
     /// Specifications whose models are loaded, the one used last first.
     package var loadedLanguages: [String] {
-        candidateDigests.keys.sorted() + engines.map { $0.tessdata == tessdata ? $0.language : "\($0.language) (best)" }
+        candidateDigests.keys.sorted()
+            + engines.map {
+                $0.tessdata == tessdata || $0.tessdata == adaptedModels ? $0.language : "\($0.language) (best)"
+            }
     }
 
     /// Exit code of a process that ran out of memory after `exitWhenOutOfMemory`.
@@ -114,7 +119,7 @@ package final class Recogniser {
         pageBegins: (Int) -> Void = { _ in }, pictureSidePixels: Int = 0, picture: ((Int, [UInt8]) -> Void)? = nil
     ) throws(Failure) -> Recognition {
         defer { ocr_release_spare_memory() }
-        let directory = try directory(of: profile.models)
+        let directory = try directory(of: language, profile.models)
         try check(profile, language: language, in: directory)
         lists = WordLists(words: profile.userWords, patterns: profile.userPatterns)
         var outputs = OutputCollector(profile.outputs)
@@ -197,9 +202,9 @@ package final class Recogniser {
             outputs: bodies, candidates: candidates)
     }
 
-    private func directory(of models: Profile.ModelSet) throws(Failure) -> String {
+    private func directory(of language: String, _ models: Profile.ModelSet) throws(Failure) -> String {
         switch models {
-        case .fast: return tessdata
+        case .fast: return AdaptedModel.all(in: language).isEmpty ? tessdata : adaptedModels ?? tessdata
         case .best:
             guard let bestTessdata else {
                 throw Failure(.languageUnavailable, "no models of tessdata_best; run `node models install best`")
@@ -281,7 +286,7 @@ package final class Recogniser {
 
     /// Reads all models among which a specification leaves the choice, once.
     private func candidateModels(_ specification: String, in directory: String) throws(Failure) -> String {
-        let name = directory == tessdata ? specification : "\(specification) (best)"
+        let name = directory == tessdata || directory == adaptedModels ? specification : "\(specification) (best)"
         if let known = candidateDigests[name] { return known }
         var models: [String] = []
         for language in LanguageCandidates.names(specification, in: directory) {

@@ -33,7 +33,8 @@ package struct ReaderDefinition: Hashable, Sendable {
     /// Whether it reads all of a job's languages ("deu+eng"). What `auto` will find is not known: it does.
     package func reads(_ language: String) -> Bool {
         languages.isEmpty || LanguageSpecification.isAutomatic(language)
-            || (LanguageSpecification.names(in: language)?.allSatisfy(languages.contains) ?? false)
+            || (LanguageSpecification.names(in: AdaptedModel.removingDigests(from: language))?.allSatisfy(
+                languages.contains) ?? false)
     }
 }
 

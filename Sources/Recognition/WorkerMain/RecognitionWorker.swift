@@ -21,6 +21,7 @@ package struct RecognitionWorker: WorkerRecogniser {
     package init(_ hello: WorkerHello, node: NodeID, fastEngineOff: String?) {
         recogniser = Recogniser(
             tessdata: hello.tessdata, bestTessdata: hello.bestTessdata, lineModel: hello.lineModelFiles)
+        recogniser.adaptedModels = hello.adaptedModels
         let outcome: SelfTestOutcome =
             fastEngineOff.map(SelfTestOutcome.failed)
             ?? recogniser.startFastEngine(language: hello.language, cachedSelfTests: hello.cachedSelfTests)
@@ -49,10 +50,11 @@ package struct RecognitionWorker: WorkerRecogniser {
         return reason
     }
 
-    /// The files outside of the model directories that a worker reads: the targets of links, and the line model.
+    /// The files outside of the model directories that a worker reads: the targets of links, the line model and adapted models.
     package static func linkedModels(_ hello: WorkerHello) -> [String] {
         [hello.tessdata, hello.bestTessdata].compactMap(\.self).flatMap(ModelDirectory.linkTargets)
             + (hello.lineModelFiles?.readablePaths ?? [])
+            + [hello.adaptedModels.flatMap(ModelDirectory.resolved)].compactMap(\.self)
     }
 
     package var loadedLanguages: [String] { recogniser.loadedLanguages }

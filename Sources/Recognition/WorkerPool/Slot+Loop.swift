@@ -122,7 +122,7 @@ extension Slot {
         let fastEngineOff = engineSwitch.offReason ?? history.reasonToSkipFastEngine
         let lineModel: LineModelLocation? = next?.profile.needsLineModel == true ? configuration.lineModel() : nil
         let isStandIn: Bool = lineModel != nil && history.lineModelFailed
-        let hello = WorkerHello(
+        var hello = WorkerHello(
             slot: index.rawValue, parentPID: getpid(), tessdata: configuration.tessdata,
             bestTessdata: configuration.bestTessdata(), lineModel: isStandIn ? nil : lineModel?.directory,
             niceness: configuration.niceness,
@@ -132,6 +132,7 @@ extension Slot {
             limits: configuration.limits, sandbox: configuration.sandbox, fastEngineOff: fastEngineOff,
             language: next.flatMap { $0.profile.models == .fast ? $0.specification.language : nil },
             cachedSelfTests: configuration.cachedSelfTests(), loadsOptionalCodecs: withCodecs)
+        hello.adaptedModels = configuration.adaptedModels
         let reason: Failure
         switch WorkerChild.spawn(configuration, hello: hello) {
         case .failure(let failure): reason = failure

@@ -24,6 +24,7 @@ extension WorkerHello {
         writer.integer(parentPID)
         writer.string(tessdata)
         writer.string(bestTessdata ?? "")
+        writer.string(adaptedModels ?? "")
         writer.string(lineModel ?? "")
         writer.integer(Int8(clamping: niceness))
         writer.integer(memoryLimitBytes)
@@ -40,7 +41,7 @@ extension WorkerHello {
     init?(from reader: inout ByteReader) {
         guard let version = reader.integer(UInt16.self), let slot = reader.integer(UInt32.self),
             let parentPID = reader.integer(Int32.self), let tessdata = reader.string(),
-            let bestTessdata = reader.string(), let lineModel = reader.string(),
+            let bestTessdata = reader.string(), let adapted = reader.string(), let lineModel = reader.string(),
             let niceness = reader.integer(Int8.self),
             let memory = reader.integer(UInt64.self),
             let soft = reader.integer(UInt32.self), let cpu = reader.integer(UInt32.self),
@@ -56,6 +57,7 @@ extension WorkerHello {
             softDeadlineMs: soft, cpuLimitSeconds: cpu, limits: limits, sandbox: sandbox,
             fastEngineOff: fastEngineOff.isEmpty ? nil : fastEngineOff, language: language.isEmpty ? nil : language,
             cachedSelfTests: cachedSelfTests, loadsOptionalCodecs: loadsOptionalCodecs)
+        adaptedModels = adapted.isEmpty ? nil : adapted
         protocolVersion = version
     }
 }

@@ -35,6 +35,8 @@ package struct WorkerHello: Hashable, Sendable {
     package var tessdata: String
     /// Directory of the better ones; nil where there are none.
     package var bestTessdata: String?
+    /// See `WorkerPoolConfiguration.adaptedModels`.
+    package var adaptedModels: String?
     /// Directory of the line model; nil unless the first job needs it.
     package var lineModel: String?
     package var niceness: Int

@@ -25,6 +25,8 @@ package struct WorkerPoolConfiguration: Sendable {
     package var slots: Int
     /// Directory of the models: with the optional ones all that a sandboxed worker may read.
     package var tessdata: String
+    /// The directory for the jobs that name an `AdaptedModel`; nil outside a node.
+    package var adaptedModels: String?
     /// Finds the optional models, which may be installed while the pool runs; nil while there are none.
     package var bestTessdata: @Sendable () -> String? = { nil }
     package var lineModel: @Sendable () -> LineModelLocation? = { nil }
@@ -70,6 +72,11 @@ package struct WorkerPoolConfiguration: Sendable {
         self.arguments = arguments
         self.slots = slots
         self.tessdata = tessdata
+    }
+
+    /// The directory from which a model or a specification is loaded; nil if there is none.
+    package func directory(of language: String, _ set: Profile.ModelSet) -> String? {
+        set == .best ? bestTessdata() : AdaptedModel.all(in: language).isEmpty ? tessdata : adaptedModels
     }
 }
 

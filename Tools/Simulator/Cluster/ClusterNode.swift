@@ -86,11 +86,15 @@ package final class ClusterNode {
     var farHosts: Set<Int> = []
     /// Languages that it has no models for, and since when.
     var lacked: Set<String> = []
+    /// The adapted models on its disk, in a world whose jobs need one.
+    var models: Set<AdaptedModel> = []
+    var needsModels: Bool = false
 
     /// What its shell tells the core.
     var abilities: NodeAbilities {
         var abilities = NodeAbilities()
         if !lacked.isEmpty { abilities.lacked = [.fast: lacked, .best: lacked] }
+        if needsModels { abilities.models = [.fast: Set(models.map(\.description))] }
         return abilities
     }
     var lackedSince = Instant.origin

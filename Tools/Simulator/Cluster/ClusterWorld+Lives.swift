@@ -19,6 +19,7 @@ extension ClusterWorld {
         node.commitMean = settings.commitMean
         node.engine = UInt64(chance.number(below: settings.engineCount))
         node.world = world
+        node.needsModels = settings.sinkScript == .model
         nodes.append(node)
         byID[node.id] = node
         return node
@@ -87,6 +88,7 @@ extension ClusterWorld {
         let life = node.life
         after(chance.uniform(.zero, .seconds(1))) { $0.tellLoads(node, life) }
         if settings.writesToSinks { startDelivery(node) }
+        if node.needsModels { fetchModels(node, life) }
     }
 
     /// The process ends without a word; what was committed stays on its disk.
@@ -202,6 +204,7 @@ extension ClusterWorld {
     /// The drain has reported that everything is safe.
     func end(_ node: ClusterNode, drained mode: DrainDirective.Mode?) {
         guard let mode else { return }
+        guard mode == .restart || handOverModels(of: node) else { return cancelDrain(node) }
         trace(node, "is safe to \(mode)")
         checkSafe(node, mode)
         if mode == .restart { allowDuplicates(ofCrash: node) }

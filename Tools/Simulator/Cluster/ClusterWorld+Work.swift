@@ -66,6 +66,7 @@ extension ClusterWorld {
 
     private func ending(of job: SimulatedJob, in language: String, at node: ClusterNode) -> Ending {
         let transient = Ending.failure(Failure(.workerKilled, "signal 9"))
+        if node.needsModels, node.models.isEmpty { violate(.sink, "\(node.name) runs a job without its model") }
         if node.isBroken { return .machineFault }
         if let failure = node.jobFailure { return .failure(failure) }
         if node.lacked.contains(language) { return .failure(Failure(.languageUnavailable, language)) }

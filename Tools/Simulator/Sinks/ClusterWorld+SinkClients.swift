@@ -29,6 +29,12 @@ extension ClusterWorld {
         SimulatedSinkShell(node, BatchID(name: task.name), in: self) { [unowned self] error in
             trace(node, "submission \(id) to \(task.name) has failed: \(error)")
             if (error as? OperationError)?.code == "sink-taken" { deleteRemovedResults(of: task.name, known: node) }
+            // The user supplies the model at first, and afterwards only if somebody has damaged the sink.
+            if (error as? OperationError)?.code == "model-missing",
+                checker.confirmed.isEmpty || store[task.name].damageCount > 0
+            {
+                node.models.formUnion(AdaptedModel.all(in: draft.language))
+            }
             after(.seconds(1)) { _ in retry() }
         }.openBatch(draft) { [unowned self] shell, batch in
             // A second pass has the name, so `submit` refuses with `sink-differs`.

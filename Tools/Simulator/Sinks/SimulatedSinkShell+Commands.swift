@@ -52,7 +52,12 @@ extension SimulatedSinkShell {
             }
         }
         guard let existing = world.batches(of: node).last(where: { $0.id.name == draft.name && !$0.isRemoved }) else {
-            return run({ $0.begin(draft, removed: removed, isDryRun: false) }, then: open)
+            let models = AdaptedModel.all(in: draft.language)
+            return acquire(models) {
+                run({ $0.begin(draft, removed: removed, isDryRun: false) }) {
+                    models.isEmpty ? open() : run({ $0.keep(models) }, then: open)
+                }
+            }
         }
         guard existing.sink != nil else { return open() }
         var shell: SimulatedSinkShell = self

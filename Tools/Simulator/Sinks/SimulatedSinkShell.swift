@@ -129,6 +129,9 @@ struct SimulatedSinkShell {
             } then: {
                 answer(reply(indexed.remains(in: $0, of: BatchID(name: id.name, generation: inventory.generation))))
             }
+        case .lackedModels(let models, let reply):
+            send(.read("models"), { models.filter { !location.has($0) } }, then: { answer(reply($0)) })
+        case .storeModels(let models, let reply): store(models[...]) { answer(reply(())) }
         case .survey(let reply): survey { answer(reply($0)) }
         case .restoreAbsent(let reply): restoreAbsent(indexed) { answer(reply($0)) }
         case .restoreDisplaced(let reply): restore(indexed.displaced) { answer(reply(())) }
@@ -172,7 +175,7 @@ struct SimulatedSinkShell {
             SinkBatchState(
                 batch: batch, removed: removed, inventory: inventory, watches: watches,
                 hasSecondPasses: all.contains { $0.improves == id && !$0.isRemoved },
-                memory: node.sinks.memories[id] ?? SinkMemory()))
+                models: ModelCatalogue(all).needed(by: id), memory: node.sinks.memories[id] ?? SinkMemory()))
     }
 
     var removed: [Batch] { world.batches(of: node).filter { $0.isRemoved && $0.id.name == id.name && $0.sink != nil } }

@@ -31,6 +31,7 @@ package enum ObjectDamage: String, CaseIterable, Sendable { case delete, empty, 
 struct StoredObject {
     enum Content {
         case file(any SinkFile)
+        case model
         /// With the `Batch.identity` of the writer.
         case segment([SinkEntry], identity: String)
         case journal([SinkEntry], identity: String, journal: String?)
@@ -47,7 +48,7 @@ struct StoredObject {
 
     var entries: [SinkEntry] {
         switch content {
-        case .file: []
+        case .file, .model: []
         case .segment(let entries, _), .journal(let entries, _, _): entries
         }
     }
@@ -56,7 +57,7 @@ struct StoredObject {
 
     var identity: String? {
         switch content {
-        case .file: nil
+        case .file, .model: nil
         case .segment(_, let identity), .journal(_, let identity, _): identity
         }
     }

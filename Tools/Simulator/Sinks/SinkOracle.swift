@@ -94,6 +94,9 @@ extension ClusterWorld {
         let export = SinkExport(location, name: id.name)
         func complain(_ why: String) { violate(.sink, "\(question.check) has proved \(id), and \(why)") }
         checker.proofCount += 1
+        if settings.sinkScript == .model, !AdaptedModel.all(in: Self.adaptedLanguage).allSatisfy(location.has) {
+            complain("the sink lacks the model")
+        }
         if let problem = problem(of: export, runs) { complain(problem) }
         guard changes.allSatisfy({ $0 == question.shell.author }) else { return }
         if !export.identities.isDisjoint(with: removedIdentities(of: id.name, at: question.shell.node)) {

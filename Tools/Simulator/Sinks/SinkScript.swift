@@ -22,6 +22,8 @@ package enum SinkScript: String, CaseIterable, Sendable {
     case removal
     /// A fleet is stopped, another one finishes the batch and adds to it, and the first one is restarted.
     case oldFleet
+    /// The nodes that have an adapted model are drained as soon as another has joined. A new fleet then needs the sink's.
+    case model
 
     var deliversPDFs: Bool { self == .pdfs || self == .resume }
 }
@@ -84,6 +86,12 @@ final class SinkScriptDriver {
         case .pdfs: submit(0..<3)
         case .resume:
             submitUntilFirstSegment()
+            for node in world.nodes { world.discard(node) }
+            startFleet()
+            submit(0..<3)
+        case .model:
+            submit(0..<2)
+            replaceFleet()
             for node in world.nodes { world.discard(node) }
             startFleet()
             submit(0..<3)
@@ -152,6 +160,18 @@ final class SinkScriptDriver {
         }
     }
 
+    private func replaceFleet() {
+        let old: [ClusterNode] = world.nodes
+        world.start(world.addNode())
+        awaitFleet()
+        until("the drain") {
+            for node in old where node.isOpen && node.drain == nil {
+                world.drain(node, DrainDirective(mode: .leave, deadline: .seconds(5)))
+            }
+            return old.allSatisfy(\.isGone)
+        }
+    }
+
     private func startFleet() {
         let nodes: [ClusterNode] = (0..<world.settings.nodeCount).map { _ in world.addNode() }
         for node in nodes { node.side = 1 }
@@ -167,7 +187,8 @@ final class SinkScriptDriver {
         lastDuration: Duration = .milliseconds(100)
     ) {
         let task = SubmissionTask(
-            name: Self.name, numbers: numbers, language: "deu", version: 1,
+            name: Self.name, numbers: numbers, language: script == .model ? ClusterWorld.adaptedLanguage : "deu",
+            version: 1,
             behaviours: [first] + numbers.dropFirst().map { _ in .succeeds },
             durations: numbers.dropLast().map { _ in .milliseconds(100) } + [lastDuration])
         task.startsWatch = startsWatch

@@ -33,7 +33,8 @@ package struct BatchClaim: Claim, Hashable {
                     : .none(unreplicatedCount, "unreplicated records"))
         case .outputs: .required(.none(undeliveredCount, "results that have not been written to their sink yet"))
         case .sink: .required(sink)
-        case .disks, .originals, .requests, .earlierBackup: .irrelevant
+        // A job that lacks its model is pending, and the models in a sink are part of its proof.
+        case .disks, .originals, .models, .requests, .earlierBackup: .irrelevant
         }
     }
 }
@@ -55,8 +56,8 @@ package struct ShutdownClaim: Claim, Hashable {
             work.requirement(of: subject)
         case .disks: .required(disks)
         case .requests: .required(.none(requestCount, "running requests"))
-        // Once the sinks have everything, neither a replica nor a source file is needed.
-        case .replication, .originals, .earlierBackup: .irrelevant
+        // Once the sinks have everything, no replica, source file or model on a disk is needed.
+        case .replication, .originals, .models, .earlierBackup: .irrelevant
         }
     }
 }
@@ -74,7 +75,7 @@ package struct IdleClaim: Claim, Hashable {
         switch subject {
         case .watches where runningWatchCount > 0: .required(.none(runningWatchCount, "running watches"))
         case .membership, .shards, .submissions, .watches, .uploads, .jobs, .replication, .outputs, .sink, .disks,
-            .originals, .requests, .earlierBackup:
+            .originals, .models, .requests, .earlierBackup:
             shutdown.requirement(of: subject)
         }
     }
@@ -86,9 +87,11 @@ package struct NodeClaim: Claim, Hashable {
     /// Whether other nodes have confirmed all its records.
     package var records: Finding
     package var originals: Finding
+    package var models: Finding
     package var requests: Finding
 
-    package init(membership: Finding, records: Finding, originals: Finding, requests: Finding) {
+    package init(membership: Finding, records: Finding, originals: Finding, models: Finding, requests: Finding) {
+        self.models = models
         (self.membership, self.records, self.originals, self.requests) = (membership, records, originals, requests)
     }
 
@@ -97,6 +100,7 @@ package struct NodeClaim: Claim, Hashable {
         case .membership: .required(membership)
         case .replication: .required(records)
         case .originals: .required(originals)
+        case .models: .required(models)
         case .requests: .required(requests)
         // The nodes that have its records continue with these.
         case .shards, .submissions, .watches, .uploads, .jobs, .outputs, .sink, .disks, .earlierBackup: .irrelevant
@@ -113,9 +117,13 @@ package struct BackupClaim: Claim, Hashable {
     package var replacesBatches: Bool?
     /// The batches in the file of which the new backup lacks jobs or texts, although nobody has removed them.
     package var lostBatches: [String]
+    /// Whether it has the adapted models that its batches and jobs name.
+    package var models: Finding
 
-    package init(completeness: Completeness?, batchCount: Int, replacesBatches: Bool?, lostBatches: [String]) {
-        self.lostBatches = lostBatches
+    package init(
+        completeness: Completeness?, batchCount: Int, replacesBatches: Bool?, lostBatches: [String], models: Finding
+    ) {
+        (self.lostBatches, self.models) = (lostBatches, models)
         (self.completeness, self.batchCount, self.replacesBatches) = (completeness, batchCount, replacesBatches)
     }
 
@@ -123,6 +131,7 @@ package struct BackupClaim: Claim, Hashable {
         switch subject {
         case .membership: .required(catalogue)
         case .earlierBackup: .required(earlierBackup)
+        case .models: .required(models)
         // Each batch is copied with its own `Completeness`, and may be backed up while it runs.
         case .shards, .submissions, .watches, .uploads, .jobs, .replication, .outputs, .sink, .disks, .originals,
             .requests:

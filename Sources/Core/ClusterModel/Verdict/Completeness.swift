@@ -83,7 +83,8 @@ package enum Completeness: Hashable, Sendable {
             case .submissions: .required(submissions.finding("submissions"))
             case .watches: .required(watches.finding("scans of watches"))
             case .uploads: .required(uploads.finding("uploads"))
-            case .jobs, .replication, .outputs, .sink, .disks, .originals, .requests, .earlierBackup: .irrelevant
+            case .jobs, .replication, .outputs, .sink, .disks, .originals, .models, .requests, .earlierBackup:
+                .irrelevant
             }
         }
 

@@ -17,12 +17,14 @@ package enum Subject: String, CaseIterable, Hashable, Sendable {
     case replication
     /// No text or PDF is owed to a sink.
     case outputs
-    /// The sink is that of the batch, has every result and is closed.
+    /// The sink is that of the batch, has every result and adapted model, and is closed.
     case sink
     /// No disk has anything that the sinks lack.
     case disks
     /// No source file that is still needed exists only on a departing node.
     case originals
+    /// No adapted model of a batch exists only on a departing node, or is missing from a backup.
+    case models
     /// No request of a client is running.
     case requests
     /// A backup does not replace one that has more.
@@ -120,10 +122,10 @@ package struct Verdict: Hashable, Sendable {
         items.first { $0.subject == subject }?.finding ?? .unknown("\(subject.rawValue) was not checked")
     }
 
-    /// Why the claim does not hold, as clauses; empty if it holds. The sink is checked last, so it is named only if
-    /// it was checked or nothing else is left.
+    /// Why the claim does not hold, as clauses; empty if it holds. The sink and the models are checked last, so they are
+    /// named only if they were checked or nothing else is left.
     package var reason: String {
-        let checked: [Item] = unproved.filter { $0.finding != .sinkUnchecked }
+        let checked: [Item] = unproved.filter { ![.sinkUnchecked, .modelsUnchecked].contains($0.finding) }
         return (checked.isEmpty ? unproved : checked).map(\.finding.detail).joined(separator: "; ")
     }
 }
@@ -131,4 +133,6 @@ package struct Verdict: Hashable, Sendable {
 extension Finding {
     /// The state of a sink that nobody has compared with its batch yet.
     package static let sinkUnchecked: Finding = .unknown("the sink is checked when the work has ended")
+    /// The state of a node's adapted models until its files have been handed over.
+    package static let modelsUnchecked: Finding = .unknown("its adapted models were not checked")
 }

@@ -94,6 +94,7 @@ extension SinkLifecycle {
             if recorded?.revision == nil || inventory.revision == nil { inventory.revision = recorded?.revision }
             if !closes || inventory == recorded { return .proved("\(location) needs no closing") }
         }
+        if let loss = try verifyModels(of: state, check, ask) { return loss }
         let listing: SinkListing = try ask { .list(label, $0) }
         if survey.hasFinished, survey.revision != nil, inventory == recorded, inventory.listing == listing {
             return check == .export ? try provedForExport(inventory, ask) : proved

@@ -31,6 +31,10 @@ package enum SinkRequest: Sendable {
     /// Reads the objects of an inventory again, to tell their jobs from the other indexed ones. For an inventory of an earlier
     /// release, those are the objects without an identity.
     case remains(of: SinkInventory, SinkLabel, SinkReply<SinkRemains>)
+    /// Those of the models that the sink does not have with their digests.
+    case lackedModels([AdaptedModel], SinkReply<[AdaptedModel]>)
+    /// Writes models from this node or its peers.
+    case storeModels([AdaptedModel], SinkReply<Void>)
 
     // MARK: The cluster
 
@@ -118,14 +122,16 @@ package struct SinkBatchState: Sendable {
     package let inventory: Inventory
     package let watches: [Watch]
     package let hasSecondPasses: Bool
+    /// See `ModelCatalogue.needed(by:)`.
+    package let models: [AdaptedModel]
     package let memory: SinkMemory
 
     package init(
         batch: Batch, removed: [Batch], inventory: Inventory, watches: [Watch], hasSecondPasses: Bool,
-        memory: SinkMemory
+        models: [AdaptedModel], memory: SinkMemory
     ) {
         (self.batch, self.removed, self.inventory, self.watches) = (batch, removed, inventory, watches)
-        (self.hasSecondPasses, self.memory) = (hasSecondPasses, memory)
+        (self.hasSecondPasses, self.models, self.memory) = (hasSecondPasses, models, memory)
     }
 
     /// False for a batch to which only release 0.1 has submitted. Its sink is checked, but never opened or closed.

@@ -22,8 +22,9 @@ struct SinkRequestOrder {
     func require(_ request: SinkRequest) {
         switch request {
         case .readBatch, .remember, .makeToken, .readHeader, .list, .index, .survey, .improvements, .haveSources,
-            .delegate, .warn:
+            .delegate, .warn, .lackedModels:
             break
+        case .storeModels: precondition(mayChange, "a sink is changed by a dry run")
         case .agrees, .stillLost, .remains, .compare(_, false, _):
             precondition(hasIndex, "a sink is compared without an index")
         case .restoreAbsent, .restoreDisplaced, .redeliver, .compare(_, true, _), .admit:
@@ -52,7 +53,7 @@ struct SinkRequestOrder {
         case .list: (hasListing, isIndexAfterListing) = (true, false)
         case .index: (hasIndex, isIndexAfterListing) = (true, hasListing)
         case .remember, .makeToken, .begin, .agrees, .stillLost, .restoreAbsent, .compare, .improvements, .haveSources,
-            .admit, .remains, .restoreDisplaced, .redeliver, .inherit, .delegate, .warn:
+            .admit, .remains, .restoreDisplaced, .redeliver, .inherit, .delegate, .warn, .lackedModels, .storeModels:
             break
         }
     }

@@ -24,7 +24,7 @@ extension API {
         "Retry": .operating,
         "Cancel": .operating, "Relabel": .operating, "RemoveBatch": .operating, "Pause": .operating,
         "Resume": .operating, "Drain": .operating,
-        "DrainGroup": .operating,
+        "DrainGroup": .operating, "PutModel": .operating, "GetModel": .reading,
     ]
     /// Above a chunk of a submission.
     private static let requestByteLimit: Int = 4 << 20

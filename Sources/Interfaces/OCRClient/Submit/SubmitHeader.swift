@@ -11,7 +11,7 @@ package struct SubmitHeader: Sendable {
     package enum RemotePaths: Sendable { case uploads, checkedFiles }
 
     package var batch: String?
-    let language: String?
+    package var language: String?
     let options: [String: String]
     /// Every language that a rule may give an entry.
     package var ruleLanguages: [String] = []

@@ -116,7 +116,10 @@ struct RunBatch: Sendable {
 
     /// Whether a language, as a manifest writes it, is that of a job.
     static func means(_ written: String, _ language: String) -> Bool {
-        written == language
+        if case let plain = AdaptedModel.removingDigests(from: language), plain != language, means(written, plain) {
+            return true
+        }
+        return written == language
             || LanguageWords.specification(written, installed: language.split(separator: "+").map(String.init))
                 == language
     }

@@ -71,6 +71,7 @@ extension OperationContext {
         }
         let header: SubmitHeader = try request.header()
         return try await withNode { [feed] admin in
+            let header: SubmitHeader = try await uploadModels(of: header, admin)
             var held: Set<SourceReference> = []
             if let witnesses = feed.book?.witnesses, !witnesses.isEmpty {
                 held = try await admin.held(witnesses, in: try await batchName(header, feed, filter: filter, admin))

@@ -24,7 +24,7 @@ extension OperationContext {
             try SourceFeed.absolute($0)
         }
         return try await withNode { admin in
-            var header: SubmitHeader = header
+            var header: SubmitHeader = try await uploadModels(of: header, admin)
             if !sources.isEmpty {
                 let started: [WatchDetail] = try await admin.startWatches(
                     of: sources, header, rules: request.list.rules.sources, intervalSeconds: intervalSeconds,

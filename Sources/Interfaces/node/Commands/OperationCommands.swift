@@ -130,7 +130,8 @@ package struct RelabelCommand: AsyncParsableCommand {
         try await runCommand {
             let pattern = RawArguments.process.bytes(of: match)
             let response = try await client.withNode {
-                try await $0.relabel(pattern, in: batch, as: language, redo: redo)
+                let pinned = try await client.context().uploadModels(of: language, $0)
+                return try await $0.relabel(pattern, in: batch, as: pinned, redo: redo)
             }
             return CountText.report(response, name: "relabelled", verb: "relabelled", json: json)
         }

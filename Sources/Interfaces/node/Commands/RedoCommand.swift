@@ -79,6 +79,8 @@ package struct RedoCommand: AsyncParsableCommand {
     /// The last word on each batch.
     private func follow(_ admin: AdminClient) async throws -> [RedoProgress] {
         let isInteractive = !json && Terminal.isInteractive(STDERR_FILENO)
+        var language = language
+        if let given = language { language = try await client.context().uploadModels(of: given, admin) }
         return try await admin.redo(
             batch: batch, below: belowConfidence, language: language, asked: profile.asked, isDryRun: dryRun
         ) { progress in

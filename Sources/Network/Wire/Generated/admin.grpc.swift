@@ -367,6 +367,32 @@ package enum Ocr_V1_Admin: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "PutModel" metadata.
+        package enum PutModel: Sendable {
+            /// Request type for "PutModel".
+            package typealias Input = Ocr_V1_ModelChunk
+            /// Response type for "PutModel".
+            package typealias Output = Ocr_V1_ModelResponse
+            /// Descriptor for "PutModel".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "ocr.v1.Admin"),
+                method: "PutModel",
+                type: .clientStreaming
+            )
+        }
+        /// Namespace for "GetModel" metadata.
+        package enum GetModel: Sendable {
+            /// Request type for "GetModel".
+            package typealias Input = Ocr_V1_ModelRequest
+            /// Response type for "GetModel".
+            package typealias Output = Ocr_V1_ModelChunk
+            /// Descriptor for "GetModel".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "ocr.v1.Admin"),
+                method: "GetModel",
+                type: .serverStreaming
+            )
+        }
         /// Descriptors for all methods in the "ocr.v1.Admin" service.
         package static let descriptors: [GRPCCore.MethodDescriptor] = [
             Ping.descriptor,
@@ -394,7 +420,9 @@ package enum Ocr_V1_Admin: Sendable {
             Drain.descriptor,
             DrainGroup.descriptor,
             Join.descriptor,
-            Keys.descriptor
+            Keys.descriptor,
+            PutModel.descriptor,
+            GetModel.descriptor
         ]
     }
 }
@@ -852,6 +880,42 @@ extension Ocr_V1_Admin {
             request: GRPCCore.StreamingServerRequest<Ocr_V1_KeysRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_KeysResponse>
+
+        /// Handle the "PutModel" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Stores an adapted model on this node, for a command that is about to name it.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Ocr_V1_ModelChunk` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Ocr_V1_ModelResponse` messages.
+        func putModel(
+            request: GRPCCore.StreamingServerRequest<Ocr_V1_ModelChunk>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_ModelResponse>
+
+        /// Handle the "GetModel" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > An adapted model, from wherever the cluster has it.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Ocr_V1_ModelRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Ocr_V1_ModelChunk` messages.
+        func getModel(
+            request: GRPCCore.StreamingServerRequest<Ocr_V1_ModelRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_ModelChunk>
     }
 
     /// Service protocol for the "ocr.v1.Admin" service.
@@ -1293,6 +1357,42 @@ extension Ocr_V1_Admin {
             request: GRPCCore.ServerRequest<Ocr_V1_KeysRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Ocr_V1_KeysResponse>
+
+        /// Handle the "PutModel" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Stores an adapted model on this node, for a command that is about to name it.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Ocr_V1_ModelChunk` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Ocr_V1_ModelResponse` message.
+        func putModel(
+            request: GRPCCore.StreamingServerRequest<Ocr_V1_ModelChunk>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Ocr_V1_ModelResponse>
+
+        /// Handle the "GetModel" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > An adapted model, from wherever the cluster has it.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Ocr_V1_ModelRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Ocr_V1_ModelChunk` messages.
+        func getModel(
+            request: GRPCCore.ServerRequest<Ocr_V1_ModelRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_ModelChunk>
     }
 
     /// Simple service protocol for the "ocr.v1.Admin" service.
@@ -1742,6 +1842,43 @@ extension Ocr_V1_Admin {
             request: Ocr_V1_KeysRequest,
             context: GRPCCore.ServerContext
         ) async throws -> Ocr_V1_KeysResponse
+
+        /// Handle the "PutModel" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Stores an adapted model on this node, for a command that is about to name it.
+        ///
+        /// - Parameters:
+        ///   - request: A stream of `Ocr_V1_ModelChunk` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Ocr_V1_ModelResponse` to respond with.
+        func putModel(
+            request: GRPCCore.RPCAsyncSequence<Ocr_V1_ModelChunk, any Swift.Error>,
+            context: GRPCCore.ServerContext
+        ) async throws -> Ocr_V1_ModelResponse
+
+        /// Handle the "GetModel" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > An adapted model, from wherever the cluster has it.
+        ///
+        /// - Parameters:
+        ///   - request: A `Ocr_V1_ModelRequest` message.
+        ///   - response: A response stream of `Ocr_V1_ModelChunk` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        func getModel(
+            request: Ocr_V1_ModelRequest,
+            response: GRPCCore.RPCWriter<Ocr_V1_ModelChunk>,
+            context: GRPCCore.ServerContext
+        ) async throws
     }
 }
 
@@ -2035,6 +2172,28 @@ extension Ocr_V1_Admin.StreamingServiceProtocol {
                 )
             }
         )
+        router.registerHandler(
+            forMethod: Ocr_V1_Admin.Method.PutModel.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_ModelChunk>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_ModelResponse>(),
+            handler: { request, context in
+                try await self.putModel(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Ocr_V1_Admin.Method.GetModel.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_ModelRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_ModelChunk>(),
+            handler: { request, context in
+                try await self.getModel(
+                    request: request,
+                    context: context
+                )
+            }
+        )
     }
 }
 
@@ -2314,6 +2473,28 @@ extension Ocr_V1_Admin.ServiceProtocol {
             context: context
         )
         return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func putModel(
+        request: GRPCCore.StreamingServerRequest<Ocr_V1_ModelChunk>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_ModelResponse> {
+        let response = try await self.putModel(
+            request: request,
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func getModel(
+        request: GRPCCore.StreamingServerRequest<Ocr_V1_ModelRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_ModelChunk> {
+        let response = try await self.getModel(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return response
     }
 }
 
@@ -2695,6 +2876,36 @@ extension Ocr_V1_Admin.SimpleServiceProtocol {
                 context: context
             ),
             metadata: [:]
+        )
+    }
+
+    package func putModel(
+        request: GRPCCore.StreamingServerRequest<Ocr_V1_ModelChunk>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Ocr_V1_ModelResponse> {
+        return GRPCCore.ServerResponse<Ocr_V1_ModelResponse>(
+            message: try await self.putModel(
+                request: request.messages,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func getModel(
+        request: GRPCCore.ServerRequest<Ocr_V1_ModelRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_ModelChunk> {
+        return GRPCCore.StreamingServerResponse<Ocr_V1_ModelChunk>(
+            metadata: [:],
+            producer: { writer in
+                try await self.getModel(
+                    request: request.message,
+                    response: writer,
+                    context: context
+                )
+                return [:]
+            }
         )
     }
 }
@@ -3268,6 +3479,52 @@ extension Ocr_V1_Admin {
             deserializer: some GRPCCore.MessageDeserializer<Ocr_V1_KeysResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Ocr_V1_KeysResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "PutModel" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Stores an adapted model on this node, for a command that is about to name it.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request producing `Ocr_V1_ModelChunk` messages.
+        ///   - serializer: A serializer for `Ocr_V1_ModelChunk` messages.
+        ///   - deserializer: A deserializer for `Ocr_V1_ModelResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func putModel<Result>(
+            request: GRPCCore.StreamingClientRequest<Ocr_V1_ModelChunk>,
+            serializer: some GRPCCore.MessageSerializer<Ocr_V1_ModelChunk>,
+            deserializer: some GRPCCore.MessageDeserializer<Ocr_V1_ModelResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Ocr_V1_ModelResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "GetModel" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > An adapted model, from wherever the cluster has it.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Ocr_V1_ModelRequest` message.
+        ///   - serializer: A serializer for `Ocr_V1_ModelRequest` messages.
+        ///   - deserializer: A deserializer for `Ocr_V1_ModelChunk` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func getModel<Result>(
+            request: GRPCCore.ClientRequest<Ocr_V1_ModelRequest>,
+            serializer: some GRPCCore.MessageSerializer<Ocr_V1_ModelRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Ocr_V1_ModelChunk>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Ocr_V1_ModelChunk>) async throws -> Result
         ) async throws -> Result where Result: Sendable
     }
 
@@ -4114,6 +4371,72 @@ extension Ocr_V1_Admin {
                 onResponse: handleResponse
             )
         }
+
+        /// Call the "PutModel" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Stores an adapted model on this node, for a command that is about to name it.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request producing `Ocr_V1_ModelChunk` messages.
+        ///   - serializer: A serializer for `Ocr_V1_ModelChunk` messages.
+        ///   - deserializer: A deserializer for `Ocr_V1_ModelResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func putModel<Result>(
+            request: GRPCCore.StreamingClientRequest<Ocr_V1_ModelChunk>,
+            serializer: some GRPCCore.MessageSerializer<Ocr_V1_ModelChunk>,
+            deserializer: some GRPCCore.MessageDeserializer<Ocr_V1_ModelResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Ocr_V1_ModelResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.clientStreaming(
+                request: request,
+                descriptor: Ocr_V1_Admin.Method.PutModel.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "GetModel" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > An adapted model, from wherever the cluster has it.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Ocr_V1_ModelRequest` message.
+        ///   - serializer: A serializer for `Ocr_V1_ModelRequest` messages.
+        ///   - deserializer: A deserializer for `Ocr_V1_ModelChunk` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func getModel<Result>(
+            request: GRPCCore.ClientRequest<Ocr_V1_ModelRequest>,
+            serializer: some GRPCCore.MessageSerializer<Ocr_V1_ModelRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Ocr_V1_ModelChunk>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Ocr_V1_ModelChunk>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.serverStreaming(
+                request: request,
+                descriptor: Ocr_V1_Admin.Method.GetModel.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
     }
 }
 
@@ -4813,6 +5136,62 @@ extension Ocr_V1_Admin.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_KeysRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_KeysResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "PutModel" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Stores an adapted model on this node, for a command that is about to name it.
+    ///
+    /// - Parameters:
+    ///   - request: A streaming request producing `Ocr_V1_ModelChunk` messages.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func putModel<Result>(
+        request: GRPCCore.StreamingClientRequest<Ocr_V1_ModelChunk>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Ocr_V1_ModelResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.putModel(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_ModelChunk>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_ModelResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetModel" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > An adapted model, from wherever the cluster has it.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Ocr_V1_ModelRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func getModel<Result>(
+        request: GRPCCore.ClientRequest<Ocr_V1_ModelRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Ocr_V1_ModelChunk>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.getModel(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_ModelRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_ModelChunk>(),
             options: options,
             onResponse: handleResponse
         )
@@ -5619,6 +5998,71 @@ extension Ocr_V1_Admin.ClientProtocol {
             metadata: metadata
         )
         return try await self.keys(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "PutModel" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Stores an adapted model on this node, for a command that is about to name it.
+    ///
+    /// - Parameters:
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - producer: A closure producing request messages to send to the server. Returning
+    ///       from the closure closes the request stream.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func putModel<Result>(
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        requestProducer producer: @Sendable @escaping (GRPCCore.RPCWriter<Ocr_V1_ModelChunk>) async throws -> Void,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Ocr_V1_ModelResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.StreamingClientRequest<Ocr_V1_ModelChunk>(
+            metadata: metadata,
+            producer: producer
+        )
+        return try await self.putModel(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetModel" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > An adapted model, from wherever the cluster has it.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func getModel<Result>(
+        _ message: Ocr_V1_ModelRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Ocr_V1_ModelChunk>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Ocr_V1_ModelRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.getModel(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -27,7 +27,8 @@ fileprivate nonisolated struct _GeneratedWithProtocGenSwiftVersion: SwiftProtobu
   typealias Version = _2
 }
 
-/// Each batch is one `batch`, then `jobs` blocks in the order of their sources, then one `end`.
+/// Each batch is one `batch`, then `jobs` blocks in the order of their sources, then one `end`. The adapted models
+/// of all batches come last.
 package nonisolated struct Ocr_V1_BackupBlock: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -59,12 +60,21 @@ package nonisolated struct Ocr_V1_BackupBlock: Sendable {
     set {kind = .end(newValue)}
   }
 
+  package var model: Ocr_V1_ModelChunk {
+    get {
+      if case .model(let v)? = kind {return v}
+      return Ocr_V1_ModelChunk()
+    }
+    set {kind = .model(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Kind: Equatable, Sendable {
     case batch(Ocr_V1_BackupBatch)
     case jobs(Ocr_V1_BackupJobs)
     case end(Ocr_V1_BackupBatchEnd)
+    case model(Ocr_V1_ModelChunk)
 
   }
 
@@ -139,13 +149,29 @@ package nonisolated struct Ocr_V1_BackupBatchEnd: Sendable {
   package init() {}
 }
 
+/// A piece of an adapted model. The digest shows whether all pieces have arrived.
+package nonisolated struct Ocr_V1_ModelChunk: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// NAME@DIGEST.
+  package var model: String = String()
+
+  package var bytes: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "ocr.v1"
 
 nonisolated extension Ocr_V1_BackupBlock: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupBlock"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}jobs\0\u{1}end\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}jobs\0\u{1}end\0\u{1}model\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -192,6 +218,19 @@ nonisolated extension Ocr_V1_BackupBlock: SwiftProtobuf.Message, SwiftProtobuf._
           self.kind = .end(v)
         }
       }()
+      case 4: try {
+        var v: Ocr_V1_ModelChunk?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .model(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .model(v)
+        }
+      }()
       default: break
       }
     }
@@ -214,6 +253,10 @@ nonisolated extension Ocr_V1_BackupBlock: SwiftProtobuf.Message, SwiftProtobuf._
     case .end?: try {
       guard case .end(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case .model?: try {
+      guard case .model(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     }()
     case nil: break
     }
@@ -356,6 +399,41 @@ nonisolated extension Ocr_V1_BackupBatchEnd: SwiftProtobuf.Message, SwiftProtobu
     if lhs.done != rhs.done {return false}
     if lhs.failed != rhs.failed {return false}
     if lhs.cancelled != rhs.cancelled {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_ModelChunk: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ModelChunk"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}model\0\u{1}bytes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.model) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.bytes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.model.isEmpty {
+      try visitor.visitSingularStringField(value: self.model, fieldNumber: 1)
+    }
+    if !self.bytes.isEmpty {
+      try visitor.visitSingularBytesField(value: self.bytes, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_ModelChunk, rhs: Ocr_V1_ModelChunk) -> Bool {
+    if lhs.model != rhs.model {return false}
+    if lhs.bytes != rhs.bytes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -22,3 +22,5 @@ extension Ocr_V1_Peer.Method.Contents: PeerCall {}
 extension Ocr_V1_Peer.Method.Drain: PeerCall {}
 extension Ocr_V1_Peer.Method.Pause: PeerCall {}
 extension Ocr_V1_Peer.Method.CheckSink: PeerCall {}
+extension Ocr_V1_Peer.Method.ReadModel: PeerCall {}
+extension Ocr_V1_Peer.Method.HoldModel: PeerCall {}

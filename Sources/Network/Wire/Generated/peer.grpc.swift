@@ -269,6 +269,32 @@ package enum Ocr_V1_Peer: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "ReadModel" metadata.
+        package enum ReadModel: Sendable {
+            /// Request type for "ReadModel".
+            package typealias Input = Ocr_V1_ModelRequest
+            /// Response type for "ReadModel".
+            package typealias Output = Ocr_V1_ModelChunk
+            /// Descriptor for "ReadModel".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "ocr.v1.Peer"),
+                method: "ReadModel",
+                type: .serverStreaming
+            )
+        }
+        /// Namespace for "HoldModel" metadata.
+        package enum HoldModel: Sendable {
+            /// Request type for "HoldModel".
+            package typealias Input = Ocr_V1_ModelRequest
+            /// Response type for "HoldModel".
+            package typealias Output = Ocr_V1_ModelResponse
+            /// Descriptor for "HoldModel".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "ocr.v1.Peer"),
+                method: "HoldModel",
+                type: .unary
+            )
+        }
         /// Descriptors for all methods in the "ocr.v1.Peer" service.
         package static let descriptors: [GRPCCore.MethodDescriptor] = [
             Exchange.descriptor,
@@ -289,7 +315,9 @@ package enum Ocr_V1_Peer: Sendable {
             Contents.descriptor,
             Drain.descriptor,
             Pause.descriptor,
-            CheckSink.descriptor
+            CheckSink.descriptor,
+            ReadModel.descriptor,
+            HoldModel.descriptor
         ]
     }
 }

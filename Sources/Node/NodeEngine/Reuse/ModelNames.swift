@@ -33,10 +33,6 @@ package final class ModelNames: Sendable {
 
     init(_ workers: WorkerPoolConfiguration) { self.workers = workers }
 
-    private func directory(of set: Profile.ModelSet) -> String? {
-        set == .best ? workers.bestTessdata() : workers.tessdata
-    }
-
     /// "deu:<16 hexadecimal digits>,eng:…", or the digest of all candidates where the language is to be found out; nil when a
     /// model is not there. Blocks while models are read (some 15 MB each).
     ///
@@ -62,7 +58,7 @@ package final class ModelNames: Sendable {
     private func tesseractModels(of language: String, profile: Profile) -> String? {
         let set = profile.models
         if LanguageSpecification.isAutomatic(language) {
-            guard let directory = directory(of: set) else { return nil }
+            guard let directory = workers.directory(of: language, set) else { return nil }
             return models(LanguageCandidates.names(language, in: directory), set, withDetector: true)
         }
         if let learned = state.withLock({ $0.learned[Requirement(language: language, set: set)] }) {
@@ -102,7 +98,7 @@ package final class ModelNames: Sendable {
     }
 
     private func digest(of requirement: Requirement) -> String? {
-        guard let directory = directory(of: requirement.set),
+        guard let directory = workers.directory(of: requirement.language, requirement.set),
             let facts = ModelDirectory.facts(of: requirement.language, in: directory)
         else { return nil }
         if let known = state.withLock({ $0.computed[requirement] }), known.facts == facts { return known.digest }

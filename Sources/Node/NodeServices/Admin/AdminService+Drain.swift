@@ -271,7 +271,8 @@ extension AdminService {
             NodeClaim(
                 membership: await own.membership(),
                 records: .unconfirmed(jobs: Int(progress.jobsLeft), results: Int(progress.resultsLeft)),
-                originals: files.finding, requests: .none(departure.requestCount, "running requests")))
+                originals: files.finding, models: await drainControl.checkModels(within: Self.fileCheckTimeout),
+                requests: .none(departure.requestCount, "running requests")))
         progress.safe = verdict.isProved
         progress.exitCode = request.restart ? 0 : verdict.dryRunExitCode
         progress.message = Self.summary(progress, verdict)
@@ -418,7 +419,9 @@ extension AdminService {
         let counted: [Subject] =
             progress.jobsLeft + progress.resultsLeft > 0
             ? [.replication, .originals] : progress.filesLeft > 0 ? [.originals] : []
-        for item in verdict.unproved where !counted.contains(item.subject) { left += "; \(item.finding.detail)" }
+        for item in verdict.unproved where !counted.contains(item.subject) && item.finding != .modelsUnchecked {
+            left += "; \(item.finding.detail)"
+        }
         return progress.safe ? "\(left); safe to terminate" : "\(left); NOT safe to terminate"
     }
 }

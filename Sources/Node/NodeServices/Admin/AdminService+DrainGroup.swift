@@ -84,7 +84,9 @@ extension AdminService {
         if isLeaving {
             let answers: Finding = Self.finding(outcomes)
             let verdict = Verdict(
-                NodeClaim(membership: await own.membership(), records: answers, originals: answers, requests: answers))
+                NodeClaim(
+                    membership: await own.membership(), records: answers, originals: answers, models: answers,
+                    requests: answers))
             let reason: String = answers.state == .proved ? verdict.reason : answers.detail
             return Self.verdict(
                 verdict.isProved ? "\(count) drained; safe to terminate" : "NOT safe to terminate: \(reason)",
@@ -102,7 +104,7 @@ extension AdminService {
         return Self.verdict(text, exitCode: 0, remaining: remaining)
     }
 
-    /// Each node's own verdict, which covers its records, its originals and its requests. Names those that are not safe.
+    /// Each node's own verdict, which covers its records, originals, models and requests. Names those that are not safe.
     private static func finding(_ outcomes: [DrainOutcome]) -> Finding {
         let left: [DrainOutcome] = outcomes.filter { !$0.hasAnswered || !$0.last.safe }
         guard !left.isEmpty else { return .proved("each node is safe to terminate") }
@@ -142,11 +144,12 @@ extension AdminService {
         var claim = NodeClaim(
             membership: await own.membership(),
             records: .refuted("some records may exist only on these nodes until they are drained"),
-            originals: .unknown("their files were not checked"), requests: .unknown("their requests were not checked"))
+            originals: .unknown("their files were not checked"), models: .modelsUnchecked,
+            requests: .unknown("their requests were not checked"))
         var reason: String = claim.records.detail
         if keepsReplica {
             let answers: Finding = Self.finding(await send(drainRequest, to: targets))
-            (claim.records, claim.requests) = (answers, answers)
+            (claim.records, claim.models, claim.requests) = (answers, answers, answers)
             if answers.state == .proved { claim.originals = await sharedOriginals(of: targets) }
             reason = answers.state == .proved ? Verdict(claim).reason : "\(answers.detail) must be drained first"
         }

@@ -3,6 +3,7 @@
 import ClusterModel
 import FoundationEssentials
 import Ledger
+import NodeCore
 import NodeEngine
 import NodeSupport
 import Results
@@ -35,7 +36,7 @@ extension AdminService {
         let earlier = live.filter { Self.isNamed($0.id.name, by: key) }.sorted {
             ($0.createdSeconds, $0.id) > ($1.createdSeconds, $1.id)
         }
-        for batch in earlier where try agrees(batch, with: header) {
+        for batch in earlier where try await agrees(batch, with: header) {
             if try await hasRules(of: header, batch) { return (batch.id.name, batch) }
         }
         // A sink may still hold the results of a batch that was removed: no name is used twice.
@@ -66,10 +67,16 @@ extension AdminService {
     }
 
     /// Whether a submission asks for nothing that a batch has not.
-    private func agrees(_ batch: Batch, with header: Ocr_V1_SubmitHeader) throws -> Bool {
+    private func agrees(_ batch: Batch, with header: Ocr_V1_SubmitHeader) async throws -> Bool {
         let sink = header.sink.isEmpty ? batch.sink : try sinks.sink(header, nil)
         let asked = header.language.isEmpty && header.exactOptions ? facts.defaultLanguage : header.language
-        let language = LanguageSpecification.written(asked) ?? asked
+        let scope = try await sinks.models.scope(of: batch.id.name, batch, sink: nil)
+        var languages: [String] = []
+        for text in [asked] + header.ruleLanguages {
+            languages.append(try await sinks.models.pinned(LanguageSpecification.written(text) ?? text, in: scope))
+        }
+        let (language, models) = (languages[0], languages.flatMap(AdaptedModel.all))
+        guard try await sinks.models.catalogue().conflict(of: models, in: batch.id) == nil else { return false }
         let meant = LanguageWords.specification(language, installed: own.languages.installed()) ?? language
         guard sink == batch.sink, asked.isEmpty || [language, meant].contains(batch.language) else {
             return false
@@ -96,7 +103,8 @@ extension AdminService {
         let profile = try header.profile.applied(to: facts.defaultProfile)
         let wanted = header.language.isEmpty ? facts.defaultLanguage : header.language
         for name in names.filter(matches).reversed() {
-            let language = try await admissions.read(language: wanted, models: profile.models).specification
+            let scope = try await sinks.models.scope(of: name, nil, sink: sink)
+            let language = try await admissions.read(language: wanted, models: profile.models, in: scope).specification
             let label = try await sinks.using(sink) { try await $0.child(name).label() }
             if label?.differences(from: profile, language: language).isEmpty == true { return name }
         }

@@ -38,6 +38,9 @@ extension AdminService {
         if let complaint {
             throw OperationError.refused("language-not-installed", complaint.message, hint: complaint.hint)
         }
+        for batch in try await own.batches(named: request.hasBatch ? request.batch : nil) {
+            try await admissions.declareModels(of: [language], in: batch)
+        }
         return try await operate(
             .relabel(language: language, pattern: Array(request.pattern), redo: request.redo),
             batch: request.hasBatch ? request.batch : nil, jobs: [], sources: [])

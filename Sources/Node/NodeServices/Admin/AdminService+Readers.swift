@@ -19,7 +19,9 @@ extension AdminService {
                 hint: (others.isEmpty ? "" : "there is \(others); ")
                     + "run `node readers install paddle`, or configure one in [readers.NAME] of cluster.conf")
         }
-        let names = (LanguageSpecification.names(in: language) ?? []).filter { $0 != LanguageSpecification.automatic }
+        let names = (LanguageSpecification.names(in: AdaptedModel.removingDigests(from: language)) ?? []).filter {
+            $0 != LanguageSpecification.automatic
+        }
         guard named.contains(where: { $0.languages.isEmpty || names.allSatisfy($0.languages.contains) }) else {
             throw OperationError.refused(
                 "reader-language", "the fallback engine \(name) does not support \(language)",

@@ -79,7 +79,12 @@ extension AdminService {
         var request = request
         if request.hasLanguage {
             let reading = try await admissions.read(language: request.language, models: .fast)
-            if reading.complaint == nil { request.language = reading.specification }
+            if reading.complaint == nil {
+                request.language = reading.specification
+            } else {
+                // Throws for an ambiguous name, which must not be left to each node's own file.
+                request.language = try await sinks.models.pinned(request.language, in: .cluster)
+            }
         }
         let parameters = try RedoParameters(request)
         guard request.jobs.isEmpty else { return try await redo(request.jobs, parameters, request.dryRun, response) }
@@ -247,6 +252,8 @@ struct SecondPass {
         let draft = BatchDraft(
             name: parameters.name(of: first), profile: profile, language: parameters.language ?? first.language,
             createdSeconds: Int64(Date().timeIntervalSince1970), improves: first.id)
+        let added = AdaptedModel.all(in: parameters.language ?? "")
+        try await service.admissions.secure(added, for: first.id.name, sink: first.sink)
         switch try await service.changes.reply({ .openBatch($0, draft) }) {
         case .batch(.opened(let batch, _)): return batch.id
         case .batch(.invalidName(let complaint)):

@@ -47,6 +47,9 @@ extension AdminService {
         var hasConflicts: Bool = false
         do {
             try await admissions.announce(record, in: batch.id)
+            // A partial backup may lack a model, and its finished jobs need none.
+            let models = AdaptedModel.all(in: batch.language).filter(sinks.models.store.held.contains)
+            try await admissions.secure(models, for: batch.id.name, sink: nil)
             try await recordWatches(of: header, in: batch.id)
             var block: Ocr_V1_BackupBlock? = try await next()
             while case .jobs(let jobs) = block?.kind {

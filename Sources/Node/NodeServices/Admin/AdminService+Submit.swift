@@ -6,6 +6,7 @@ import Ledger
 import FoundationEssentials
 import GRPCCore
 import ImageSources
+import NodeCore
 import NodeEngine
 import NodeSupport
 import Synchronization
@@ -159,13 +160,21 @@ extension AdminService {
         try await admissions.requireModels(for: profile)
         try requireVariables(of: profile)
         let wanted = header.language.isEmpty ? existing?.language ?? facts.defaultLanguage : header.language
-        var language = wanted
+        let sink = try sinks.sink(header, existing)
+        let scope = try await sinks.models.scope(of: naming.name, existing, sink: sink)
+        var languages: [String] = []
         for text in [wanted] + header.ruleLanguages {
-            let reading = try await admissions.read(language: text, models: profile.models)
+            let reading = try await admissions.read(language: text, models: profile.models, in: scope)
             if let complaint = reading.complaint {
                 throw OperationError.refused("language-not-installed", complaint.message, hint: complaint.hint)
             }
-            if text == wanted { language = reading.specification }
+            languages.append(reading.specification)
+        }
+        let (language, models) = (languages[0], Set(languages.flatMap(AdaptedModel.all)).sorted())
+        if let existing, let other = try await sinks.models.catalogue().conflict(of: models, in: existing.id) {
+            throw OperationError.refused(
+                "model-differs", "the batch \(naming.name) uses another model named \(other.name)",
+                hint: "specify \(other) to continue with that one, or submit to another --batch")
         }
         try await admissions.requireReleases(
             for: profile, language: language, isFromRemoteCaller: header.isFromRemoteCaller)
@@ -177,7 +186,7 @@ extension AdminService {
         }
         let draft = BatchDraft(
             name: name, profile: profile, language: language, createdSeconds: Int64(Date().timeIntervalSince1970),
-            sink: try sinks.sink(header, existing))
+            sink: sink)
         if header.dryRun {
             if let complaint = BatchName.complaint(about: name) {
                 throw OperationError.refused("batch-name", complaint)
@@ -189,8 +198,12 @@ extension AdminService {
                     createdSeconds: draft.createdSeconds, sink: draft.sink)
         }
         try await sinks.beginSink(draft, existing: existing)
+        if existing == nil, BatchName.complaint(about: name) == nil {
+            try await admissions.secure(models, for: name, sink: sink)
+        }
         switch try await changes.reply({ .openBatch($0, draft) }) {
         case .batch(.opened(var batch, _)):
+            try await admissions.declareModels(of: languages, in: batch)
             // Entries that name no language get that of this submission.
             batch.language = language
             return batch

@@ -23,7 +23,10 @@ extension AdminService {
         guard !header.dryRun else { throw OperationError.badUsage("a watch does not support dry runs") }
         let rules = request.languageRules.map { Array($0) }
         do throws(SubmissionError) {
-            header.ruleLanguages = try LanguageRules(rules).languages
+            // The client has added the digests of the models that it has uploaded.
+            header.ruleLanguages = try LanguageRules(rules).languages.map { language in
+                request.header.ruleLanguages.first { AdaptedModel.removingDigests(from: $0) == language } ?? language
+            }
         } catch {
             throw OperationError.badUsage(error.description)
         }

@@ -25,7 +25,7 @@ package struct AdminService: Ocr_V1_Admin.SimpleServiceProtocol {
         self.admissions = admissions
         self.drainControl = drainControl
         self.resolver = resolver
-        drainControl.connect(questions)
+        drainControl.connect(sinks)
     }
 
     package var stores: RemoteStores { admissions.stores }

@@ -45,7 +45,7 @@ package final class DrainControl: Sendable {
     private let files: any DrainSpooling
     private let logger: Logger
     /// Made after this value.
-    private let questions = Mutex<ClusterQuestions?>(nil)
+    private let sinks: Mutex<BatchSinks?> = Mutex(nil)
     private let folderCheck: Mutex<Task<Finding, Never>?> = Mutex(nil)
 
     package init(
@@ -62,7 +62,7 @@ package final class DrainControl: Sendable {
         self.logger = logger
     }
 
-    func connect(_ questions: ClusterQuestions) { self.questions.withLock { $0 = questions } }
+    func connect(_ sinks: BatchSinks) { self.sinks.withLock { $0 = sinks } }
 
     /// Of the departure under way.
     package var purpose: DeparturePurpose { departureState.withLock { $0.purpose } }
@@ -124,14 +124,15 @@ package final class DrainControl: Sendable {
         while let pass = departure.beginPass(of: number) {
             let window: Duration = max(shortest, .seconds(departure.remainingSeconds ?? 0))
             let begin: ContinuousClock.Instant = .now
-            let last: SpoolingProgress = await files.spool(
+            var last: SpoolingProgress = await files.spool(
                 within: window, copies: true, finishedBatches: finishedBatches
             ) {
                 [departure] in departure.note($0, of: pass)
             }
+            last.models = await sinks.withLock { $0 }?.models.departure(copies: true) ?? .modelsUnchecked
             departure.note(last, of: pass)
             if .now - begin >= window { shortest = window * 2 }
-            if last.finding.state == .proved {
+            if last.finding.state == .proved, last.models.state == .proved {
                 await departure.quiet(in: number)
             } else if (try? await Task.sleep(for: Self.spoolPause)) == nil {
                 return
@@ -147,9 +148,15 @@ package final class DrainControl: Sendable {
         return counted ?? SpoolingProgress(uncounted: "the disk does not respond")
     }
 
+    /// Whether other nodes have this node's adapted models. Copies nothing.
+    func checkModels(within timeout: Duration) async -> Finding {
+        guard let models = sinks.withLock({ $0?.models }) else { return .modelsUnchecked }
+        return (try? await withTimeout(timeout) { await models.departure(copies: false) }) ?? .modelsUnchecked
+    }
+
     /// The batches that are proven to need no source file; none if the cluster does not answer.
     @Sendable private func finishedBatches() async -> Set<BatchID> {
-        guard let questions = questions.withLock({ $0 }), let survey = try? await questions.survey(),
+        guard let questions = sinks.withLock({ $0?.questions }), let survey = try? await questions.survey(),
             survey.choice.inherited.isEmpty, let batches = try? await questions.own.batches(named: nil)
         else { return [] }
         let files = Dictionary(grouping: batches.map { ($0.improves ?? $0.id, $0.id) }, by: \.0).values
@@ -180,11 +187,13 @@ package final class DrainControl: Sendable {
             // `IdleWatch` orders this only if `IdleClaim` is proved, or for a lone node whose own work is proved.
             claim.membership = .proved("no cluster depends on this node")
             claim.originals = .proved("no work is left")
+            claim.models = .proved("the sinks have them")
         } else if departure.mode == .leave, case let folders = await verifyFolders(own), folders.state != .proved {
             claim.originals = folders
         } else if claim.originals.state == .unknown, claim.records.state == .proved {
             claim.originals = await checkFiles(within: Self.evidenceTimeout).finding
         }
+        if claim.models.state == .unknown { claim.models = await checkModels(within: Self.evidenceTimeout) }
         return Verdict(claim)
     }
 

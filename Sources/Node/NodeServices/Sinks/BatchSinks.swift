@@ -23,6 +23,7 @@ package struct BatchSinks: ClusterUser {
     let stores: RemoteStores
     let indexes: SinkIndexes
     package let keeper = SinkKeeper()
+    package let models: ClusterModels
     /// Whether a fallback engine takes pages of a language.
     let mayRead: @Sendable (_ language: String, _ reader: String) -> Bool
 
@@ -31,6 +32,7 @@ package struct BatchSinks: ClusterUser {
         mayRead: @escaping @Sendable (_ language: String, _ reader: String) -> Bool
     ) {
         (self.questions, self.stores, self.indexes, self.mayRead) = (questions, stores, indexes, mayRead)
+        models = ClusterModels(questions: questions, stores: stores)
     }
 
     /// The sink that a submission goes with: that which it names, or that of the batch.
@@ -74,7 +76,7 @@ package struct BatchSinks: ClusterUser {
         return SinkBatchState(
             batch: batch, removed: removed, inventory: inventory,
             watches: watches(of: id), hasSecondPasses: all.contains { $0.improves == id && !$0.isRemoved },
-            memory: keeper.memory(of: id))
+            models: ModelCatalogue(all).needed(by: id), memory: keeper.memory(of: id))
     }
 
     func watches(of id: BatchID) -> [Watch] { loop.snapshot?.watches.filter { $0.batch == id } ?? [] }

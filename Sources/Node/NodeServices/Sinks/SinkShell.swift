@@ -90,6 +90,13 @@ struct SinkShell: ClusterUser {
             let earlier: SinkIndex = try await sinks.indexes.index(of: files, in: storage)
             let batch = BatchID(name: id.name, generation: inventory.generation)
             return reply(try await query { try $0.remains(in: earlier, of: batch) })
+        case .lackedModels(let models, let reply):
+            var lacked: [AdaptedModel] = []
+            for model in models where try await storage.model(model) == nil { lacked.append(model) }
+            return reply(lacked)
+        case .storeModels(let models, let reply):
+            for model in models { try await storage.write(sinks.models.file(model)) }
+            return reply(())
         case .survey(let reply): return reply(try await questions.sinkSurvey(of: id, try await questions.survey()))
         case .restoreAbsent(let reply):
             var count: Int = 0

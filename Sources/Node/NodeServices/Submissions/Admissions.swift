@@ -117,7 +117,7 @@ package struct Admissions: ClusterUser {
             }
             if readings[written] == nil {
                 let wanted: String = LanguageWords.isUndetermined(written) ? batch.language : written
-                let (specification, complaint) = try await read(language: wanted, models: batch.profile.models)
+                let (specification, complaint) = try await read(entryLanguage: wanted, in: batch, header)
                 readings[written] = (specification, complaint.map { "\($0.message); \($0.hint)" })
             }
             let language = readings[written]?.specification ?? written

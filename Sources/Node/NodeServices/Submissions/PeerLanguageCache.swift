@@ -71,12 +71,17 @@ extension Admissions {
         return (languages, qualities)
     }
 
-    /// A language as somebody has written it, in the names of models, where nodes have these: "de" is deu. What is wrong with
-    /// it otherwise.
+    /// A language as somebody has written it, in the names of models, where nodes have these: "de" is deu, and an adapted
+    /// model gets its digest. What is wrong with it otherwise.
     package func read(
-        language text: String, models: Profile.ModelSet
+        language text: String, models: Profile.ModelSet, in scope: ModelScope = .cluster
     ) async throws -> (specification: String, complaint: (message: String, hint: String)?) {
-        let written = LanguageSpecification.written(text) ?? text
+        var written = LanguageSpecification.written(text) ?? text
+        do {
+            if models == .fast { written = try await self.models.pinned(written, in: scope) }
+        } catch let error as OperationError where error.kind == .refused {
+            return (written, (error.message, error.hint))
+        }
         guard let complaint = try await complaint(about: written, models: models) else { return (written, nil) }
         guard let meant = LanguageWords.specification(written, installed: own.languages.installed()) else {
             return (written, complaint)
