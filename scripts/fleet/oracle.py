@@ -39,10 +39,14 @@ class Oracle:
         self.verdicts: dict[object, str | None] = {}
         #: The keys of delivered PDFs that the user has damaged. The cluster does not check them again.
         self.excused: set[str] = set()
+        #: The adapted models that the sink must have, by key.
+        self.models: dict[str, bytes] = {}
 
     def problem(self, owed: dict[str, Content], may_be_open: bool, may_fail: str | None) -> str | None:
         """Why the sink alone does not give the `owed` files now; None if it does. One file may be a listed failure."""
         bodies = {key: found.body for key, found in self.world.store.under(self.world.sink_prefix).items()}
+        if lost := [key for key, body in self.models.items() if bodies.get(key) != body]:
+            return f"a model is missing or damaged: {lost}"
         question = (*bodies.items(), *owed, may_be_open, may_fail)
         if question not in self.verdicts:
             problem = self.text_problem(bodies, owed, may_be_open, may_fail)

@@ -21,6 +21,7 @@ from pathlib import Path
 
 import requests
 
+from adapted_models import adapted, install
 from fleet import scans
 from fleet.cases import Case, Damage, RequestFault
 from fleet.checks import POLL_SECONDS, STOPPING, CheckFailed, check, until
@@ -54,6 +55,7 @@ SOURCES = {
     "pdfs": (FIRST, BOOK),
     "resume": (FIRST, SECOND),
     "drain": (FIRST, SECOND),
+    "model": (FIRST,),
 }
 
 
@@ -157,6 +159,14 @@ class Trial:
                 self.start(FIRST, SECOND, nodes=2)
                 self.submit("a/")
                 self.drain_node()
+                self.finish()
+                self.drain_cluster()
+            case "model":
+                name = install(self.world.folder / "tessdata", adapted())
+                self.fleet.environment["TESSDATA_PREFIX"] = str(self.world.folder / "tessdata")
+                self.oracle.models[f"{self.world.sink_prefix}models/{name}.traineddata"] = adapted()
+                self.start(FIRST)
+                self.submit("a/", "--language", "letters")
                 self.finish()
                 self.drain_cluster()
 

@@ -1,0 +1,108 @@
+"""An adapted model reaches every node that needs it, and outlasts them. Only the submitting command has it installed."""
+
+from __future__ import annotations
+
+import json
+import shutil
+from pathlib import Path
+
+from adapted_models import adapted, install
+from api_nodes import Node, command, scratch, until
+from inboxes import InboxTest
+
+
+class Models(InboxTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.own = self.folder / "tessdata"
+        self.model = install(self.own, adapted())
+
+    def with_model(self, *arguments: str | Path, status: int = 0) -> str:
+        target = () if "--server" in arguments else ("--data-dir", self.node.data)
+        ran = command(*arguments, *target, cwd=self.folder, TESSDATA_PREFIX=str(self.own))
+        self.assertEqual(ran.returncode, status, ran.stdout + ran.stderr)
+        return ran.stdout + ran.stderr
+
+    def send(self, *options: str | Path, batch: str = "b", status: int = 0) -> str:
+        return self.with_model("submit", self.inbox, "--batch", batch, *options, status=status)
+
+    def used(self, batch: str = "b") -> list[str]:
+        """The models that workers have loaded for each file, checked against the digests that they computed."""
+        self.ocr("wait")
+        rows = [json.loads(row) for row in self.node.run("export", "--batch", batch).splitlines()]
+        for row in rows:
+            for name in row["language"].split("+"):
+                self.assertIn(f"{name}:{name.partition('@')[2]}", row["models"])
+        return [row["language"] for row in rows]
+
+    def stored(self, node: Node) -> Path:
+        return node.data / "adapted-models" / f"{self.model}.traineddata"
+
+    def replace_fleet(self) -> None:
+        self.node.kill()
+        self.node = self.start("next")
+
+    def test_a_drain_keeps_the_last_copy_until_another_node_has_it(self) -> None:
+        self.ocr("pause")
+        self.send("--language", "letters+eng")
+        first = self.node
+        second = Node(self.folder / "second", self.addCleanup)
+        self.stored(second).mkdir()
+        second.run("join", first.peer)
+        until("they are a cluster", lambda: first.is_settled(2) and second.is_settled(2))
+        drain = ("drain", "--allow-fewer-replicas")
+        self.assertIn(f"no other node has confirmed the model {self.model}", self.ocr(*drain, "--dry-run", status=3))
+        self.stored(second).rmdir()
+        self.ocr(*drain)
+        first.kill()
+        shutil.rmtree(first.data)
+        self.node = second
+        self.assertEqual(self.used(), [f"{self.model}+eng"])
+        self.assertEqual(self.words(), ["anchor"])
+
+    def test_two_models_of_one_name_never_mix(self) -> None:
+        self.send("--language", "letters")
+        self.assertEqual(self.used(), [self.model])
+        later = install(self.own, adapted(2))
+        self.assertIn(self.model, self.send("--language", "letters", status=3))
+        self.send("--language", "letters", "--server", self.node.url, batch="c")
+        self.assertEqual(self.used("c"), [later])
+        self.assertIn(later, self.ocr("submit", self.inbox, "--batch", "d", "--language", "letters", status=3))
+        self.add("barrel")
+        self.submit("--language", "letters")
+        self.assertEqual(self.used(), [self.model] * 2)
+
+    def test_a_sink_keeps_the_model_for_the_next_fleet(self) -> None:
+        sink = scratch(self.addCleanup)
+        options = ("--language-for", "*barrel*=letters", "--sink", sink)
+        self.send(*options)
+        self.ocr("wait")
+        kept = sink / "b/models" / f"{self.model}.traineddata"
+        kept.write_bytes(adapted(2))
+        self.ocr("wait")
+        self.assertTrue(kept.read_bytes() == adapted(), "the damaged copy was not replaced")
+        self.replace_fleet()
+        self.add("barrel")
+        self.submit(*options)
+        self.assertEqual(self.used(), ["eng", self.model])
+        self.stored(self.node).write_bytes(adapted(2))
+        until("the node has repaired its copy", lambda: self.stored(self.node).read_bytes() == adapted())
+
+    def test_a_backup_keeps_the_model_for_the_next_fleet(self) -> None:
+        self.ocr("pause")
+        self.send()
+        self.with_model("relabel", "--batch", "b", "--match", "*", "--language", "letters")
+        self.ocr("backup", "saved")
+        self.stored(self.node).unlink()
+        self.assertIn(self.model, self.ocr("backup", "saved", status=2))
+        self.replace_fleet()
+        self.ocr("restore", "saved")
+        self.assertEqual(self.used(), [self.model])
+
+    def test_a_model_that_cannot_work_is_refused(self) -> None:
+        content = bytearray(adapted())
+        content[1_000:300_000] = bytes(299_000)
+        install(self.own, bytes(content))
+        self.assertIn("fails the test page", self.send("--language", "letters", status=3))
+        self.assertIn("no reachable node or sink", self.send("--language", self.model, status=3))
+        self.assertEqual(json.loads(self.node.run("batches", "--json"))["batches"], [])
