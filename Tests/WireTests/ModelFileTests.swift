@@ -2,10 +2,11 @@
 
 import ClusterModel
 import FoundationEssentials
+import TestHarness
 import Testing
 import Wire
 
-struct ModelFileTests {
+@Suite(.computes) struct ModelFileTests {
     private func received(_ chunks: some Sequence<Ocr_V1_ModelChunk>) throws -> ModelFile {
         var receiver = ModelFile.Receiver()
         for chunk in chunks { try receiver.add(chunk) }

@@ -41,7 +41,10 @@ extension OperationContext {
         return try await withNode { admin in
             let run = RestoreRun(reader: reader, file: file, admin: admin, queue: queue, report: report)
             try await run.checkCluster(for: sections)
-            for name in reader.models.keys { try await admin.put(queue.run { try reader.model(name) }) }
+            for name in reader.models.keys {
+                let saved = try await queue.run { try reader.model(name) }
+                try await admin.putModel(named: saved.model.name, saved.bytes)
+            }
             defer { report(.phaseEnded) }
             var summaries: [BackupSummary] = []
             for section in sections {

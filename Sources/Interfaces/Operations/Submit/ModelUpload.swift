@@ -23,7 +23,7 @@ extension OperationContext {
         }
         guard files.contains(where: { $0 != nil }) else { return language }
         for case (let index, let file?) in files.enumerated() {
-            try await admin.put(file)
+            try await admin.putModel(named: file.model.name, file.bytes)
             names[index] = file.model.description
         }
         return names.joined(separator: "+")
