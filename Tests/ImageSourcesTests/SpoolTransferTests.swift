@@ -115,7 +115,7 @@ import Testing
         unlink(jobs[0].specification.source.text)
         _ = try folder.write("f1", [])
         let again = try send(jobs, to: [nodeID(2)])
-        #expect(again.present == 2 && again.left == 1)
+        #expect(again.present == 2 && again.left == 1 && again.missing == 1)
     }
 
     @Test func `an origin without its file reads, serves and hands over its copy`() throws {
@@ -129,6 +129,34 @@ import Testing
             #expect(try bytes(node.open(0, jobs[0].specification).get()) == pattern(100, seed: 0))
         }
         #expect(try send(jobs, to: [nodeID(3)], spool: kept).stored == 1)
+    }
+
+    @Test(arguments: [100, 150]) func `a new file under the same name does not displace one that was handed over`(
+        byteCount: Int
+    ) throws {
+        let (kept, own) = (try spool("n2"), try spool("n1"))
+        _ = FakeNode(2, in: network, spool: kept)
+        let job = try jobs(1)[0]
+        #expect(try send([job], to: [nodeID(2)]).stored == 1)
+        _ = try folder.write("f0", pattern(byteCount, seed: 7))
+        let origin = FakeNode(1, in: network, spool: own, replicas: [nodeID(2)], origins: [job.key])
+        func expectOriginal(on node: FakeNode) throws {
+            #expect(try bytes(node.open(0, job.specification).get()) == pattern(100, seed: 0))
+        }
+        func drain(_ node: FakeNode, to target: NodeID) throws {
+            var pages = [[job]]
+            let sender = SpoolSender(node.resolver, peers: network, targets: { _ in [target] }, name: { "\($0)" })
+            #expect(
+                try sender.run(until: nil, cancellation: SourceCancellation(), page: { pages.popLast() ?? [] }).stored
+                    == 1)
+        }
+        try expectOriginal(on: origin)
+        try expectOriginal(on: FakeNode(3, in: network, replicas: [nodeID(2)]))
+        let next = FakeNode(4, in: network, spool: try spool("n4"))
+        try drain(origin, to: next.id)
+        try expectOriginal(on: next)
+        try drain(next, to: origin.id)
+        try expectOriginal(on: FakeNode(5, in: network))
     }
 
     @Test func `a file that changes while it is sent is left`() throws {

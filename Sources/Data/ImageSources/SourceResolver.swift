@@ -163,19 +163,18 @@ package struct SourceResolver: Sendable {
             return fetchRemote(specification, cancellation: cancellation, grant: grant)
         }
         if specification.isUpload { return fetchUpload(key, specification, cancellation: cancellation, grant: grant) }
-        // An origin that has handed its files over may have come back without them.
-        func recover(_ failure: Failure) -> Result<ResolvedSource, Failure> {
-            guard specification.source.isPath, [.sourceMissing, .sourceUnreachable, .emptyFile].contains(failure.code)
-            else {
-                return .failure(failure)
-            }
-            let holders: [NodeID] = neighbourhood.firstJob(specification).map { neighbourhood.replicas($0.key) } ?? []
+        // An origin that has handed its files over may have come back without them, or with others under their names.
+        func handedOver() -> Result<ResolvedSource, Failure>? {
+            guard specification.source.isPath else { return nil }
+            let holders: [NodeID] = neighbourhood.holders(specification)
             return fetchCopy(key, specification, alsoFrom: holders, cancellation: cancellation, grant: grant)
-                ?? .failure(failure)
         }
         guard let origin = specification.origin, origin != node, specification.source.isPath else {
-            return ownFiles.open(specification.source, maximumBytes: maximumBytes)
-                .map { ResolvedSource($0, way: .local) }.flatMapError(recover)
+            let own = ownFiles.open(specification.source, maximumBytes: maximumBytes).map {
+                ResolvedSource($0, way: .local)
+            }
+            if case .success(let source) = own, !source.file.differs(from: specification.fingerprint) { return own }
+            return handedOver() ?? own
         }
         if let copy = spool?.open(key, specification.fingerprint), copy.facts.byteCount <= maximumBytes {
             return .success(ResolvedSource(copy, way: .spooled))
@@ -185,9 +184,17 @@ package struct SourceResolver: Sendable {
         }
         let request = SourceRequest(key: key, specification)
         let reason: String
-        switch fetch(request, from: origin, cancellation: cancellation, grant: grant) {
+        let version: SourceFingerprint? = mayHaveCopy(key, specification) ? specification.fingerprint : nil
+        var fetched = fetch(request, from: origin, only: version, cancellation: cancellation, grant: grant)
+        if case .failed(let failure) = fetched {
+            if let copy = handedOver() { return copy }
+            if failure == MemoryConsumer.otherVersion {
+                fetched = fetch(request, from: origin, cancellation: cancellation, grant: grant)
+            }
+        }
+        switch fetched {
         case .file(let source): return .success(source)
-        case .failed(let failure): return recover(Self.failure(failure, on: neighbourhood.name(origin)))
+        case .failed(let failure): return .failure(Self.failure(failure, on: neighbourhood.name(origin)))
         case .cancelled: return .failure(Self.cancelled)
         case .notHere(let why): reason = "which cannot serve it: \(why)"
         case .unreachable(let why): reason = "which cannot be reached" + (why.isEmpty ? "" : " (\(why))")
@@ -196,6 +203,14 @@ package struct SourceResolver: Sendable {
             key, specification, alsoFrom: neighbourhood.holders(specification), cancellation: cancellation, grant: grant
         )
             ?? .failure(Failure(.sourceUnreachable, "its file is on \(neighbourhood.name(origin)), \(reason)"))
+    }
+
+    /// Whether a job's file can be anywhere but at its origin.
+    private func mayHaveCopy(_ key: JobKey, _ specification: JobSpecification) -> Bool {
+        func isOther(_ holder: NodeID) -> Bool { holder != node && holder != specification.origin }
+        return neighbourhood.replicas(key).contains(where: isOther)
+            || neighbourhood.holders(specification).contains(where: isOther)
+            || openHandedOver(key, specification) != nil
     }
 
     /// A copy that a drain has handed over to this node, a replica of the job or one of `holders`; nil if none has one.
@@ -209,8 +224,8 @@ package struct SourceResolver: Sendable {
         let others: [NodeID] = holders.filter { !replicas.contains($0) }
         for holder in replicas + others where holder != node && holder != specification.origin {
             // A node without the job's record cannot tell that another file of that path has replaced its own.
-            let time: Int64? = replicas.contains(holder) ? nil : specification.fingerprint?.modifiedNanoseconds
-            switch fetch(request, from: holder, modifiedAt: time, cancellation: cancellation, grant: grant) {
+            let version: SourceFingerprint? = replicas.contains(holder) ? nil : specification.fingerprint
+            switch fetch(request, from: holder, only: version, cancellation: cancellation, grant: grant) {
             case .file(let source): return .success(source)
             case .cancelled: return .failure(Self.cancelled)
             // What a holder cannot read says nothing about the file.
@@ -327,9 +342,10 @@ package struct SourceResolver: Sendable {
         case cancelled
     }
 
-    /// - Parameter modifiedAt: refuses a file with another modification time.
+    /// - Parameter version: refuses a file with another size or modification time.
     private func fetch(
-        _ request: SourceRequest, from other: NodeID, modifiedAt: Int64? = nil, cancellation: SourceCancellation,
+        _ request: SourceRequest, from other: NodeID, only version: SourceFingerprint? = nil,
+        cancellation: SourceCancellation,
         grant: (Int) -> MemoryGrant?
     ) -> Fetched {
         // What was submitted is only what the size was then; the other node says what it is.
@@ -340,7 +356,7 @@ package struct SourceResolver: Sendable {
             let consumer: MemoryConsumer
             do throws(Failure) {
                 consumer = try MemoryConsumer(
-                    granted: expected, maximumBytes: maximumBytes, overflow: overflowFolder, modifiedAt: modifiedAt)
+                    granted: expected, maximumBytes: maximumBytes, overflow: overflowFolder, version: version)
             } catch {
                 return .failed(error)
             }
@@ -411,6 +427,14 @@ extension SourceResolver {
     }
 }
 
+extension OpenFile {
+    /// Whether its size or time is not that of the submitted version, if that is known.
+    func differs(from submitted: SourceFingerprint?) -> Bool {
+        submitted.map { $0.byteCount != facts.byteCount || $0.modifiedNanoseconds != facts.modifiedNanoseconds }
+            ?? false
+    }
+}
+
 /// For resolvers that never serve API callers.
 private struct NoRemotes: RemoteSources {
     func readRemote(
@@ -452,13 +476,15 @@ private final class MemoryConsumer: SourceConsumer {
         var verdict: Verdict?
     }
 
+    static let otherVersion: Failure = Failure(.sourceChanged, "it is not the file that was submitted")
+
     private let state: Mutex<State>
     private let granted: Int
     private let maximumBytes: Int
-    private let modifiedAt: Int64?
+    private let version: SourceFingerprint?
 
-    init(granted: Int, maximumBytes: Int, overflow: String?, modifiedAt: Int64? = nil) throws(Failure) {
-        self.modifiedAt = modifiedAt
+    init(granted: Int, maximumBytes: Int, overflow: String?, version: SourceFingerprint? = nil) throws(Failure) {
+        self.version = version
         self.granted = granted
         self.maximumBytes = maximumBytes
         state = Mutex(State(file: try MemoryFile(onDiskIn: granted > MemoryFile.byteLimit ? overflow : nil)))
@@ -471,8 +497,11 @@ private final class MemoryConsumer: SourceConsumer {
         state.withLock { state in
             guard state.announced == nil else { return false }
             (state.announced, state.modifiedNanoseconds) = (description.byteCount, description.modifiedNanoseconds)
-            if let modifiedAt, description.modifiedNanoseconds != modifiedAt {
-                state.verdict = .failed(Failure(.sourceChanged, "it is not the file that was submitted"))
+            if let version,
+                description.modifiedNanoseconds != version.modifiedNanoseconds
+                    || description.byteCount != version.byteCount
+            {
+                state.verdict = .failed(Self.otherVersion)
                 return false
             }
             switch description.byteCount {

@@ -109,8 +109,10 @@ package struct SourceServer: Sendable {
             // In place of another origin, only the very file that was submitted will do.
             let isOwn: Bool = specification?.origin ?? resolver.node == resolver.node
             let found: SourceFingerprint? = (try? opened.get())?.facts.fingerprint
-            let hasOnlyCopy: Bool = found == nil && resolver.spool?.contains(request.key, request.fingerprint) == true
-            if !hasOnlyCopy, isOwn || found == request.fingerprint {
+            if found == nil || found != request.fingerprint, let copy = handedOverCopy(request) {
+                return serve(copy, request, modifiedAt: request.fingerprint?.modifiedNanoseconds)
+            }
+            if isOwn || found == request.fingerprint {
                 return opened.mapError { .failed($0) }.flatMap { serve($0, request) }
             }
         }
@@ -124,6 +126,13 @@ package struct SourceServer: Sendable {
         }
         return .failure(
             .notHere(specification == nil ? "it has no such job" : "it has no copy of the file"))
+    }
+
+    /// A copy is kept under the key of its file's first job.
+    private func handedOverCopy(_ request: SourceRequest) -> OpenFile? {
+        let job = JobSpecification(batch: request.batch, source: request.source, language: "", priority: 0, origin: nil)
+        let keys: [JobKey?] = [request.key, resolver.neighbourhood.firstJob(job)?.key]
+        return keys.compactMap { key in key.flatMap { resolver.spool?.open($0, request.fingerprint) } }.first
     }
 
     private func serve(_ file: OpenFile, _ request: SourceRequest, modifiedAt: Int64? = nil) -> Result<

@@ -52,7 +52,7 @@ package struct SpoolReceiver: Sendable {
         guard let origin = offer.specification.origin, !offer.specification.isUpload else { return false }
         if origin == resolver.node {
             let file = FileSource.openFile(offer.specification.source, maximumBytes: resolver.maximumBytes)
-            return (try? file.get()) != nil
+            return (try? file.get())?.differs(from: offer.specification.fingerprint) == false
         }
         return resolver.openShared(offer.key, offer.specification, origin: origin, cancellation: cancellation) != nil
     }

@@ -64,20 +64,27 @@ package struct SpoolReport: Hashable, Sendable {
     /// Files that only this machine can read, and the first of them, at most `Limits.spoolReportCount`.
     package var left = 0
     package var examples: [Left] = []
+    /// Those that are left and that this machine cannot read either.
+    package var missing: Int = 0
     /// Copies that are gone, and files that no job could use: nothing is lost by its going.
     package var unreadable = 0
 
     package init() {}
 
-    mutating func leave(_ candidate: SpoolCandidate, _ why: String) {
+    mutating func leave(_ candidate: SpoolCandidate, _ why: String, isMissing: Bool = false) {
         left += 1
+        if isMissing { missing += 1 }
         guard examples.count < Limits.spoolReportCount else { return }
         examples.append(Left(key: candidate.key, source: candidate.specification.source, why: why))
     }
 
     /// Counts a file that could not be opened. An I/O error does not prove that it is gone.
     mutating func note(_ failure: Failure, opening candidate: SpoolCandidate) {
-        if failure.code == .sourceUnreadable { leave(candidate, failure.text) } else { unreadable += 1 }
+        if failure.code == .sourceUnreadable {
+            leave(candidate, failure.text, isMissing: true)
+        } else {
+            unreadable += 1
+        }
     }
 }
 
@@ -134,6 +141,7 @@ package struct SpoolSender: Sendable {
     private struct Parcel: Sendable {
         let candidate: SpoolCandidate
         let offer: SpoolOffer
+        let isMissing: Bool
         var targets: [NodeID]
         var why = "no other node is available to take it"
 
@@ -157,7 +165,8 @@ package struct SpoolSender: Sendable {
                 continue
             }
             let byteCount: Int64
-            switch open(candidate) {
+            var isMissing = false
+            switch open(candidate, cancellation) {
             case .success(let file): byteCount = file.facts.byteCount
             case .failure(let failure):
                 guard failure.code == .sourceUnreadable, let submitted = candidate.specification.fingerprint else {
@@ -165,18 +174,20 @@ package struct SpoolSender: Sendable {
                     continue
                 }
                 // Another node may have it.
-                byteCount = submitted.byteCount
+                (byteCount, isMissing) = (submitted.byteCount, true)
             }
             let offer = SpoolOffer(key: candidate.key, specification: candidate.specification, byteCount: byteCount)
             parcels.append(
-                Parcel(candidate: candidate, offer: offer, targets: targets(candidate.key).filter { $0 != node }))
+                Parcel(
+                    candidate: candidate, offer: offer, isMissing: isMissing,
+                    targets: targets(candidate.key).filter { $0 != node }))
         }
         // One round for each choice: those that were refused try their next node.
         while !parcels.isEmpty {
             var byTarget: [NodeID: [Parcel]] = [:]
             for parcel in parcels {
                 guard let target = parcel.targets.first(where: { run.isUsable($0) }) else {
-                    run.change { $0.leave(parcel.candidate, parcel.why) }
+                    run.change { $0.leave(parcel.candidate, parcel.why, isMissing: parcel.isMissing) }
                     continue
                 }
                 var rest = parcel
@@ -210,7 +221,7 @@ package struct SpoolSender: Sendable {
         for (parcel, answer) in zip(parcels, answers) {
             switch answer {
             case .wanted where !run.copies:
-                run.change { $0.leave(parcel.candidate, "no other node has it") }
+                run.change { $0.leave(parcel.candidate, "no other node has it", isMissing: parcel.isMissing) }
             case .wanted: wanted.append(parcel)
             case .present: run.change { $0.present += 1 }
             case .readable: run.change { $0.readable += 1 }
@@ -243,7 +254,7 @@ package struct SpoolSender: Sendable {
         guard run.isUsable(target) else { return parcel }
         // Opened again: hundreds of files are not held open while they wait.
         let file: OpenFile
-        switch open(parcel.candidate) {
+        switch open(parcel.candidate, cancellation) {
         case .success(let opened): file = opened
         case .failure(let failure):
             run.change { $0.note(failure, opening: parcel.candidate) }
@@ -281,16 +292,19 @@ package struct SpoolSender: Sendable {
         }
     }
 
-    private func open(_ candidate: SpoolCandidate) -> Result<OpenFile, Failure> {
+    private func open(_ candidate: SpoolCandidate, _ cancellation: SourceCancellation) -> Result<OpenFile, Failure> {
         let specification = candidate.specification
         if let copy = resolver.spool?.open(candidate.key, specification.fingerprint) { return .success(copy) }
         if specification.origin == nil || specification.origin == node {
             // The file may have been moved, be on a mount that is down, or be in the middle of a rewrite.
             let wasUsable: Bool =
                 specification.fingerprint.map { $0.byteCount > 0 && $0.byteCount <= resolver.maximumBytes } ?? true
-            return FileSource.openFile(specification.source, maximumBytes: resolver.maximumBytes).mapError {
-                wasUsable ? Failure(.sourceUnreadable, $0.detail) : $0
-            }
+            return FileSource.openFile(specification.source, maximumBytes: resolver.maximumBytes).flatMap { file in
+                // An earlier drain may have handed over the version that was submitted.
+                file.differs(from: specification.fingerprint)
+                    ? resolver.original(of: candidate.key, specification, cancellation: cancellation).map(\.file)
+                    : .success(file)
+            }.mapError { wasUsable ? Failure(.sourceUnreadable, $0.detail) : $0 }
         }
         let isThere: Bool = resolver.spool?.contains(candidate.key, specification.fingerprint) == true
         return .failure(

@@ -50,7 +50,9 @@ package struct SpoolingProgress: Hashable, Sendable {
     package static let unfinished: String = "they have not all been checked"
 
     package var filesLeft: Int
-    /// The first of them.
+    /// Those of them that this node cannot read either.
+    package var missingCount: Int = 0
+    /// The first files that are left.
     package var examples: [SourceReference]
     /// Files that are still needed, and that another node has too.
     package var sharedCount: Int
@@ -67,7 +69,7 @@ package struct SpoolingProgress: Hashable, Sendable {
 
     /// The evidence about this node's originals.
     package var finding: Finding {
-        guard filesLeft == 0, let uncounted else { return .none(filesLeft, "files that only this node can read") }
+        guard filesLeft == 0, let uncounted else { return .none(filesLeft, "files that no other node has") }
         return .unknown("other nodes may need its files: \(uncounted)")
     }
 }

@@ -243,5 +243,6 @@ extension SpoolingProgress {
         self.init(
             filesLeft: report.left, examples: report.examples.map(\.source),
             sharedCount: report.stored + report.present + report.readable, uncounted: uncounted)
+        missingCount = report.missing
     }
 }

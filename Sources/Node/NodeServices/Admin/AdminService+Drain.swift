@@ -275,13 +275,15 @@ extension AdminService {
                 requests: .none(departure.requestCount, "running requests")))
         progress.safe = verdict.isProved
         progress.exitCode = request.restart ? 0 : verdict.dryRunExitCode
-        progress.message = Self.summary(progress, verdict)
+        progress.message = Self.summary(progress, verdict, files)
         if remaining > 0 { progress.message += "; " + remainderText(remaining) }
         if !silent.isEmpty {
             progress.message +=
                 "; no response from \(silent.prefix(5).map { own.nodeName($0) }.joined(separator: ", "))"
         }
-        if progress.jobsLeft + progress.resultsLeft + progress.filesLeft > 0, silent.count < remaining {
+        if progress.jobsLeft + progress.resultsLeft + progress.filesLeft > 0, files.missingCount == 0,
+            silent.count < remaining
+        {
             progress.message += "; `node drain` copies them first"
         }
         return progress
@@ -372,7 +374,7 @@ extension AdminService {
             last.exitCode = 0
             return last
         }
-        last.message = Self.summary(last, verdict)
+        last.message = Self.summary(last, verdict, departure.spooling)
         last.exitCode = last.safe ? 0 : 2
         return last
     }
@@ -397,7 +399,7 @@ extension AdminService {
         late.exitCode = onlyFiles ? 3 : 2
         let copies = late.outboxLeft > 0 ? ", \(late.outboxLeft) records are awaiting replication" : ""
         late.message =
-            "the deadline has passed: \(Self.summary(late, Verdict(claim)))\(copies); the node stays up and continues draining "
+            "the deadline has passed: \(Self.summary(late, Verdict(claim), departure.spooling))\(copies); the node stays up and continues draining "
             + "(node drain --monitor, --cancel, or --force to stop it)"
         return late
     }
@@ -406,14 +408,21 @@ extension AdminService {
     private static let namedFileCount = 5
 
     /// The counts, any other reason against terminating, and the verdict.
-    private static func summary(_ progress: Ocr_V1_DrainProgress, _ verdict: Verdict) -> String {
+    private static func summary(_ progress: Ocr_V1_DrainProgress, _ verdict: Verdict, _ files: SpoolingProgress)
+        -> String
+    {
         guard progress.message != uncounted || verdict.isProved else { return "\(uncounted); NOT safe to terminate" }
         var left = "\(progress.jobsLeft) jobs and \(progress.resultsLeft) results exist only on this node"
         if progress.filesLeft > 0 {
-            left += ", \(progress.filesLeft) files are readable only on this node"
+            left += progress.filesLeft == 1 ? ", 1 file is" : ", \(progress.filesLeft) files are"
+            left += files.missingCount > 0 ? " on no other node" : " readable only on this node"
             let named = progress.files.prefix(namedFileCount).map { SourceReference(bytes: Array($0)).text }
             let rest = Int(clamping: progress.filesLeft) - named.count
             if !named.isEmpty { left += " (\(named.joined(separator: ", "))\(rest > 0 ? " and \(rest) more" : ""))" }
+            if files.missingCount > 0 {
+                left +=
+                    ", and \(files.missingCount) cannot be read here either: restore the files, or cancel their jobs"
+            }
         }
         // While records are left, the files have not been checked for the last time.
         let counted: [Subject] =
