@@ -56,15 +56,19 @@ extension Admissions {
         var record = changes.nextRun(follower.key.id, after: earlier, kind: .listing)
         record.command = recipe.command(batch: batch.name)
         record.recipe = bytes
-        record.position.mayHaveFailures = try await mayHaveFailures(record.id, after: earlier, in: batch)
-        do { try await announce(record, in: batch) } catch let error as OperationError where error.code == "sink" {
-            // A refusal would promise that nothing has changed.
-            throw OperationError(
-                "\(error.message); the cluster has recorded the submission, and runs it when the sink works",
-                hint: "fix the sink and run `node wait`", kind: .incomplete, code: "incomplete")
-        }
+        record.position.mayHaveFailures = try await history(of: record.id, after: earlier, in: batch).mayHaveFailures
+        try await openingSink(forRecorded: "submission") { try await announce(record, in: batch) }
         tasks.wake()
         return follower
+    }
+
+    /// Opens a sink for work that the cluster will do in any case. A refusal would promise that nothing has changed.
+    func openingSink(forRecorded work: String, _ open: () async throws -> Void) async throws {
+        do { try await open() } catch let error as OperationError where error.code == "sink" {
+            throw OperationError(
+                "\(error.message); the cluster has recorded the \(work), and runs it when the sink works",
+                hint: "fix the sink and run `node wait`", kind: .incomplete, code: "incomplete")
+        }
     }
 
     /// Whether this node can list the first prefix of each bucket.

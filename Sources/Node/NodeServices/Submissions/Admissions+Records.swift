@@ -13,13 +13,21 @@ import Transport
 import Wire
 
 extension Admissions {
-    /// Whether earlier runs of a submission may have rejected inputs, in this cluster or in one that had the batch's sink.
-    func mayHaveFailures(_ submission: UInt64, after earlier: SubmissionRecord?, in id: BatchID) async throws -> Bool {
+    /// Whether the last run of a submission is unfinished, and whether earlier runs may have rejected inputs, in this
+    /// cluster or in one that had the batch's sink.
+    func history(of submission: UInt64, after earlier: SubmissionRecord?, in id: BatchID) async throws -> (
+        isUnfinished: Bool, mayHaveFailures: Bool
+    ) {
         // An unfinished run may have rejected inputs after its last checkpoint.
-        if let earlier { return earlier.isUnfinished || earlier.position.mayHaveFailures }
-        guard let sink = try await own.batches(named: nil).first(where: { $0.id == id })?.sink else { return false }
+        if let earlier { return (earlier.isUnfinished, earlier.isUnfinished || earlier.position.mayHaveFailures) }
+        guard let sink = try await own.batches(named: nil).first(where: { $0.id == id })?.sink else {
+            return (false, false)
+        }
         let proof = try await sinks.using(sink) { try await $0.child(id.name).proof() }
-        return proof.opening?.submissions.contains { UInt64($0.id, radix: 16) == submission } ?? false
+        let name = String(submission, radix: 16)
+        return (
+            proof.unfinished.contains { $0.id == name }, proof.opening?.submissions.contains { $0.id == name } ?? false
+        )
     }
 
     /// The records of interrupted watches whose sources a finished submission has listed in full, as finished.
@@ -29,16 +37,23 @@ extension Admissions {
         else { return [] }
         let stored: [UInt64: SubmissionRecord] = try await changes.inventory(of: batch).submissions
         let all: [Watch] = loop.snapshot?.watches.filter { $0.batch == batch } ?? []
-        return recipe.sources.map { SourceReference(bytes: Array($0)) }.compactMap { source in
+        var finished: [SubmissionRecord] = []
+        for source in recipe.sources.map({ SourceReference(bytes: Array($0)) }) {
             let watches: [Watch] = all.filter { $0.source == source }
             let same: Watch? = watches.first { !source.isPath || $0.origin == recipe.originID }
             // A record without a watch was inherited from a sink.
             let id: UInt64? =
                 watches.isEmpty ? WatchRecords.id(of: source) : same.map { WatchRecords($0, among: all).id }
-            guard var watched = id.flatMap({ stored[$0] }), watched.state == .interrupted else { return nil }
+            guard var watched = id.flatMap({ stored[$0] }), watched.state == .interrupted else { continue }
+            if let same {
+                guard await tasks.files.run({ Ocr_V1_SubmitRecipe(same).displacedSource() }) == nil else { continue }
+            } else if source.isPath, Resumption(after: nil).problem(received: record.count) != nil {
+                continue
+            }
             watched.state = .finished
-            return watched
+            finished.append(watched)
         }
+        return finished
     }
 
     /// Withdraws the failures of inputs that earlier runs of a submission rejected and its latest run did not name.

@@ -27,8 +27,7 @@ actor SubmissionIntake {
     private struct Part {
         var record: SubmissionRecord
         let recipe: Ocr_V1_SubmitRecipe
-        /// Inputs that an earlier, unfinished run of a list received. This run must name at least as many.
-        let required: UInt64
+        let required: Resumption
         let hadFailures: Bool
         /// Whether it supersedes a run that did not finish.
         let isResumed: Bool
@@ -76,14 +75,18 @@ actor SubmissionIntake {
             unidentified = rest
             if !rest.live { hold = admissions.own.watches.uploads.hold(batch: batch.id.selector) }
         } else if let rest {
-            try await open(rest, first: nil)
+            // `run` mirrors its sources as they are now, and its temporary node could never accept a gap.
+            try await open(rest, first: nil, mayShrink: header.exactOptions)
         }
         guard let prefixes else { return }
         if header.hasRecipe { listing = try await admissions.startListing(prefixes, in: batch.id) }
-        if listing == nil { try await open(prefixes, first: nil) }
+        if listing == nil { try await open(prefixes, first: nil, mayShrink: true) }
     }
 
-    private func open(_ given: Ocr_V1_SubmitRecipe, first: Data?, command: String? = nil) async throws {
+    /// - Parameter mayShrink: whether this run finishes an interrupted one whatever inputs it has.
+    private func open(_ given: Ocr_V1_SubmitRecipe, first: Data?, command: String? = nil, mayShrink: Bool = false)
+        async throws
+    {
         let node = admissions.facts.id
         let known = try await admissions.changes.inventory(of: batch.id).submissions
         var shared = given.id(first: first)
@@ -100,12 +103,14 @@ actor SubmissionIntake {
         // The same path on another machine is another submission.
         let id = isSame ? shared : Ocr_V1_SubmitRecipe.id(InventoryHash.of(node.bits.bytes, seed: shared))
         let earlier = known[id]
-        let required = recipe.isList && earlier?.isUnfinished == true ? earlier?.count ?? 0 : 0
+        let (isUnfinished, hadFailures) = try await admissions.history(of: id, after: earlier, in: batch.id)
+        var required = Resumption()
+        if isUnfinished, !mayShrink { required = await admissions.tasks.files.run { Resumption(after: earlier) } }
         var record = admissions.changes.nextRun(id, after: earlier, kind: .client)
-        record.count = required
+        record.count = required.inputCount
         record.command = command ?? recipe.command(batch: batch.id.name)
         record.recipe = recipe.bytes
-        let hadFailures = try await admissions.mayHaveFailures(id, after: earlier, in: batch.id)
+        if let earlier, required.displaced != nil { record.recipe = earlier.recipe }
         record.position.mayHaveFailures = hadFailures
         parts.append(
             Part(
@@ -132,9 +137,10 @@ actor SubmissionIntake {
             parts[0].record = record
             try await admissions.announce(record, in: batch.id)
         }
-        let isDue = ContinuousClock.now - lastCheckpoint >= Self.checkpointInterval
-        for index in parts.indices {
-            parts[index].record.count = max(parts[index].required, received)
+        let isFirst = received == chunk.entries.count && parts.first?.record.isUpload == false
+        let isDue = isFirst || ContinuousClock.now - lastCheckpoint >= Self.checkpointInterval
+        for index in parts.indices where parts[index].required.displaced == nil {
+            parts[index].record.count = max(parts[index].required.inputCount, received)
             guard isDue, parts[index].record.state == .open else { continue }
             parts[index].record.step += 1
             admissions.changes.checkpoint(parts[index].record, in: batch.id)
@@ -150,7 +156,9 @@ actor SubmissionIntake {
         guard parts.first?.recipe.live == true, accepted == received else { return }
         idleTimer = Task {
             try await Task.sleep(for: Self.idleTime)
-            guard !Task.isCancelled, let part = parts.first, accepted == received, received >= part.required else {
+            guard !Task.isCancelled, let part = parts.first, accepted == received,
+                part.required.problem(received: received) == nil
+            else {
                 return
             }
             parts[0].record.finish()
@@ -173,16 +181,11 @@ actor SubmissionIntake {
             var record = part.record
             let current = try await admissions.changes.inventory(of: batch.id).submissions[record.id] ?? record
             let rival = part.recipe.isList && current.run > record.run && current.isUnfinished ? current.count : 0
-            let required = max(part.required, rival)
+            var required = part.required
+            required.inputCount = max(required.inputCount, rival)
             record.step += 1
-            if received < required {
-                record.state = .interrupted
-                problem =
-                    "the submission stays unfinished: an earlier run with the same first entry named \(required) "
-                    + "inputs, and this one only \(received)"
-            } else if received == 0, part.isResumed, part.recipe.hasPaths {
-                record.state = .interrupted
-                problem = "the submission stays unfinished: its sources are empty now, and may not be mounted"
+            if let found = required.problem(received: received) {
+                (record.state, problem) = (.interrupted, found)
             } else {
                 var isWithdrawn = !part.hadFailures
                 if part.hadFailures, rejected.count < Self.rejectedLimit {

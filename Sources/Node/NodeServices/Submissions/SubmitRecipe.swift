@@ -96,11 +96,16 @@ extension Ocr_V1_SubmitRecipe {
     /// Whether the local sources on `node` are those that were submitted. Blocks.
     func isVisible(on node: NodeID) -> Bool {
         if originID == node || !hasPaths { return true }
-        return folders.count == samplePaths.count
-            && zip(samplePaths, folders).allSatisfy { path, folder in
-                FolderFacts.identity(around: path)?
-                    .matches(FolderIdentity(number: folder.number, madeNanoseconds: folder.madeNanoseconds)) ?? false
-            }
+        return folders.count == samplePaths.count && displacedSource() == nil
+    }
+
+    /// The first local source whose folder is not the recorded one. Blocks.
+    func displacedSource() -> SourceReference? {
+        guard folders.count == samplePaths.count else { return nil }
+        return zip(samplePaths, folders).first { path, folder in
+            FolderFacts.identity(around: path)?
+                .matches(FolderIdentity(number: folder.number, madeNanoseconds: folder.madeNanoseconds)) != true
+        }.map { SourceReference(bytes: $0.0) }
     }
 
     /// The encoded recipe; without the sources if they do not fit into a record.
