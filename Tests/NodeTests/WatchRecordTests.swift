@@ -61,6 +61,21 @@ import Wire
         #expect(written(.open).command == "node submit --watch --interval 5s --batch b --language eng /in")
     }
 
+    @Test func `a record that waits for its sink stays open, whether or not the stop has arrived`() {
+        var waiting: SubmissionRecord = records.nextRun(after: nil, owner: Self.other, boot: Boot(1))
+        waiting.kind = .listing
+        #expect(records.current(waiting, runner: report()) == waiting)
+        #expect(WatchRecords(watch(state: .stopped), among: []).current(waiting, runner: .silent) == waiting)
+    }
+
+    @Test func `the last scan of a drain counts only until its node runs the watch again`() {
+        var last: SubmissionRecord = records.nextRun(after: nil, owner: Self.node, boot: Boot(1))
+        last.state = .finished
+        last.position.drained = true
+        #expect(records.isDrained(last, serving: [Self.other]) && !records.isDrained(last, serving: [Self.node]))
+        #expect(!records.isDrained(written(.finished, after: last), serving: [Self.other]))
+    }
+
     @Test func `each record that a runner writes supersedes the one before, in a form that all releases read`() {
         var known: SubmissionRecord = records.nextRun(after: nil, owner: Self.other, boot: Boot(1))
         for state in [SubmissionRecord.State.open, .finished, .open, .interrupted, .open, .finished] {

@@ -72,7 +72,7 @@ struct WatchCommandTests {
         let batches = node.command("batches", "--json").json["batches"] as? [[String: Any]]
         #expect(batches?.first?["watches"] as? Int == 1)
         let waited = node.command("wait", "--batch", "w")
-        #expect(waited.exitCode == 0 && waited.errors.contains("1 watches are running"), "\(waited.errors)")
+        #expect(waited.exitCode == 0 && waited.errors.contains("1 watch is running"), "\(waited.errors)")
 
         // The same location in the same batch is the same watch.
         let again = node.command("submit", "--watch", inbox.path, "--batch", "w", "--json")
@@ -203,7 +203,7 @@ struct WatchCommandTests {
         try last.wait("it has ended") { ends() > before }
         try inbox.fill(1)
         let waited = last.command("wait", "--batch", "w", "--timeout", "300s")
-        #expect(waited.exitCode == 0 && !waited.errors.contains("watches are running"))
+        #expect(waited.exitCode == 0 && !waited.errors.contains("more jobs may arrive"))
         #expect(done(last, "w") == 9)
     }
 }

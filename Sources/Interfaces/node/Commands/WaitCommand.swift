@@ -58,8 +58,8 @@ package struct WaitCommand: AsyncParsableCommand {
             }
             let last = result.progress
             if last.watches > 0 {
-                Output.message(
-                    "note: \(HumanText.count(last.watches)) watches are running: more jobs may arrive (node watch ls)")
+                let subject = last.watches == 1 ? "1 watch is" : "\(HumanText.count(last.watches)) watches are"
+                Output.message("note: \(subject) running: more jobs may arrive (node watch ls)")
             }
             Output.resultLine(json ? JSONValue.object(Self.members(last, result.files)).line : last.summary)
             let quality: String? =

@@ -1860,6 +1860,12 @@ package nonisolated struct Ocr_V1_SubmissionCursor: @unchecked Sendable {
   /// Clears the value of `repair`. Subsequent reads from it will return its default value.
   package mutating func clearRepair() {_uniqueStorage()._repair = nil}
 
+  /// Of a folder's watch: its node has drained, and had submitted every file by then.
+  package var drained: Bool {
+    get {_storage._drained}
+    set {_uniqueStorage()._drained = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -7202,13 +7208,14 @@ nonisolated extension Ocr_V1_FolderMessage: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_SubmissionCursor: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmissionCursor"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}may_have_failures\0\u{1}totals\0\u{1}lanes\0\u{1}repair\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}may_have_failures\0\u{1}totals\0\u{1}lanes\0\u{1}repair\0\u{1}drained\0")
 
   fileprivate class _StorageClass {
     var _mayHaveFailures: Bool = false
     var _totals: Ocr_V1_ListingTotals? = nil
     var _lanes: [Ocr_V1_ListingLane] = []
     var _repair: Ocr_V1_RepairCursor? = nil
+    var _drained: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -7223,6 +7230,7 @@ nonisolated extension Ocr_V1_SubmissionCursor: SwiftProtobuf.Message, SwiftProto
       _totals = source._totals
       _lanes = source._lanes
       _repair = source._repair
+      _drained = source._drained
     }
   }
 
@@ -7245,6 +7253,7 @@ nonisolated extension Ocr_V1_SubmissionCursor: SwiftProtobuf.Message, SwiftProto
         case 2: try { try decoder.decodeSingularMessageField(value: &_storage._totals) }()
         case 3: try { try decoder.decodeRepeatedMessageField(value: &_storage._lanes) }()
         case 4: try { try decoder.decodeSingularMessageField(value: &_storage._repair) }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._drained) }()
         default: break
         }
       }
@@ -7269,6 +7278,9 @@ nonisolated extension Ocr_V1_SubmissionCursor: SwiftProtobuf.Message, SwiftProto
       try { if let v = _storage._repair {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
       } }()
+      if _storage._drained != false {
+        try visitor.visitSingularBoolField(value: _storage._drained, fieldNumber: 5)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -7282,6 +7294,7 @@ nonisolated extension Ocr_V1_SubmissionCursor: SwiftProtobuf.Message, SwiftProto
         if _storage._totals != rhs_storage._totals {return false}
         if _storage._lanes != rhs_storage._lanes {return false}
         if _storage._repair != rhs_storage._repair {return false}
+        if _storage._drained != rhs_storage._drained {return false}
         return true
       }
       if !storagesAreEqual {return false}

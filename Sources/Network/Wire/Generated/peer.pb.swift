@@ -339,6 +339,9 @@ package nonisolated struct Ocr_V1_ReportRequest: Sendable {
   /// IDs of watches that are to begin a full scan now. A node before 0.4 ignores it.
   package var rescan: [String] = []
 
+  /// The caller finds out later whether other clusters have written to their sinks.
+  package var defersSinkCheck: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1815,7 +1818,7 @@ nonisolated extension Ocr_V1_ProbeResponse: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_ReportRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReportRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}shards\0\u{1}rescan\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}shards\0\u{1}rescan\0\u{3}defers_sink_check\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1825,6 +1828,7 @@ nonisolated extension Ocr_V1_ReportRequest: SwiftProtobuf.Message, SwiftProtobuf
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedFixed64Field(value: &self.shards) }()
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.rescan) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.defersSinkCheck) }()
       default: break
       }
     }
@@ -1837,12 +1841,16 @@ nonisolated extension Ocr_V1_ReportRequest: SwiftProtobuf.Message, SwiftProtobuf
     if !self.rescan.isEmpty {
       try visitor.visitRepeatedStringField(value: self.rescan, fieldNumber: 2)
     }
+    if self.defersSinkCheck != false {
+      try visitor.visitSingularBoolField(value: self.defersSinkCheck, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_ReportRequest, rhs: Ocr_V1_ReportRequest) -> Bool {
     if lhs.shards != rhs.shards {return false}
     if lhs.rescan != rhs.rescan {return false}
+    if lhs.defersSinkCheck != rhs.defersSinkCheck {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

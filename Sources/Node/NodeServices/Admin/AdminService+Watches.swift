@@ -49,6 +49,7 @@ extension AdminService {
         let watches = drafts.map { $0.placed(in: batch, by: facts.id, among: before) }
         // Read before the watches start, so that the records of their runners supersede those written here.
         let stored: [UInt64: SubmissionRecord] = try await changes.inventory(of: batch.id).submissions
+        for watch in watches { try Self.requireSameFolder(watch, among: before, stored) }
         switch try await changes.reply({ .startWatches($0, watches) }) {
         case .watches(let started):
             let opened: [SubmissionRecord] = started.compactMap { watch in
@@ -58,11 +59,24 @@ extension AdminService {
             }
             if !opened.isEmpty { try await changes.announce(opened, in: batch.id) }
             // Starting a running watch again changes nothing else, and is how a user has its sink checked.
-            try await sinks.reopenSink(of: batch.id)
+            try await admissions.openingSink(forRecorded: "watch") { try await sinks.reopenSink(of: batch.id) }
             return try await questions.details(of: started.map(\.id))
         case .refused(let reason): throw OperationError.refused("watch-refused", reason)
         default: throw OperationError("the node did not confirm the watch", code: "internal")
         }
+    }
+
+    /// Refuses to resume an interrupted watch on another folder, which need not have the files that it missed.
+    private static func requireSameFolder(_ watch: Watch, among known: [Watch], _ stored: [UInt64: SubmissionRecord])
+        throws
+    {
+        guard let stopped = known.first(where: { $0.id == watch.id && !$0.isRunning }), let folder = watch.folder,
+            stopped.folder?.matches(folder) == false,
+            stored[WatchRecords(stopped, among: known).id]?.isUnfinished == true
+        else { return }
+        throw OperationError.refused(
+            "watch-refused", "the interrupted watch of \(watch.source.text) was reading another folder",
+            hint: "mount that again, or give up its files with `node batch accept \(watch.batch.name)`")
     }
 
     /// The identity of the folder that a source names; nil for a prefix. Throws if the source cannot be watched, before
@@ -143,26 +157,50 @@ extension AdminService {
             }
         }.map { WatchRecords($0, among: all) }
         var warnings: [String: String] = [:]
-        for id in try await questions.rescan(selected.map(\.watch), within: Self.lastScanTimeout) {
-            warnings[id] = "its node made no last scan"
-        }
-        let end: ContinuousClock.Instant = .now + Self.stopTimeout
-        var open: [(records: WatchRecords, current: SubmissionRecord)] = []
-        while !selected.isEmpty {
-            let submissions: [BatchID: [SubmissionRecord]] = try await questions.survey().submissions
-            open = selected.compactMap { records in
-                submissions[records.watch.batch]?.first { $0.id == records.id && $0.isUnfinished }.map { (records, $0) }
-            }
-            guard open.contains(where: { $0.current.problem == nil }), ContinuousClock.now < end else { break }
-            try await Task.sleep(for: Self.stopPollInterval)
-        }
-        for (records, current) in open {
-            var record: SubmissionRecord = records.nextRun(after: current, owner: facts.id, boot: facts.boot)
-            (record.state, record.count) = (.interrupted, current.count)
-            try await changes.announce(record, in: records.watch.batch)
-            warnings[records.watch.id.description] = "it had not caught up, so its batch is incomplete"
+        for (batch, watches) in Dictionary(grouping: selected, by: \.watch.batch) {
+            warnings.merge(try await interrupt(watches, of: batch)) { first, _ in first }
         }
         return warnings
+    }
+
+    private func interrupt(_ watches: [WatchRecords], of batch: BatchID) async throws -> [String: String] {
+        let stored: [UInt64: SubmissionRecord] = try await changes.inventory(of: batch).submissions
+        let serving: [NodeID] = loop.snapshot?.servingNodes ?? []
+        let selected: [WatchRecords] = watches.filter { !$0.isDrained(stored[$0.id], serving: serving) }
+        var outage: (any Error)?
+        do { _ = try await sinks.hasOtherWriters(batch) } catch { outage = error }
+        var warnings: [String: String] = [:]
+        for id in try await questions.rescan(
+            selected.map(\.watch), within: Self.lastScanTimeout, defersSinkCheck: outage != nil)
+        {
+            warnings[id] = "its node made no last scan"
+        }
+        let last: [SubmissionRecord] = try await lastRecords(Set(selected.map(\.id)), of: batch)
+        for records in selected {
+            let current: SubmissionRecord? = last.first { $0.id == records.id }
+            var record: SubmissionRecord = records.nextRun(after: current, owner: facts.id, boot: facts.boot)
+            if let current, current.isUnfinished {
+                (record.state, record.count) = (.interrupted, current.count)
+                warnings[records.watch.id.description] = "it had not caught up, so its batch is incomplete"
+            } else if let outage {
+                record.kind = .listing
+                record.position.totals.error = "a stopped watch is waiting to check its sink: \(outage)"
+            } else {
+                continue
+            }
+            try await changes.announce(record, in: batch)
+        }
+        return warnings
+    }
+
+    /// The records of some watches, once those that are working have had time to catch up.
+    private func lastRecords(_ ids: Set<UInt64>, of batch: BatchID) async throws -> [SubmissionRecord] {
+        let end: ContinuousClock.Instant = .now + Self.stopTimeout
+        while true {
+            let records = try await questions.survey().submissions[batch, default: []].filter { ids.contains($0.id) }
+            guard records.contains(where: { $0.isUnfinished && $0.problem == nil }), .now < end else { return records }
+            try await Task.sleep(for: Self.stopPollInterval)
+        }
     }
 
     private static func find(_ text: String, among known: [WatchID]) throws -> WatchID {

@@ -130,6 +130,7 @@ package final class DrainControl: Sendable {
                 [departure] in departure.note($0, of: pass)
             }
             last.models = await sinks.withLock { $0 }?.models.departure(copies: true) ?? .modelsUnchecked
+            if last.finding.state == .proved, last.models.state == .proved { await recordLastScans() }
             departure.note(last, of: pass)
             if .now - begin >= window { shortest = window * 2 }
             if last.finding.state == .proved, last.models.state == .proved {
@@ -138,6 +139,15 @@ package final class DrainControl: Sendable {
                 return
             }
         }
+    }
+
+    /// If this fails, stopping a watch of this node later interrupts it.
+    private func recordLastScans() async {
+        guard !purpose.stopsCluster, departure.progress?.phase == .safe, departure.requestCount == 0,
+            let own = sinks.withLock({ $0 })?.own
+        else { return }
+        let timeout: Duration = .seconds(departure.remainingSeconds ?? 0) / 2
+        _ = try? await withTimeout(max(timeout, Self.spoolPause)) { try await own.watches.recordLastScans(own) }
     }
 
     /// Counts the files that are still needed and that no other node has or can read. Copies nothing.

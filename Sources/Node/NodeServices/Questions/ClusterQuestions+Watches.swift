@@ -26,15 +26,18 @@ extension ClusterQuestions {
     /// Has watches scan their sources again, because their last scans say nothing about later files. Returns when these
     /// scans have ended, or after `timeout`. Until then no survey calls the watches caught up.
     ///
+    /// - Parameter defersSinkCheck: the caller finds out later whether other clusters have written to their sinks.
     /// - Returns: those that no node has reported, or whose node is of an earlier release and does not scan on request.
-    func rescan(_ watches: [Watch], within timeout: Duration) async throws -> Set<String> {
+    func rescan(_ watches: [Watch], within timeout: Duration, defersSinkCheck: Bool = false) async throws -> Set<String>
+    {
         let ids: Set<String> = Set(watches.filter(\.isRunning).map(\.id.description))
         guard !ids.isEmpty else { return [] }
         let end: ContinuousClock.Instant = .now + timeout
         let reports: [NodeID: Ocr_V1_ReportResponse] = try await survey().nodes
-        try await own.watches.rescan(Array(ids))
+        try await own.watches.rescan(Array(ids), defersSinkCheck: defersSinkCheck)
         for other in await otherNodes() {
             var request = Ocr_V1_ReportRequest()
+            request.defersSinkCheck = defersSinkCheck
             request.rescan = reports[other.member.identity.id]?.watches.map(\.id).filter(ids.contains) ?? []
             if !request.rescan.isEmpty { _ = try await other.ask(PeerMethod.Report.self, request) }
         }

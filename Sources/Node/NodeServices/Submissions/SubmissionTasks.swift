@@ -216,6 +216,8 @@ final class SubmissionTasks: Sendable {
                 let missing = try await repair.run()
                 let text = "\(name) has restored \(repair.restoredCount) jobs"
                 if missing { logger.warning("\(text); others are still missing") } else { logger.notice("\(text)") }
+            } else if record.isWatch {
+                try await admissions.checkSink(forStopped: record, in: key.batch)
             } else {
                 try await admissions.runListing(record, in: key.batch)
             }

@@ -1,8 +1,10 @@
 // What watches submit (docs/guides/watch-folders.md).
 
 import ClusterModel
+import Coordination
 import FoundationEssentials
 import Ledger
+import NodeEngine
 import NodeSupport
 import SystemSupport
 import Wire
@@ -38,6 +40,16 @@ extension Admissions {
             return WatchSubmission(failure: error)
         }
         return outcome
+    }
+
+    /// Ends the record of a watch that was stopped while its sink was down. Its last scan suffices unless another cluster
+    /// has written there. Throws while the sink is still down.
+    func checkSink(forStopped start: SubmissionRecord, in batch: BatchID) async throws {
+        let isShared: Bool = try await sinks.hasOtherWriters(batch)
+        guard try await changes.inventory(of: batch).submissions[start.id]?.state == .open else { return }
+        var record: SubmissionRecord = start
+        (record.state, record.kind, record.cursor) = (isShared ? .interrupted : .finished, .client, [])
+        try await changes.announce(record, in: batch)
     }
 }
 

@@ -54,17 +54,20 @@ final class WatchRecorder: ClusterUser {
 
     /// Whether another submission, watch or restore has reached the batch since the last call, or another cluster may have
     /// written to its sink. That may have given a job another version of its file than the runner remembers.
-    func haveOthersSubmitted() async throws -> Bool {
-        let records = try await changes.inventory(of: watch.batch).submissions.values
+    func haveOthersSubmitted(checksSink: Bool) async throws -> Bool {
+        let others = Set(others(in: try await changes.inventory(of: watch.batch).submissions).map(\.hashValue))
+        let isShared: Bool = checksSink ? (try? await admissions.sinks.hasOtherWriters(watch.batch)) ?? true : false
+        return !others.isSubset(of: state.withLock { exchange(&$0.others, with: others) }) || isShared
+    }
+
+    /// The submissions and watches that may have the same files.
+    private func others(in stored: [UInt64: SubmissionRecord]) -> [SubmissionRecord] {
         let all: [Watch] = admissions.sinks.watches(of: watch.batch)
         let overlapping: [UInt64] = all.filter {
             $0.id != watch.id && zip($0.source.bytes, watch.source.bytes).allSatisfy(==)
         }
         .map { WatchRecords($0, among: all).id }
-        let others: Set<Int> = Set(
-            records.filter { $0.isWatch ? overlapping.contains($0.id) : $0.kind != .repair }.map(\.hashValue))
-        let isShared: Bool = (try? await admissions.sinks.hasOtherWriters(watch.batch)) ?? true
-        return !others.isSubset(of: state.withLock { exchange(&$0.others, with: others) }) || isShared
+        return stored.values.filter { $0.isWatch ? overlapping.contains($0.id) : $0.kind != .repair }
     }
 
     /// Brings the record up to date with the runner, without waiting.
@@ -112,7 +115,10 @@ final class WatchRecorder: ClusterUser {
         let watches: [Watch] = loop.snapshot?.watches ?? []
         guard watches.contains(where: { $0.id == watch.id && $0.isRunning }) else { throw CancellationError() }
         let records = WatchRecords(watch, among: watches)
+        let ended: [SubmissionRecord] = others(in: stored).filter { $0.state != .open }
         let record: SubmissionRecord? = state.withLock { state in
+            // The first scan offers every file after these.
+            if state.record == nil { state.others = Set(ended.map(\.hashValue)) }
             let copies: [SubmissionRecord] = [stored[records.id], state.record].compactMap(\.self)
                 .filter { $0.id == records.id }
             let known: SubmissionRecord? = copies.first.map { copies.reduce($0, SubmissionRecord.merge) }

@@ -5,6 +5,8 @@
 //                   │  └──new files, an error, another node or a restart────┘
 //                   └──stopped──▶ interrupted ──started again──▶ open
 //
+// A watch that is stopped while its sink is down leaves an open listing, which the cluster ends (`Admissions.checkSink`).
+//
 // The node that runs the watch writes the record (`WatchRecorder`). A node that has died, or that runs an earlier release,
 // writes nothing, so a stored record proves nothing by itself: `current` also requires a report from that node.
 
@@ -69,11 +71,18 @@ struct WatchRecords: Sendable {
         return record
     }
 
+    /// Whether the folder's node has left after a last scan that found every file submitted.
+    func isDrained(_ stored: SubmissionRecord?, serving: [NodeID]) -> Bool {
+        guard let stored, !serving.contains(watch.origin) else { return false }
+        return stored.owner == watch.origin && stored.position.drained
+    }
+
     /// The record as the evidence stands now; nil for a stopped watch that has none.
     ///
     /// - Returns: an open record as a listing, because it does not end with its owner, and with the reason why it is
     ///   failing as the error of its cursor.
     func current(_ stored: SubmissionRecord?, runner: Runner) -> SubmissionRecord? {
+        if stored?.kind == .listing, stored?.state == .open { return stored }
         guard watch.isRunning else {
             var record: SubmissionRecord? = stored
             if record?.state == .open { record?.state = .interrupted }

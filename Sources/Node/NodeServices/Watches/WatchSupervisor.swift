@@ -102,9 +102,10 @@ package final class WatchSupervisor: Sendable {
     // MARK: Last scans
 
     /// Has some of the watches that run here scan their sources again.
-    func rescan(_ ids: [String]) async throws {
+    func rescan(_ ids: [String], defersSinkCheck: Bool) async throws {
         for (id, running) in state.withLock({ $0.running }) where ids.contains(id.description) {
-            running.runner.rescan(offersAll: try await running.recorder.haveOthersSubmitted())
+            running.runner.rescan(
+                offersAll: try await running.recorder.haveOthersSubmitted(checksSink: !defersSinkCheck))
         }
     }
 
@@ -132,13 +133,33 @@ package final class WatchSupervisor: Sendable {
         return .proved("its watches have submitted every file")
     }
 
+    /// For a drain that is about to end: records which watches of local folders have submitted every file, so that they can
+    /// be stopped without this node.
+    func recordLastScans(_ own: NodeAnswers) async throws {
+        guard let snapshot = loop.snapshot else { return }
+        stopOthers(snapshot)
+        for watch in ownFolders {
+            guard let runner = state.withLock({ $0.suspended[watch.id] }) else { continue }
+            let isWhole: Bool = await folders.run {
+                !FolderFacts.isOnNetwork(watch.source.bytes) && runner.stopAndVerify()
+            }
+            let records = WatchRecords(watch, among: snapshot.watches)
+            let stored: SubmissionRecord? = try await own.changes.inventory(of: watch.batch).submissions[records.id]
+            guard isWhole != records.isDrained(stored, serving: snapshot.servingNodes) else { continue }
+            var record: SubmissionRecord = records.nextRun(after: stored, owner: node, boot: own.facts.boot)
+            record.state = isWhole ? .finished : .open
+            record.position.drained = isWhole
+            try await own.changes.announce(record, in: watch.batch)
+        }
+    }
+
     // MARK: Polling
 
     private func poll(_ admissions: Admissions) {
         guard let snapshot = loop.snapshot else { return }
         tasks.poll(snapshot, admissions)
         let watches = Dictionary(uniqueKeysWithValues: snapshot.watches.map { ($0.id, $0) })
-        stopOthers(watches, snapshot.servingNodes)
+        stopOthers(snapshot)
         var orphaned: Set<WatchID> = []
         for watch in snapshot.watches {
             let role = WatchPlacement.role(of: node, in: watch, serving: snapshot.servingNodes)
@@ -163,12 +184,13 @@ package final class WatchSupervisor: Sendable {
     }
 
     /// Stops what does not fall to this node any more, or was changed.
-    private func stopOthers(_ watches: [WatchID: Watch], _ serving: [NodeID]) {
+    private func stopOthers(_ snapshot: CoordinatorSnapshot) {
+        let watches = Dictionary(uniqueKeysWithValues: snapshot.watches.map { ($0.id, $0) })
         let ended = state.withLock { state in
             let ended = state.running.filter { id, running in
                 guard let watch = watches[id] else { return true }
                 return !running.watch.isSameWork(as: watch)
-                    || WatchPlacement.role(of: node, in: watch, serving: serving) != .runs
+                    || WatchPlacement.role(of: node, in: watch, serving: snapshot.servingNodes) != .runs
             }
             for (id, running) in ended {
                 (state.running[id], state.suspended[id]) = (nil, running.runner as? FolderRunner)

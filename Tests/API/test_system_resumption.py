@@ -1,0 +1,111 @@
+"""Only its own inputs finish an interrupted submission or watch, and a watch that has all its files stops cleanly."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterator
+from pathlib import Path
+
+from api_nodes import BINARY, Node, scratch, until
+from documents import image
+from inboxes import InboxTest
+
+
+class Resumption(InboxTest):
+    def start(self, name: str, seed: Node | None = None) -> Node:
+        """Permissions apply to these nodes, although the tier runs as root."""
+        program = self.folder / f"{name}.sh"
+        program.write_text(f'#!/bin/sh\nexec setpriv --bounding-set=-dac_override,-dac_read_search "{BINARY}" "$@"\n')
+        program.chmod(0o755)
+        return Node(self.folder / name, self.addCleanup, f'[api]\nsources = ["{self.inbox}"]\n', seed, program=program)
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.sink = scratch(self.addCleanup)
+
+    @contextlib.contextmanager
+    def sink_mode(self, mode: int) -> Iterator[None]:
+        (self.sink / "b").chmod(mode)
+        yield
+        (self.sink / "b").chmod(0o700)
+
+    @contextlib.contextmanager
+    def unmounted(self, folder: Path) -> Iterator[None]:
+        folder.rename(self.folder / "share")
+        folder.mkdir()
+        yield
+        folder.rename(scratch(self.addCleanup) / "mount point")
+        (self.folder / "share").rename(folder)
+
+    def test_other_inputs_do_not_finish_a_submission(self) -> None:
+        self.submit("--sink", self.sink)
+        submit = ("submit", self.inbox, "--batch", "b")
+        with self.sink_mode(0o500):
+            self.ocr(*submit, status=3)
+        (self.inbox / "anchor.png").unlink()
+        self.assertIn("stays unfinished", self.ocr(*submit, status=1))
+        self.add("barrel")
+        with self.unmounted(self.inbox):
+            self.add("cargo")
+            self.add("dinghy")
+            for _ in range(2):
+                self.assertIn("another folder", self.ocr(*submit, status=1))
+        self.submit()
+
+    def test_a_request_with_the_same_first_file_does_not_finish_another(self) -> None:
+        self.submit("--sink", self.sink)
+
+        def post(word: str) -> int:
+            (self.inbox / f"{word}.png").write_bytes(image(word))
+            sources = [f"{self.inbox}/{name}.png" for name in ("anchor", word)]
+            return int(self.node.call("POST", "/v1/batches", json={"batch": "b", "sources": sources}).status_code)
+
+        with self.sink_mode(0o500):
+            self.assertEqual(post("barrel"), 409)
+        self.assertEqual(post("cargo"), 202)
+        self.ocr("wait", status=2)
+        self.assertEqual(post("barrel"), 202)
+        self.ocr("wait")
+
+    def test_a_mount_point_does_not_finish_an_interrupted_watch(self) -> None:
+        self.submit("--sink", self.sink)
+        self.add("barrel")
+        submit = ("submit", self.inbox, "--batch", "b")
+        with self.sink_mode(0o500):
+            self.assertIn("has recorded the watch", self.ocr(*submit, "--watch", status=2))
+            self.ocr("watch", "stop", "--batch", "b")
+        with self.unmounted(self.inbox):
+            self.ocr(*submit, status=1)
+            self.ocr(*submit, "--watch", status=3)
+            self.ocr("wait", status=2)
+        self.submit()
+
+    def test_a_watch_stops_cleanly_during_a_sink_outage(self) -> None:
+        self.submit("--sink", self.sink)
+        self.watch()
+        with self.sink_mode(0):
+            self.assertNotIn("warning", self.ocr("watch", "stop", "--batch", "b"))
+        self.ocr("wait")
+
+    def test_an_outage_does_not_hide_another_writer_from_a_watch_that_stops(self) -> None:
+        self.watch("--sink", self.sink)
+        first, self.node = self.node, self.start("second")
+        (self.folder / "barrel.png").write_bytes(image("barrel"))
+        self.ocr("submit", "barrel.png", "--batch", "b", "--sink", self.sink)
+        until("it has delivered", lambda: len(list(self.sink.glob("b/*.jsonl.zst"))) > 1)
+        self.node.kill()
+        self.node = first
+        with self.sink_mode(0):
+            self.ocr("watch", "stop", "--batch", "b")
+        self.assertIn("interrupted", self.ocr("wait", status=2))
+
+    def test_a_watch_stops_cleanly_after_its_node_has_drained(self) -> None:
+        second = self.node
+        self.node = super().start("scanner", seed=second)
+        # Only the scanner's node can read it now.
+        self.inbox.chmod(0)
+        self.watch()
+        self.ocr("drain", "--allow-fewer-replicas")
+        self.node = second
+        self.assertNotIn("warning", self.ocr("watch", "stop", "--batch", "b"))
+        self.ocr("wait")
