@@ -65,12 +65,16 @@ class Models(InboxTest):
         self.assertEqual(self.used(), [self.model])
         later = install(self.own, adapted(2))
         self.assertIn(self.model, self.send("--language", "letters", status=3))
+        for change in (("redo", "--below-confidence", "100"), ("relabel", "--match", "*", "--redo")):
+            self.assertIn(self.model, self.with_model(*change, "--batch", "b", "--language", "letters", status=3))
         self.send("--language", "letters", "--server", self.node.url, batch="c")
         self.assertEqual(self.used("c"), [later])
         self.assertIn(later, self.ocr("submit", self.inbox, "--batch", "d", "--language", "letters", status=3))
         self.add("barrel")
         self.submit("--language", "letters")
         self.assertEqual(self.used(), [self.model] * 2)
+        (self.folder / "list.csv").write_text(f"path,language\n{self.inbox}/anchor.png,{later}\n")
+        self.assertIn(self.model, self.ocr("submit", "--manifest", "list.csv", "--batch", "b", status=1))
 
     def test_a_sink_keeps_the_model_for_the_next_fleet(self) -> None:
         sink = scratch(self.addCleanup)
@@ -83,6 +87,8 @@ class Models(InboxTest):
         self.assertTrue(kept.read_bytes() == adapted(), "the damaged copy was not replaced")
         self.replace_fleet()
         self.add("barrel")
+        install(self.own, adapted(2))
+        self.assertIn(self.model, self.send(*options, status=3))
         self.submit(*options)
         self.assertEqual(self.used(), ["eng", self.model])
         self.stored(self.node).write_bytes(adapted(2))
@@ -95,7 +101,9 @@ class Models(InboxTest):
         self.ocr("backup", "saved")
         self.stored(self.node).unlink()
         self.assertIn(self.model, self.ocr("backup", "saved", status=2))
+        self.assertIn(self.model, self.ocr("backup", "partial", "--partial", status=2))
         self.replace_fleet()
+        self.assertIn(self.model, self.ocr("restore", "partial", status=2))
         self.ocr("restore", "saved")
         self.assertEqual(self.used(), [self.model])
 

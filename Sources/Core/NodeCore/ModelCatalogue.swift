@@ -3,8 +3,9 @@
 // A batch names a model in its language. It names each further one, from a rule, a manifest or a relabel, in the language of
 // an empty second pass, which every release replicates, backs up and removes with the batch.
 //
-// Invariant: a model is on a second node and in the batch's sink before the batch names it, and the batch names it before a
-// job does.
+// Invariants:
+// - A model is on a second node or in the batch's sink before the batch names it, and the batch names it before a job does.
+// - A name means one model in a batch, its second passes and its sink.
 
 package import ClusterModel
 package import Coordination
@@ -24,18 +25,14 @@ package struct ModelCatalogue: Sendable {
         Self.models(of: batches.filter { $0.id == id || $0.improves == id })
     }
 
-    /// The models of a batch's own jobs, the latest first.
+    /// The models of a batch's own jobs, which it keeps when a `redo` is removed.
     package func declared(by id: BatchID) -> [AdaptedModel] {
-        let further: [Batch] = batches.filter { $0.improves == id && Self.isDeclaration($0) }
-        return (further.sorted { $0.createdSeconds > $1.createdSeconds } + batches.filter { $0.id == id })
-            .flatMap { AdaptedModel.all(in: $0.language) }
+        Self.models(of: batches.filter { $0.id == id || $0.improves == id && Self.isDeclaration($0) })
     }
 
-    /// The model of a batch that has the name of one of these, but another digest.
-    package func conflict(of models: [AdaptedModel], in id: BatchID) -> AdaptedModel? {
-        let known: [AdaptedModel] = declared(by: id)
-        let added: [String] = models.filter { !known.contains($0) }.map(\.name)
-        return known.first { added.contains($0.name) }
+    /// The model that keeps one of `added` out of a batch, because it has the same name and another digest.
+    package static func conflict(of added: [AdaptedModel], with known: [AdaptedModel]) -> AdaptedModel? {
+        (known + added).first { other in added.contains { $0.name == other.name && $0 != other } }
     }
 
     /// The batches whose sinks may have a model. One that was resumed may use models that it has not named.
@@ -53,7 +50,7 @@ package struct ModelCatalogue: Sendable {
     }
 
     /// Whether a batch exists only to name a model.
-    package static func isDeclaration(_ batch: Batch) -> Bool {
+    private static func isDeclaration(_ batch: Batch) -> Bool {
         batch.improves.map { batch.id.name == declarationName(batch.language, $0) } == true
     }
 

@@ -90,4 +90,15 @@ extension BackupReader.Section {
 extension AdminClient {
     /// The messages of a backup pass between the file and the node as they are, with any fields of a later release.
     var messages: Ocr_V1_Admin.Client<NodeTransport> { .init(wrapping: connection) }
+
+    /// An adapted model of the cluster. Throws `model-missing` if it has none.
+    func model(_ model: AdaptedModel) async throws -> ModelFile {
+        var question = Ocr_V1_ModelRequest()
+        question.model = model.description
+        return try await messages.getModel(question) { response in
+            var receiver = ModelFile.Receiver(of: model)
+            for try await chunk in response.messages { try receiver.add(chunk) }
+            return try receiver.finish()
+        }
+    }
 }

@@ -133,7 +133,7 @@ private struct BackupRun: Sendable {
     func copyModels(of summaries: inout [BackupSummary]) async throws -> Finding {
         for model in Set(summaries.flatMap(\.models)).sorted() {
             do {
-                for chunk in try await fetch(model).chunks {
+                for chunk in try await admin.model(model).chunks {
                     var block = Ocr_V1_BackupBlock()
                     block.model = chunk
                     try await write([block])
@@ -146,16 +146,6 @@ private struct BackupRun: Sendable {
             }
         }
         return .proved("every adapted model was copied or reported")
-    }
-
-    private func fetch(_ model: AdaptedModel) async throws -> ModelFile {
-        var question = Ocr_V1_ModelRequest()
-        question.model = model.description
-        return try await admin.messages.getModel(question) { response in
-            var receiver = ModelFile.Receiver(of: model)
-            for try await chunk in response.messages { try receiver.add(chunk) }
-            return try receiver.finish()
-        }
     }
 
     private func receive(

@@ -113,6 +113,12 @@ private struct RestoreRun: Sendable {
         }
         var summary = BackupSummary(section.header, section.counts)
         summary.problems += problems
+        // A partial backup, or one that an earlier release has written, may lack them.
+        for model in AdaptedModel.all(in: section.header.batch.language) where reader.models["\(model)"] == nil {
+            do { _ = try await admin.model(model) } catch {
+                summary.problems.append(OperationError(from: error).message)
+            }
+        }
         summary.problems += try await startWatches(section.header.watches, in: label)
         return summary
     }

@@ -76,7 +76,7 @@ extension AdminService {
             languages.append(try await sinks.models.pinned(LanguageSpecification.written(text) ?? text, in: scope))
         }
         let (language, models) = (languages[0], languages.flatMap(AdaptedModel.all))
-        guard try await sinks.models.catalogue().conflict(of: models, in: batch.id) == nil else { return false }
+        guard ModelCatalogue.conflict(of: models, with: scope.declared) == nil else { return false }
         let meant = LanguageWords.specification(language, installed: own.languages.installed()) ?? language
         guard sink == batch.sink, asked.isEmpty || [language, meant].contains(batch.language) else {
             return false

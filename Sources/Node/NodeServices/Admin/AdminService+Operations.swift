@@ -33,12 +33,17 @@ extension AdminService {
         guard (1...Limits.sourceByteCount).contains(request.pattern.count) else {
             throw OperationError.badUsage("a pattern must have 1 to \(Limits.sourceByteCount) bytes")
         }
-        let models = request.hasBatch ? try await own.batch(named: request.batch).profile.models : .fast
-        let (language, complaint) = try await admissions.read(language: request.language, models: models)
+        let batch = request.hasBatch ? try await own.batch(named: request.batch) : nil
+        let scope = try await sinks.models.scope(of: batch?.id.name ?? "", batch, sink: batch?.sink)
+        let (language, complaint) = try await admissions.read(
+            language: request.language, models: batch?.profile.models ?? .fast, in: scope)
         if let complaint {
             throw OperationError.refused("language-not-installed", complaint.message, hint: complaint.hint)
         }
-        for batch in try await own.batches(named: request.hasBatch ? request.batch : nil) {
+        if !AdaptedModel.all(in: language).isEmpty {
+            guard let batch else {
+                throw OperationError.badUsage("specify the --batch that is to use an adapted model")
+            }
             try await admissions.declareModels(of: [language], in: batch)
         }
         return try await operate(

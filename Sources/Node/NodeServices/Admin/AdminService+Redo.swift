@@ -137,8 +137,10 @@ extension AdminService {
         }
     }
 
-    /// Throws if this node lacks a model that the parameters need besides those of their languages.
+    /// Throws if this node lacks a model that the parameters need besides those of their languages, or if the batch
+    /// has another version of an adapted one.
     func checkModels(for parameters: RedoParameters, of first: Batch) async throws {
+        if let language = parameters.language { try await sinks.models.requireUnique(language, in: first) }
         if parameters.changesPages { try await admissions.requireModels(for: parameters.profile(of: first)) }
     }
 }

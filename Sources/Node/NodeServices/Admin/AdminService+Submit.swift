@@ -6,7 +6,6 @@ import Ledger
 import FoundationEssentials
 import GRPCCore
 import ImageSources
-import NodeCore
 import NodeEngine
 import NodeSupport
 import Synchronization
@@ -161,7 +160,7 @@ extension AdminService {
         try requireVariables(of: profile)
         let wanted = header.language.isEmpty ? existing?.language ?? facts.defaultLanguage : header.language
         let sink = try sinks.sink(header, existing)
-        let scope = try await sinks.models.scope(of: naming.name, existing, sink: sink)
+        var scope = try await sinks.models.scope(of: naming.name, existing, sink: sink)
         var languages: [String] = []
         for text in [wanted] + header.ruleLanguages {
             let reading = try await admissions.read(language: text, models: profile.models, in: scope)
@@ -169,13 +168,9 @@ extension AdminService {
                 throw OperationError.refused("language-not-installed", complaint.message, hint: complaint.hint)
             }
             languages.append(reading.specification)
+            scope.declared += AdaptedModel.all(in: reading.specification)
         }
         let (language, models) = (languages[0], Set(languages.flatMap(AdaptedModel.all)).sorted())
-        if let existing, let other = try await sinks.models.catalogue().conflict(of: models, in: existing.id) {
-            throw OperationError.refused(
-                "model-differs", "the batch \(naming.name) uses another model named \(other.name)",
-                hint: "specify \(other) to continue with that one, or submit to another --batch")
-        }
         try await admissions.requireReleases(
             for: profile, language: language, isFromRemoteCaller: header.isFromRemoteCaller)
         let name = naming.name

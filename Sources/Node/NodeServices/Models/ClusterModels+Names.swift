@@ -29,7 +29,8 @@ extension ClusterModels {
     func scope(of name: String, _ existing: Batch?, sink: String?) async throws -> ModelScope {
         let catalogue = try await catalogue()
         return ModelScope(
-            declared: existing.map { catalogue.declared(by: $0.id) } ?? [], sink: location(of: name, in: sink))
+            declared: existing.map { catalogue.needed(by: $0.improves ?? $0.id) } ?? [],
+            sink: location(of: name, in: sink))
     }
 
     /// A specification in which each adapted model has its digest. Those that can be found are then in the store.
@@ -41,6 +42,25 @@ extension ClusterModels {
             names[index] = model.description
         }
         return names.joined(separator: "+")
+    }
+
+    /// Refuses a specification that would give a batch a second model of one name, also after another fleet.
+    func requireUnique(_ specification: String, in scope: ModelScope) async throws {
+        let added = AdaptedModel.all(in: specification).filter { !scope.declared.contains($0) }
+        guard !added.isEmpty else { return }
+        let stored: [AdaptedModel]
+        do { stored = try await scope.sink?.models() ?? [] } catch {
+            throw OperationError("the models in the sink are unknown: \(error)", hint: "fix the sink, and try again")
+        }
+        guard let other = ModelCatalogue.conflict(of: added, with: scope.declared + stored) else { return }
+        throw OperationError.refused(
+            "model-differs", "the batch or its sink already has another model named \(other.name)",
+            hint: "specify \(other) to continue with that one, give the new model another name, or use another batch")
+    }
+
+    /// The same for a batch that exists.
+    func requireUnique(_ specification: String, in batch: Batch) async throws {
+        try await requireUnique(specification, in: scope(of: batch.id.name, batch, sink: batch.sink))
     }
 
     private func model(named name: String, in scope: ModelScope) async throws -> AdaptedModel? {

@@ -86,7 +86,7 @@ package final class ClusterModels: ClusterUser {
         }
     }
 
-    /// A source that fails is skipped: the caller reports the model as missing.
+    /// A peer that fails is skipped: the caller reports the model as missing.
     private func find(_ model: AdaptedModel, _ holder: NodeID?, _ sink: (any SinkStorage)?) async throws -> ModelFile? {
         if let file = await stored(model) { return file }
         if let file = await installed(model) { return file }
@@ -101,8 +101,14 @@ package final class ClusterModels: ClusterUser {
             if let file = try? receiver.withLock({ try $0.finish() }) { return file }
         }
         let known = try await catalogue().sinks(for: model).map { location(of: $0.id.name, in: $0.sink) }
+        var failure: (any Error)?
         for location in [sink] + known {
-            if let file = try? await location?.model(model) { return file }
+            do { if let file = try await location?.model(model) { return file } } catch { failure = failure ?? error }
+        }
+        if let failure {
+            throw OperationError(
+                "no reachable node has the model \(model), and a sink cannot be read: \(failure)", kind: .incomplete,
+                code: "model-missing")
         }
         return nil
     }

@@ -10,6 +10,7 @@ extension SinkStorage {
 
     /// Those that it lists.
     func models() async throws -> [AdaptedModel] {
+        guard try await child(Self.modelFolder).hasEntries() else { return [] }
         var found: [AdaptedModel] = []
         try await child(Self.modelFolder).objects { found += $0.compactMap { AdaptedModel(fileName: $0.name) } }
         return found

@@ -79,6 +79,7 @@ extension Admissions {
         var written = LanguageSpecification.written(text) ?? text
         do {
             if models == .fast { written = try await self.models.pinned(written, in: scope) }
+            try await self.models.requireUnique(written, in: scope)
         } catch let error as OperationError where error.kind == .refused {
             return (written, (error.message, error.hint))
         }
