@@ -83,19 +83,26 @@ class METSTests(DocumentTest):
     def submit(self, *options: str) -> subprocess.CompletedProcess[str]:
         return self.ocr("submit", "--manifest", "m.xml", *self.batch, *options)
 
-    def test_what_the_structure_map_leaves_open_is_reported(self) -> None:
-        for name in "ab":
-            self.write(f"{name}.png", blank(1200, 40))
-        book, volumes = mets({"A": ["a.png", "b.png"]}), mets({"A": ["a.png"], "B": ["b.png"]})
-        last = b'<m:div TYPE="page"><m:fptr FILEID="A-1"/></m:div>'
-        for warning, document in {
-            "not taken from the file group B (1)": volumes.replace(b'<m:fptr FILEID="B-0"/>', b""),
-            "divisions skipped": book.replace(last, last + b'<m:div><m:mptr xlink:href="2.xml"/></m:div>'),
-            "out of order": book.replace(last, b""),
-        }.items():
-            with self.subTest(warning):
+    def test_every_page_is_joined_or_fails(self) -> None:
+        for name in "anchor", "barrel":
+            self.write(f"{name}.png", image(name))
+        book, groups = mets({"A": ["anchor.png", "barrel.png"]}), mets({"A": ["anchor.png"], "B": ["barrel.png"]})
+        last, other = b'<m:div TYPE="page"><m:fptr FILEID="A-1"/></m:div>', b'<m:fptr FILEID="B-0"/>'
+        volume = b'</m:div></m:div></m:structMap><m:structMap TYPE="PHYSICAL"><m:div><m:div>'
+        for message, status, document in [
+            ("B is taken as further pages", 0, groups.replace(b'"page"', b'"leaf"')),
+            ("B is taken as further pages", 0, groups.replace(other, b"")),
+            ("for 2 pages", 0, groups.replace(other, volume + other)),
+            ("out of order", 0, book.replace(last, b"")),
+            ("those files separately", 1, book.replace(last, last + b'<m:div><m:mptr xlink:href="2.xml"/></m:div>')),
+        ]:
+            with self.subTest(message):
                 self.write("m.xml", document)
-                self.assertIn(warning, self.submit().stderr)
+                ran = self.ocr("run", "m.xml", "--join", "m.xml", "--to", "out", "--overwrite", status=status)
+                [joined] = (self.folder / "out").rglob("*.txt")
+                self.assertEqual(words_in(joined.read_text()), ["anchor", "barrel"])
+                self.assertIn(message, ran.stderr)
+                joined.unlink()
 
     def test_the_order_comes_from_a_physical_map_of_any_spelling(self) -> None:
         for name in "harbour", "garden":
@@ -130,7 +137,7 @@ class METSTests(DocumentTest):
             self.assertEqual((len(self.requests), self.requests.count(None)), (7, 6))
         for message in messages:
             self.assertEqual([size for size in expected if size in message], expected, message)
-            self.assertNotIn("warning", message)
+            self.assertNotIn("cannot", message)
 
     def test_requests_are_limited_and_groups_beyond_the_limit_are_named(self) -> None:
         self.remote({f"g{number}": directory_last(1000, 1000 + 400 * (number == 17)) for number in range(19)}, pages=9)

@@ -16,8 +16,12 @@ import Testing
     }
 
     /// Locations with "gone" in them are missing.
-    private func book(_ groups: String, _ pages: [[String]], group: String? = nil) throws -> BookPages {
-        let divisions: [String] = pages.map { "<div TYPE='page'>\($0.map { "<fptr FILEID='\($0)'/>" }.joined())</div>" }
+    private func book(_ groups: String, _ pages: [[String]], type: String = "page", group: String? = nil) throws
+        -> BookPages
+    {
+        let divisions: [String] = pages.map {
+            "<div TYPE='\(type)'>\($0.map { "<fptr FILEID='\($0)'/>" }.joined())</div>"
+        }
         let text: String = "<mets><fileSec>\(groups)</fileSec><structMap>\(divisions.joined())</structMap></mets>"
         return try METSDocument(Array(text.utf8), name: "m").book(group: group) {
             let source = SourceReference(bytes: Array("/".utf8) + $0[0])
@@ -30,13 +34,15 @@ import Testing
     }
 
     /// Also checks that a repair, which measures nothing, selects the same from the recorded `--file-group`.
-    private func chosen(_ groups: String, _ pages: [[String]]) throws -> (images: [String], warnings: String) {
-        var measured: BookPages = try book(groups, pages)
+    private func chosen(_ groups: String, _ pages: [[String]], type: String = "page") throws -> (
+        images: [String], warnings: String
+    ) {
+        var measured: BookPages = try book(groups, pages, type: type)
         let sizes: [BookPages.Measurement] = measured.samples.map {
             Int($0.text.dropFirst().prefix(while: \.isNumber)).map { .size(width: $0, height: $0) } ?? .notAnImage
         }
         let remarks = try measured.choose(by: Dictionary(uniqueKeysWithValues: zip(measured.samples, sizes)))
-        #expect(locations(try book(groups, pages, group: measured.fileGroup)) == locations(measured))
+        #expect(locations(try book(groups, pages, type: type, group: measured.fileGroup)) == locations(measured))
         return (locations(measured), remarks.filter(\.isWarning).map(\.text).joined(separator: "\n"))
     }
 
@@ -68,8 +74,8 @@ import Testing
     @Test func `names and then the order of the document decide between about equal sizes`() throws {
         let page: [String] = ["2000/a.png", "2100/b.png", "2000/c.png"]
         let plain: String = group("USE='IMG'", [page[0]]) + group("USE='IMG-DESKEW'", [page[1]])
-        #expect(try chosen(plain, [page]) == ([page[0]], ""))
-        #expect(try chosen(plain + group("USE='MASTER'", [page[2]]), [page]) == ([page[2]], ""))
+        #expect(try chosen(plain, [page]).images == [page[0]])
+        #expect(try chosen(plain + group("USE='MASTER'", [page[2]]), [page]).images == [page[2]])
     }
 
     @Test func `a group for each page, or a use for each, is one version`() throws {
@@ -97,7 +103,7 @@ import Testing
     @Test func `an incomplete group is compared on the pages that it has`() throws {
         let (scans, cropped) = (["3000/1.png", "3000/2.png", "1500/3.png"], ["3000/c1.png", "3000/c2.png"])
         let pages: [[String]] = [[scans[0], cropped[0]], [scans[1], cropped[1]], [scans[2]]]
-        #expect(try chosen(group("USE='IMG'", scans) + group("USE='CROP'", cropped), pages) == (scans, ""))
+        #expect(try chosen(group("USE='IMG'", scans) + group("USE='CROP'", cropped), pages).images == scans)
     }
 
     @Test func `a large cover does not make a group large, and a small image among large ones is reported`() throws {
@@ -113,9 +119,36 @@ import Testing
 
     @Test func `without a structure map a large colour target does not replace the pages`() throws {
         let pages: [String] = (1...4).map { "1500/\($0).png" }
-        #expect(try chosen(group("USE='A'", ["6000/1.png"]) + group("USE='B'", pages), []).images == pages)
+        #expect(
+            try chosen(group("USE='A'", ["6000/1.png"]) + group("USE='B'", pages), []).images == ["6000/1.png"] + pages)
         let most: [String] = (1...3).map { "3000/\($0).png" }
-        #expect(try chosen(group("USE='A'", most) + group("USE='B'", pages), []).warnings.contains("may be missing"))
+        #expect(try chosen(group("USE='A'", most) + group("USE='B'", pages), []).images == most + pages)
+    }
+
+    @Test func `both sides of a leaf are taken in their largest version, and of a page on request`() throws {
+        let folders: [String] = ["3000/r", "3100/v", "1500/r", "1500/v"]
+        let leaves: [[String]] = (1...2).map { leaf in folders.map { "\($0)\(leaf).png" } }
+        let groups: String = folders.indices.map { index in group("USE='g\(index)'", leaves.map { $0[index] }) }
+            .joined()
+        let sides: [String] = leaves.flatMap { $0.prefix(2) }
+        #expect(try chosen(groups, leaves, type: "leaf").images == sides)
+        #expect(try chosen(groups, leaves).warnings.contains("--file-group g0+g1"))
+        #expect(locations(try book(groups, leaves, group: "g0+g1")) == sides)
+    }
+
+    @Test func `each volume outside the structure map is taken once`() throws {
+        let volumes: [[String]] = [("3000/a", 2), ("1500/a", 2), ("3000/b", 3), ("1500/b", 3)].map { folder, count in
+            (1...count).map { "\(folder)\($0).png" }
+        }
+        let groups: String = volumes.enumerated().map { group("USE='g\($0)'", $1) }.joined()
+        for pages in [[], zip(volumes[0], volumes[1]).map { [$0, $1] }] {
+            #expect(try chosen(groups, pages).images == volumes[0] + volumes[2])
+        }
+    }
+
+    @Test func `a copy that has more images than the book is refused`() {
+        let groups: String = group("USE='MAX'", ["3000/1.png"]) + group("USE='MIN'", ["1500/1.png", "1500/2.png"])
+        #expect(throws: SubmissionError.self) { try chosen(groups, [["3000/1.png", "1500/1.png"]]) }
     }
 
     @Test func `files without a type or an extension count if they turn out to be images`() throws {

@@ -32,6 +32,8 @@ extension BookPages {
     private static let witnessLimit: Int = 18
     /// Groups whose sides differ by less than this factor tie. Cropping or deskewing adds no detail.
     private static let tieFactor: Double = 1.1
+    /// A reduced copy is smaller by at least this factor. The sides of a leaf, and the volumes of a work, differ by less.
+    private static let copyFactor: Double = 1.3
     /// An image with no longer side is a thumbnail.
     private static let thumbnailPixels: Int = 400
     /// A page of 40 lines that is shorter has an x-height of under 10 pixels.
@@ -174,7 +176,7 @@ extension BookPages {
         return ranking
     }
 
-    /// Orders the groups. Throws if none has images.
+    /// Orders the groups. Throws if none has images, or if pages would be lost.
     ///
     /// - Parameters:
     ///   - measurements: of `samples`.
@@ -189,8 +191,10 @@ extension BookPages {
         if groups.allSatisfy({ $0.preference == nil }) {
             order = order.filter(earlier.contains) + order.filter { !earlier.contains($0) }
         }
+        let first: Int? = used(in: selection).first
+        let assumptions: [String] = try addFurtherPages(measurements)
         let selection: [SelectedPage] = selection
-        var warnings: [String] = warnings(about: selection, measurements)
+        var warnings: [String] = warnings(about: selection, measurements) + assumptions
         let taken: [Int] = used(in: selection)
         let sources = Set(selection.flatMap { $0?.images ?? [] }.map(\.source))
         let replaced: [Int] = earlier.filter { !taken.contains($0) && sources.isDisjoint(with: witnesses(of: $0)) }
@@ -199,7 +203,7 @@ extension BookPages {
                 "the batch already has these pages from the file group \(names(replaced)), and now has them twice; "
                     + "export --join takes the larger images")
         }
-        if let best, let first = taken.first, best != first {
+        if let best, let first, best != first {
             warnings.append(
                 "the file group \(names([first])) is kept, because the batch already has its images; "
                     + "a new batch would take \(names([best]))")
@@ -212,6 +216,83 @@ extension BookPages {
     func requireImages() throws(SubmissionError) {
         guard !selection.contains(where: { $0 != nil }) else { return }
         throw SubmissionError("the manifest \(name) names no image", hint: "pass the manifest of a single volume")
+    }
+
+    // MARK: Further pages
+
+    /// What the images of a group are to those of a group that is taken; the best explanation first.
+    private enum Relation: Comparable {
+        case copies
+        case likelyCopies
+        /// Some are copies and others are not, so the group can be neither added nor left out.
+        case surplus
+        case furtherPages
+    }
+
+    /// Adds each group that is no copy of one that is taken, because a repeated page does less harm than a lost one.
+    ///
+    /// - Returns: warnings about what had to be assumed.
+    private mutating func addFurtherPages(_ measurements: Measurements) throws(SubmissionError) -> [String] {
+        let (selection, sides) = (selection, groups.indices.map { evidence(of: $0, measurements)?.side ?? 1 })
+        let sources: Set<SourceReference> = Set(selection.flatMap { $0?.images ?? [] }.map(\.source))
+        var taken: [Int] = used(in: selection)
+        guard let main = taken.first else { return [] }
+        var found: [Relation: [Int]] = [:]
+        for group in order
+        where group != main && !versions(of: group).joined().allSatisfy({ sources.contains($0.source) }) {
+            let others: [Int] = taken.filter { $0 != group }
+            let sharing: [Int] = others.filter { !sharedPages(group, $0).isEmpty }
+            let relation: Relation =
+                (sharing.isEmpty ? others : sharing).map { self.relation(of: group, to: $0, sides: sides) }.min()
+                ?? .furtherPages
+            found[relation, default: []].append(group)
+            guard relation == .furtherPages else { continue }
+            groups[group].isAdded = true
+            taken.append(group)
+        }
+        let pageCount: Int = self.selection.count
+        let surplus: [Int] =
+            found[.surplus, default: []]
+            + groups.indices.filter { groups[$0].isDeclaredImage && loose[$0, default: []].count > pageCount }
+        guard surplus.isEmpty else {
+            throw SubmissionError(
+                "the METS file \(name) has images in the file group \(names(surplus)) "
+                    + "that neither its structure map nor \(names([main])) accounts for",
+                hint: "add them to the structure map, or choose one group with --file-group")
+        }
+        return [
+            found[.furtherPages].map {
+                "the file group \(names($0)) is taken as further pages; if it has copies, use --file-group \(names([main]))"
+            },
+            found[.likelyCopies].map {
+                "the file group \(names($0)) is left out as a copy; "
+                    + "if it has other pages, use --file-group \(names([main]))+\(names([$0[0]]))"
+            },
+        ].compactMap(\.self)
+    }
+
+    private func sharedPages(_ one: Int, _ other: Int) -> [Int] {
+        pages.indices.filter { pages[$0][one] != nil && pages[$0][other] != nil }
+    }
+
+    /// - Parameter sides: the `Evidence.side` of each group.
+    private func relation(of group: Int, to taken: Int, sides: [Double]) -> Relation {
+        let (own, other): (Group, Group) = (groups[group], groups[taken])
+        let isNamedCopy: Bool = own.statesRank && own.rank != other.rank && (other.statesRank || own.rank > other.rank)
+        // Copies exist to offer another size or format.
+        let isAlike: Bool =
+            !isNamedCopy && own.format == other.format
+            && max(sides[group], sides[taken]) < Self.copyFactor * min(sides[group], sides[taken])
+        let excess: Int = versions(of: group).count - versions(of: taken).count
+        let shared: [Int] = sharedPages(group, taken)
+        if shared.isEmpty {
+            return isNamedCopy && excess <= 0 ? .copies : !isAlike && excess == 0 ? .likelyCopies : .furtherPages
+        }
+        let areLeaves: Bool = 2 * shared.count(where: declaredPages.contains) < shared.count
+        let mayBeSide: Bool = !isNamedCopy && own.preference == other.preference
+        if mayBeSide, isAlike, areLeaves { return .furtherPages }
+        if excess > 0, loose[group, default: []].count > loose[taken, default: []].count { return .surplus }
+        return mayBeSide && (isAlike || areLeaves) ? .likelyCopies : .copies
     }
 
     // MARK: Remarks
@@ -236,7 +317,8 @@ extension BookPages {
 
     private func warnings(about selection: [SelectedPage], _ measurements: Measurements) -> [String] {
         let (taken, counts) = (used(in: selection), Self.pageCounts(selection))
-        guard let first = taken.first else { return [] }
+        let versions: [Int] = taken.filter { !groups[$0].isAdded }
+        guard let first = versions.first else { return [] }
         var warnings: [String] = []
         for group in taken + groups.indices.filter({ counts[$0] == nil }) {
             guard let evidence = evidence(of: group, measurements) else { continue }
@@ -262,42 +344,29 @@ extension BookPages {
                 "\(warnings.count - Self.namedGroupLimit) more warnings about file groups"
             ]
         }
-        let lesserCount: Int = taken.dropFirst().reduce(0) { $0 + (counts[$1] ?? 0) }
+        let lesserCount: Int = versions.dropFirst().reduce(0) { $0 + (counts[$1] ?? 0) }
         if lesserCount > 0 {
             warnings.append("pages that take a lesser image, because \(groups[first].name) lacks them: \(lesserCount)")
         }
-        return warnings + structureWarnings(about: selection, main: first, measurements)
+        return warnings + structureWarnings(about: selection)
     }
 
     /// Reports what the structure map does not account for.
-    private func structureWarnings(about selection: [SelectedPage], main: Int, _ measurements: Measurements) -> [String]
-    {
+    private func structureWarnings(about selection: [SelectedPage]) -> [String] {
         var warnings: [String] = []
-        let sources: Set<SourceReference> = Set(selection.flatMap { $0?.images ?? [] }.map(\.source))
-        let side: Double = evidence(of: main, measurements)?.side ?? 1
-        let omitted: [Int] = groups.indices.map { loose[$0, default: []].count { !sources.contains($0.source) } }
-        let suspects: [Int] = groups.indices.filter { group in
-            guard omitted[group] > 0 else { return false }
-            if groups[group].isDeclaredImage, loose[group, default: []].count > selection.count { return true }
-            // It may be another volume, unless both its name and its size suggest a lesser version.
-            return order.contains(group)
-                && (groups[group].rank <= groups[main].rank
-                    || (evidence(of: group, measurements)?.side ?? 1) * Self.tieFactor > side)
-        }
-        if !suspects.isEmpty {
+        if linkCount > 0 {
             warnings.append(
-                "pages may be missing: images outside the structure map are not taken from the file group "
-                    + names(suspects) { " (\(omitted[$0]))" } + "; submit another volume with --file-group")
+                "divisions that fail because they link to a PDF, an archive or a METS file instead of an image: "
+                    + "\(linkCount); submit those files separately")
         }
-        if skippedCount > 0 {
-            warnings.append(
-                "pages may be missing: divisions skipped because they link to no image, "
-                    + "but to a PDF, a METS file or other data: \(skippedCount)")
+        let unnamed: Set<SourceReference> = Set(loose.values.joined().map(\.source))
+        let count: Int = selection.dropFirst(pages.count).flatMap { $0?.images ?? [] }.count {
+            unnamed.contains($0.source)
         }
-        if selection.count > pages.count, pages.contains(where: { !$0.isEmpty }) {
+        if count > 0, pages.contains(where: { !$0.isEmpty }) {
             warnings.append(
                 "pages may be out of order: images that come last, because no page of the structure map names them: "
-                    + "\(selection.count - pages.count)")
+                    + "\(count)")
         }
         return warnings
     }

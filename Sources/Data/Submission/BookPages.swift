@@ -1,6 +1,6 @@
 // The pages of a book, each with its images in every file group, and the images that an order of the groups selects.
 //
-// Invariant: the selection depends only on the order and on which local files exist, so a repair can repeat it.
+// Invariant: the selection depends only on the order, the added groups and which local files exist, so a repair can repeat it.
 
 package import ClusterModel
 
@@ -25,6 +25,12 @@ package struct BookPages: Sendable {
         var isDeclaredImage: Bool = true
         /// Its position in `--file-group`; nil without that option.
         var preference: Int?
+        /// Whether `rank` comes from its name.
+        var statesRank: Bool = false
+        /// The media type and extension of its first file.
+        var format: String = ""
+        /// Whether it has further pages, such as versos, so that its images are taken besides those of other groups.
+        var isAdded: Bool = false
     }
 
     /// Images by the index of their group.
@@ -35,7 +41,7 @@ package struct BookPages: Sendable {
 
     /// Of the manifest, for messages.
     let name: String
-    let groups: [Group]
+    var groups: [Group]
     var pages: [Versions]
     /// Images that no page names.
     var loose: Versions
@@ -45,8 +51,10 @@ package struct BookPages: Sendable {
     let commonPages: [Int]
     /// The groups that pages may take their images from, the best first.
     var order: [Int] = []
-    /// Of the divisions that are not taken although they may hold pages, such as a PDF or another METS file.
-    var skippedCount: Int = 0
+    /// Of the divisions that have no image, but link to a PDF, an archive or another METS file. They fail.
+    var linkCount: Int = 0
+    /// The `pages` that the structure map calls a page. Any other may be a leaf with two sides.
+    var declaredPages: Set<Int> = []
 
     init(name: String, groups: [Group] = [Group()], pages: [Versions], loose: Versions = [:], unwanted: Versions = [:])
     {
@@ -67,7 +75,9 @@ package struct BookPages: Sendable {
     /// The `--file-group` that selects the same images without measuring them; nil if none is needed.
     package var fileGroup: String? {
         guard groups.count > 1 || groups.contains(where: { !$0.isDeclaredImage }) else { return nil }
-        return used(in: selection).map { groups[$0].name }.joined(separator: ",")
+        let taken: [Group] = used(in: selection).map { groups[$0] }
+        return taken.filter { !$0.isAdded }.map(\.name).joined(separator: ",")
+            + taken.filter(\.isAdded).map { "+" + $0.name }.joined()
     }
 
     /// One entry for each image, whose `line` is the number of its page.
@@ -80,12 +90,18 @@ package struct BookPages: Sendable {
         }
     }
 
-    /// Each page takes the first group in which it can be reached. The loose images of the main group come last.
+    /// Each page takes the first group in which it can be reached, and the added groups. The loose images of the main
+    /// group and of the added ones come last.
     var selection: [SelectedPage] {
-        let named: [SelectedPage] = pages.map { page in
+        let added: [Int] = self.order.filter { groups[$0].isAdded }
+        let order: [Int] = self.order.filter { !groups[$0].isAdded }
+        let named: [SelectedPage] = pages.flatMap { page -> [SelectedPage] in
             let listed: [Int] = order.filter { page[$0] != nil }
-            let group: Int? = listed.first { page[$0, default: []].contains(where: \.isReachable) } ?? listed.first
-            return group.map { ($0, page[$0, default: []]) }
+            var taken: [Int] = added.filter { page[$0] != nil }
+            // The next group may show the other side, so a missing side fails.
+            let reachable: Int? = listed.first { taken.isEmpty && page[$0, default: []].contains(where: \.isReachable) }
+            if let group = reachable ?? listed.first { taken.append(group) }
+            return taken.isEmpty ? [nil] : taken.sorted().map { ($0, page[$0, default: []]) }
         }
         let counts: [Int: Int] = Self.pageCounts(named)
         // Without pages, a group of a few large images is a cover or a colour target.
@@ -93,10 +109,11 @@ package struct BookPages: Sendable {
         let main: Int? =
             counts.isEmpty
             ? order.first { 2 * (loose[$0]?.count ?? 0) > longest }
-            : order.first { counts[$0] == counts.values.max() }
-        guard let main else { return named }
-        let rest: [SelectedPage] = loose[main, default: []].map { (main, [$0]) }
-        return counts.isEmpty && rest.count >= named.count ? rest : named + rest
+            : order.filter { counts[$0] != nil }.max { counts[$0, default: 0] < counts[$1, default: 0] }
+        let rest: [SelectedPage] = (added + [main].compactMap(\.self)).sorted().flatMap { group in
+            loose[group, default: []].map { (group, [$0]) }
+        }
+        return counts.isEmpty && rest.count >= named.count ? rest + repeatElement(nil, count: linkCount) : named + rest
     }
 
     /// The groups that a selection has images of, in order.
@@ -111,7 +128,7 @@ package struct BookPages: Sendable {
 
     /// Leaves each page only the versions that a batch has, if it has any.
     ///
-    /// - Returns: whether there is still a choice, because the batch has a page in several versions.
+    /// - Returns: whether there is still a choice, because the batch has a page in several groups, or loose images.
     package mutating func restrict(to held: Set<SourceReference>) -> Bool {
         func heldOnly(_ versions: Versions) -> Versions {
             versions.filter { $0.value.contains { held.contains($0.source.withoutSecrets) } }
@@ -125,6 +142,6 @@ package struct BookPages: Sendable {
         }
         (pages, loose) = (pages.map(restricted), restricted(loose))
         order = order.filter(present.contains) + present.subtracting(order).sorted()
-        return hasChoice
+        return hasChoice || present.count > 1 && !loose.isEmpty
     }
 }

@@ -27,11 +27,14 @@ struct METSDocument {
         /// What selects it in `--file-group`, the most specific first.
         var names: [String] { group.uses.reversed() + group.ids.reversed() }
 
-        var rank: Int {
+        var rank: Int { statedRank ?? METSDocument.usualRank }
+
+        /// Nil if its names say nothing of its quality.
+        var statedRank: Int? {
             names.lazy.compactMap { name in
                 let name: String = name.lowercased()
                 return METSDocument.uses.lastIndex { $0.contains { name.contains($0) } }
-            }.first ?? METSDocument.usualRank
+            }.first
         }
 
         var fileExtension: String {
@@ -151,7 +154,8 @@ struct METSDocument {
     func book(group wanted: String?, image: ([[UInt8]]) -> BookPages.Image) throws(SubmissionError) -> BookPages {
         let all: [Int] = files.indices.filter { !files[$0].locations.isEmpty && files[$0].isImage != false }
         let byID: [String: Int] = Dictionary(all.map { (files[$0].id, $0) }) { first, _ in first }
-        let (pages, skippedCount): ([[Int]], Int) = pages(byID)
+        let (divisions, linkCount): ([Page], Int) = pages(byID)
+        let pages: [[Int]] = divisions.map { $0.fileIDs.compactMap { byID[$0] } }
         var pagesOfFile: [Int: [Int]] = [:]
         for (page, members) in pages.enumerated() {
             for file in members { pagesOfFile[file, default: []].append(page) }
@@ -161,7 +165,7 @@ struct METSDocument {
         let members: [(file: Int, group: Int, names: [String])] = versions.indices.flatMap { group in
             versions[group].map { ($0, group, ([groups[group].name] + files[$0].names).map { $0.lowercased() }) }
         }
-        let preferences: [String]? = try wanted.map { wanted throws(SubmissionError) in
+        let preferences: [(name: String, isAdded: Bool)]? = try wanted.map { wanted throws(SubmissionError) in
             try self.preferences(wanted, among: Set(members.flatMap(\.names)), groups)
         }
         var named = [BookPages.Versions](repeating: [:], count: pages.count)
@@ -169,7 +173,8 @@ struct METSDocument {
         var images: [Int: (group: Int, image: BookPages.Image)] = [:]
         for (file, group, names) in members {
             let found: BookPages.Image = image(files[file].locations)
-            if let position = preferences?.firstIndex(where: names.contains) {
+            if let position = preferences?.firstIndex(where: { names.contains($0.name) }) {
+                groups[group].isAdded = preferences?[position].isAdded == true
                 groups[group].preference = min(position, groups[group].preference ?? .max)
             } else if preferences != nil {
                 unwanted[group, default: []].append(found)
@@ -182,19 +187,22 @@ struct METSDocument {
             for (group, image) in own.compactMap({ images[$0] }) { named[page][group, default: []].append(image) }
         }
         var book = BookPages(name: name, groups: groups, pages: named, loose: loose, unwanted: unwanted)
-        book.skippedCount = skippedCount
+        (book.linkCount, book.declaredPages) = (linkCount, Set(divisions.indices.filter { divisions[$0].isDeclared }))
         return book
     }
 
-    /// The names in `--file-group`, in lower case. A name may contain a comma itself.
+    /// The names in `--file-group`, in lower case, and whether a plus precedes each. A single name may contain a comma or a plus.
     private func preferences(_ wanted: String, among names: Set<String>, _ groups: [BookPages.Group])
-        throws(SubmissionError) -> [String]
+        throws(SubmissionError) -> [(name: String, isAdded: Bool)]
     {
-        let whole: String = wanted.lowercased()
-        let parts: [String] =
-            names.contains(whole)
-            ? [whole] : whole.split(separator: ",", omittingEmptySubsequences: false).map { String($0).trimmed }
-        guard !parts.allSatisfy(names.contains) else { return parts }
+        func split(_ text: String, at separator: Character) -> [String] {
+            names.contains(text)
+                ? [text] : text.split(separator: separator, omittingEmptySubsequences: false).map { String($0).trimmed }
+        }
+        let parts: [(name: String, isAdded: Bool)] = split(wanted.lowercased(), at: ",").flatMap {
+            split($0, at: "+").enumerated().map { ($1, $0 > 0) }
+        }
+        guard !parts.map(\.name).allSatisfy(names.contains) else { return parts }
         throw SubmissionError(
             "the METS file \(name) has no images in a file group '\(wanted)'",
             hint: "its groups: \(groups.filter(\.isDeclaredImage).map(\.name).sorted().joined(separator: ", "))")
@@ -234,37 +242,48 @@ struct METSDocument {
         return versions.enumerated().map { number, members in
             let first: File = files[members[0]]
             let shared: [String] = first.names.filter { name in
-                !name.contains(",") && names[number].allSatisfy { $0.contains(name.lowercased()) }
+                !name.contains(where: ",+".contains) && names[number].allSatisfy { $0.contains(name.lowercased()) }
             }
             return BookPages.Group(
                 name: shared.first { counts[$0.lowercased()] == members.count }
                     ?? "\(shared.first ?? "")#\(number + 1)",
                 rank: first.rank, isNamedThumbnail: first.rank == Self.uses.count - 1,
-                isDeclaredImage: first.isImage == true)
+                isDeclaredImage: first.isImage == true, statesRank: first.statedRank != nil,
+                format: first.mediaType + first.fileExtension)
         }
     }
 
     // MARK: Pages
 
-    /// The files of each page, and `BookPages.skippedCount`. A page whose image is lost keeps its position.
-    private func pages(_ byID: [String: Int]) -> (pages: [[Int]], skippedCount: Int) {
-        let physical = maps.first { $0.type == "physical" } ?? maps.first { $0.type.contains("physical") }
-        let pages: [Page] = (physical ?? maps.first)?.pages ?? []
-        let knownIDs: Set<String> = Set(files.map(\.id))
-        // Files of an unknown kind count only where there are no others.
-        let hasImages: Bool = byID.values.contains { files[$0].isImage == true }
-        func hasImage(_ page: Page) -> Bool {
-            page.fileIDs.contains { byID[$0].map { !hasImages || files[$0].isImage == true } ?? false }
+    /// The pages of all volumes, and `BookPages.linkCount`. A page whose image is lost keeps its position.
+    private func pages(_ byID: [String: Int]) -> (pages: [Page], linkCount: Int) {
+        let otherIDs: Set<String> = Set(files.filter { !$0.mayHavePages }.map(\.id))
+        let linkedIDs: Set<String> = Set(files.filter { $0.mayHavePages && $0.isImage == false }.map(\.id))
+        func images(_ page: Page) -> [File] { page.fileIDs.compactMap { byID[$0] }.map { files[$0] } }
+        func hasContent(_ page: Page) -> Bool { page.isExternal || !page.fileIDs.allSatisfy(otherIDs.contains) }
+        let main: Int =
+            maps.firstIndex { $0.type == "physical" } ?? maps.firstIndex { $0.type.contains("physical") } ?? 0
+        var pages: [Page] = maps.isEmpty ? [] : maps[main].pages
+        var seen: Set<String> = Set(pages.flatMap(\.fileIDs))
+        let ranks: Set<Int> = Set(pages.flatMap(images).map(\.rank))
+        for (index, map) in maps.enumerated() where index != main {
+            let isPhysical: Bool = map.type == maps[main].type || map.type.contains("physical")
+            let further: [Page] = map.pages.filter { page in
+                (isPhysical || page.isExternal) && !page.fileIDs.contains { byID[$0] != nil && seen.contains($0) }
+            }
+            seen.formUnion(further.flatMap(\.fileIDs))
+            let own: [Int] = further.flatMap(images).map(\.rank)
+            // Some libraries write a map for each version, and others one for each volume.
+            if further.count == pages.count, !own.isEmpty, ranks.isDisjoint(with: own) {
+                for page in pages.indices { pages[page].fileIDs += further[page].fileIDs }
+            } else if further.contains(where: hasContent) {
+                pages += further
+            }
         }
-        let pageTypes: Set<String> = Set(pages.filter(hasImage).map(\.type)).subtracting([""])
-        func isPage(_ page: Page) -> Bool {
-            hasImage(page) || page.isDeclared || pageTypes.contains(page.type)
-                || !page.fileIDs.allSatisfy(knownIDs.contains)
-        }
-        let contentIDs: Set<String> = Set(files.filter(\.mayHavePages).map(\.id))
+        let pageTypes: Set<String> = Set(pages.filter { !images($0).isEmpty }.map(\.type)).subtracting([""])
         return (
-            pages.filter(isPage).map { $0.fileIDs.compactMap { byID[$0] } },
-            pages.count { !isPage($0) && ($0.isExternal || !contentIDs.isDisjoint(with: $0.fileIDs)) }
+            pages.filter { hasContent($0) || $0.isDeclared || pageTypes.contains($0.type) },
+            pages.count { images($0).isEmpty && ($0.isExternal || !linkedIDs.isDisjoint(with: $0.fileIDs)) }
         )
     }
 

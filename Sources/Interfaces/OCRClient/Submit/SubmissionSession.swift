@@ -181,7 +181,7 @@ package final class SubmissionSession: Sendable {
         if let manifest = feed.manifest { recipe.manifest = Data(try SourceFeed.absolute(manifest)) }
         recipe.languageRules = feed.rules.sources.map { Data($0) }
         (recipe.include, recipe.exclude) = (feed.filter.include.map { Data($0) }, feed.filter.exclude.map { Data($0) })
-        recipe.fileGroup = feed.filter.fileGroup ?? feed.book?.fileGroup ?? ""
+        recipe.fileGroup = feed.book?.fileGroup ?? feed.filter.fileGroup ?? ""
         recipe.readsInput = feed.sources.contains(input)
         recipe.nullSeparated = feed.isNullSeparated
         recipe.live = isLive

@@ -47,7 +47,7 @@ package struct LanguageForOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Take a METS file's images from this group, such as DEFAULT, instead of the largest ones.",
+            "Take a METS file's images from this group, such as DEFAULT or A+B, not the largest ones.",
             valueName: "use"))
     package var fileGroup: String?
 
