@@ -104,12 +104,14 @@ size_t level_count(const std::vector<Piece> &pieces, size_t first, size_t end, d
     return static_cast<size_t>(std::count_if(heights.begin(), heights.end(), [&](double y) { return std::fabs(y - usual) < leader_tolerance * size; }));
 }
 
+bool may_be_minus(const Piece &mark, const Area &text, double size) {
+    return mark.width() > std::max(2 * mark.height(), shortest_sign * size) && mark.width() < longest_sign * size
+        && std::fabs(mark.middle().y - text.middle().y) < text.height() / 4;
+}
+
 // Where a minus sign, and perhaps a decimal point, begin among the marks from `first` to before `end`; otherwise `end`.
 size_t sign_begin(const std::vector<Piece> &pieces, size_t first, size_t end, const Piece &letter, double size) {
-    const auto is_dash = [&](const Piece &mark) {
-        return mark.width() > std::max(2 * mark.height(), shortest_sign * size) && mark.width() < longest_sign * size
-            && std::fabs(mark.middle().y - letter.middle().y) < letter.height() / 4;
-    };
+    const auto is_dash = [&](const Piece &mark) { return may_be_minus(mark, letter, size); };
     for (size_t index = end; index-- > first && end - index <= 2;) {
         if (pieces[index + 1].left - pieces[index].right > sign_gap * size) break;
         if (!is_dash(pieces[index])) continue;
@@ -263,6 +265,21 @@ std::vector<Area> ocr::take_cross_lines(std::vector<Piece> &pieces, double size)
     };
     pieces.erase(std::remove_if(pieces.begin(), pieces.end(), is_taken), pieces.end());
     return lines;
+}
+
+void ocr::attach_sign(Phrase &cell, double left, std::vector<Piece> &fillers, const Ink &ink) {
+    const auto sign = std::find_if(fillers.begin(), fillers.end(), [&](const Piece &mark) {
+        return mark.right > left && mark.right <= cell.left && may_be_minus(mark, cell, ink.size);
+    });
+    if (sign == fillers.end() || is_ruled_between(ink, sign->left - 1, cell.left, sign->middle().y)) return;
+    const bool is_in_leader = std::any_of(fillers.begin(), fillers.end(), [&](const Piece &mark) {
+        const bool is_dash_before = mark.right < sign->left && mark.right > sign->left - 2 * ink.size && may_be_minus(mark, cell, ink.size);
+        return is_dash_before || (mark.left > sign->left && mark.left < cell.left);
+    });
+    if (is_in_leader) return;
+    cell.add(*sign);
+    std::rotate(cell.pieces.begin(), cell.pieces.end() - 1, cell.pieces.end());
+    fillers.erase(sign);
 }
 
 std::vector<Row> ocr::rows_of(const std::vector<Piece> &pieces, const Ink &ink) {

@@ -277,16 +277,29 @@ class Finder {
         return continues;
     }
 
+    // Accounts set a minus sign at the left edge of its column. Beside an empty cell, a dash in the gutter may stand for nil.
+    void attach_signs(std::vector<Phrase> &cells, const std::vector<Column> &columns, std::vector<Piece> &fillers) const {
+        for (size_t column = 0; column < cells.size(); column++) {
+            if (!is_filled(cells[column]) || cells[column].width() > narrowest_prose * size) continue;
+            double left = columns[column].left;
+            if (column > 0 && is_filled(cells[column - 1])) left = std::max((cells[column - 1].right + left) / 2, cells[column - 1].right);
+            attach_sign(cells[column], left, fillers, ink);
+        }
+    }
+
     void add(const Rows &rows, Grid grid, bool is_marked) {
         Table table;
         table.is_marked = is_marked;
         const std::vector<bool> continues = continuations(rows, grid);
+        const std::vector<Column> columns = columns_of(grid, size);
         for (size_t index = 0; index < rows.size(); index++) {
+            std::vector<Piece> fillers = rows[index].fillers;
+            attach_signs(grid[index], columns, fillers);
             if (!continues[index]) table.rows.emplace_back(grid[index].size());
             for (size_t column = 0; column < grid[index].size(); column++) {
                 if (is_filled(grid[index][column])) table.rows.back()[column].push_back(std::move(grid[index][column]));
             }
-            table.fillers.insert(table.fillers.end(), rows[index].fillers.begin(), rows[index].fillers.end());
+            table.fillers.insert(table.fillers.end(), fillers.begin(), fillers.end());
         }
         tables.push_back(std::move(table));
     }
