@@ -78,51 +78,72 @@ struct LayerMerge {
         }
     }
 
+    /// The stronger the evidence for the layer's words, the more confidence a reading needs to stay.
     private func prefers(_ words: [String], to read: PositionedWord, areShown: Bool) -> Bool {
-        let text: String = words.joined()
-        if isReliable, areShown, words.count == 1, restoresCharacters(text, of: read) { return true }
-        guard max(text.count, read.text.count) <= Rules.lengthLimit, words.allSatisfy(Self.isWellFormed),
-            !Self.omitsPart(text, of: read),
-            Self.withPlainSigns(words.joined(separator: " ")) != Self.withPlainSigns(read.text)
-        else { return false }
-        let (areKnown, isReadKnown): (Bool, Bool) = (words.allSatisfy(isKnown), isKnown(read.text))
-        // Many fonts have one shape for the three, so confidence says nothing.
-        if areKnown, text.first == "I", ["l", "|"].contains(where: { $0 + text.dropFirst() == read.text }) {
-            return !isReadKnown || read.confidence < Rules.certain
-        }
-        let (own, other): ([Unicode.Scalar], [Unicode.Scalar]) = (Self.letters(text), Self.letters(read.text))
-        let common: Int = own.count - own.difference(from: other).insertions.count
-        guard Double(common) >= Rules.commonShare * Double(max(own.count, other.count)),
-            areShown || own == other || own.count <= other.count && !text.contains(where: \.isNumber)
-        else { return false }
-        // A model reads a letter that it lacks as another, and its dictionary has many names without their accents.
-        if isReliable, words.count == 1, text.contains(where: { $0.isCased && !$0.isASCII }),
-            read.text.allSatisfy({ $0.isASCII || !$0.isLetter })
-        {
+        let text: String = words.joined(separator: " ")
+        guard Self.mayReplace(read, with: text, isShown: areShown) else { return false }
+        if restoresCharacters(text, of: read.text) {
+            // Dictionaries have many names without their accents, which are then read with full confidence.
             return read.confidence < Rules.certain || Self.core(of: text).first?.isUppercase == true
         }
-        guard read.confidence < Rules.certain else { return false }
-        // Layers also have spaces within words and numbers.
-        if words.count > 1 {
-            return isReliable && areKnown && !isReadKnown && Self.core(of: text).allSatisfy(\.isLetter)
-                && (own.dropFirst() == other.dropFirst() || read.confidence < TextAudit.plausibleConfidence)
+        guard words.allSatisfy(Self.isWellFormed), Self.areSimilar(text, read.text) else { return false }
+        let (areKnown, isReadKnown): (Bool, Bool) = (words.allSatisfy(isKnown), isKnown(read.text))
+        if areKnown, !isReadKnown, words.count > 1 ? maySplit(read, into: words) : text.count(where: \.isLetter) > 2 {
+            return read.confidence < Rules.certain
         }
-        if areKnown, !isReadKnown, Self.core(of: text).count(where: \.isLetter) > 2 { return true }
-        guard isReliable else { return false }
-        if own == other { return read.confidence < Rules.confident }
-        return (areKnown || !isReadKnown) && read.confidence < TextAudit.plausibleConfidence
+        guard isReliable, words.count == 1 else { return false }
+        return Self.letters(text) == Self.letters(read.text)
+            ? read.confidence < Rules.confident
+            : (areKnown || !isReadKnown) && read.confidence < TextAudit.plausibleConfidence
     }
 
-    /// Whether a text differs from a reading only in letters and symbols that the model lacks, as "±3" does from "+3".
-    private func restoresCharacters(_ text: String, of read: PositionedWord) -> Bool {
-        let pairs: [(own: Character, read: Character)] = zip(text, read.text).filter { $0 != $1 }
-        return read.confidence < Rules.certain && text.count == read.text.count && 2 * pairs.count <= text.count
-            && pairs.allSatisfy { own, other in
-                // Among letters, a symbol is more likely an error of the layer.
-                let isSymbol: Bool = (own.isMathSymbol || own.isCurrencySymbol) && text.contains(where: \.isNumber)
-                return !own.isASCII && (own.isCased || own.isNumber || isSymbol)
-                    && !own.unicodeScalars.allSatisfy(isReadable) && other.unicodeScalars.allSatisfy(isReadable)
+    /// Whether a different text neither loses a part of a reading, nor adds what the scan may have redacted.
+    private static func mayReplace(_ read: PositionedWord, with text: String, isShown: Bool) -> Bool {
+        let (own, other): ([Unicode.Scalar], [Unicode.Scalar]) = (letters(text), letters(read.text))
+        return max(text.count, read.text.count) <= Rules.lengthLimit
+            && withPlainSigns(text) != withPlainSigns(read.text)
+            && !omitsPart(text.filter { $0 != " " }, of: read)
+            && (isShown || own == other && !text.contains(where: \.isMathSymbol)
+                || own.count <= max(other.count, 1) && !text.contains(where: \.isNumber))
+    }
+
+    /// Layers also have spaces within names and numbers.
+    private func maySplit(_ read: PositionedWord, into words: [String]) -> Bool {
+        isReliable && Self.core(of: words.joined()).allSatisfy(\.isLetter)
+            && (Self.letters(words.joined()).dropFirst() == Self.letters(read.text).dropFirst()
+                || read.confidence < TextAudit.plausibleConfidence)
+    }
+
+    private static func areSimilar(_ one: String, _ other: String) -> Bool {
+        let (own, others): ([Unicode.Scalar], [Unicode.Scalar]) = (letters(one), letters(other))
+        let common: Int = own.count - own.difference(from: others).insertions.count
+        return Double(common) >= Rules.commonShare * Double(max(own.count, others.count))
+    }
+
+    /// Whether a text differs from a reading only where the model cannot tell: in an accent or a symbol, as "±3" does from
+    /// "+3", or in an I, which many fonts draw like l and |.
+    private func restoresCharacters(_ text: String, of read: String) -> Bool {
+        let words: [String] = text.split(separator: " ").map(String.init)
+        if text.first == "I", ["l", "|"].contains(where: { $0 + words.joined().dropFirst() == read }) {
+            return words.allSatisfy(isKnown)
+        }
+        var (own, other): (String, String) = ("", "")
+        for change in Self.withPlainSigns(text).difference(from: Self.withPlainSigns(read)) {
+            switch change {
+            case .insert(_, let character, _): own.append(character)
+            case .remove(_, let character, _): other.append(character)
             }
+        }
+        // Among letters, a symbol is more likely an error of the layer.
+        let isNumber: Bool = text.contains(where: \.isNumber)
+        return isReliable && (2 * own.count <= text.count || Self.areSimilar(text, read))
+            && (own.count...2 * own.count).contains(other.count)
+            && own.allSatisfy {
+                !$0.isASCII && ($0.isCased || $0.isNumber || isNumber && ($0.isMathSymbol || $0.isCurrencySymbol))
+            }
+            && other.unicodeScalars.allSatisfy(isReadable)
+            && (!own.unicodeScalars.contains(where: isReadable)
+                || own.allSatisfy(\.isCased) && other.allSatisfy(\.isASCII))
     }
 
     /// Whether a text is a reading without some of its letters, or a number without its sign, point or unit.
