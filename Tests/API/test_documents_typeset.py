@@ -36,7 +36,34 @@ class TypesetTests(DocumentTest):
         line = "BT /F 8 Tf 12 30 Td (social card filling in 1250 until April) Tj ET"
         stamp = "q 1 0 0 rg 1 0 0 RG 4 w BT /F 60 Tf 2 Tr 0.98 0.2 -0.2 0.98 14 2 Tm (PAID) Tj ET Q"
         span = "BT /F 12 Tf 12 40 Td /Span<</ActualText(\\tMiller filed)>>BDC [( )-5000(Miller \\256led)] TJ EMC ET"
+        stated = "BT /F 12 Tf 20 TL 12 40 Td /Span<</ActualText({})>>BDC {} EMC ET".format
+        amount = "BT /F 9 Tf 12 30 Td (social 1250 net) Tj ET"
         cases = {
+            "wrapped-actual-text": (
+                pdf(stated(f"paid to Miller {EXACT}", f"(paid to Miller) Tj ({EXACT}) '")),
+                f"paid to Miller {EXACT}",
+            ),
+            "wrapped-and-redacted": (
+                pdf(stated("to Miller on Monday", "(to) Tj 0 -20 Td (Miller on Monday) Tj") + " 10 16 32 15 re f"),
+                "to on Monday",
+            ),
+            "actual-text-for-a-wrong-map": (
+                pdf(
+                    stated("caf\\351 near the harbour", "(cafe near the harbour) Tj"),
+                    b"<</Type/Font/Subtype/Type1/BaseFont/Courier/ToUnicode 6 0 R>>",
+                    stream("", b"1 beginbfrange <61> <79> <0062> endbfrange"),
+                    resources="/Font<</F 5 0 R>>",
+                ),
+                "café near the harbour",
+            ),
+            "respelled": (pdf(stated("\\t-12 caf\\351", "[( )-6000(\\26112 CAFE)] TJ")), "-12 café"),
+            "signs-after-white-digits": (
+                pdf("BT /F 12 Tf 9 30 Td 1 g (0) Tj 0 g (-25 ) Tj 1 g (0) Tj 0 g (.75 ) Tj 1 g (0-) Tj 0 g (44) Tj ET"),
+                "-25 .75 44",
+            ),
+            "under-a-frame": (pdf(f"{amount} 1 0 0 RG 4 w 28 10 70 50 re S"), "social 1250 net"),
+            "under-a-marker": (pdf(f"{amount} 12 0 0 12 0 0 cm 4.42 2.75 m 4.9 2.75 l S"), "social 125 net"),
+            "under-a-scribble": (pdf(f"{amount} 4 w 37 30 m 59 30 l 37 34 m 59 34 l 37 37 m 59 37 l S"), "social net"),
             "on-a-watermark": (pdf(f"{stamp} {line}"), "social card filling in 1250 until April PAID"),
             "stamped-redaction": (pdf(f"{line} 80 26 20 13 re f {stamp}"), "social card filling in until April PAID"),
             "indented-actual-text": (pdf(span), "Miller filed"),
@@ -174,9 +201,12 @@ class TypesetTests(DocumentTest):
         span = "/Span<</ActualText(paid Miller)>>BDC (paid {}) Tj EMC ET"
         for content, text, remark in [
             (span.format("XXXXX"), "paid XXXXX", "/ActualText, which was ignored: 1"),
-            (span.format("Jones"), "paid", "/ActualText, which was used: 1"),
+            (span.format("[withheld]"), "paid [withheld]", "/ActualText, which was ignored: 1"),
+            (span.format("#####"), "paid #####", "/ActualText, which was ignored: 1"),
+            (span.format("Millar"), "paid", "/ActualText, which was used: 1"),
+            ("(1250 net) Tj /F 22 Tf 0 -3 Td (XX) Tj ET", "1250", "other text or a line crosses them: 1"),
             ("(Total ) Tj 1 g (-) Tj 0 g (1250) Tj ET", "1250", "sign does not show"),
-            ("(Total - 1250) Tj ET 1.5 w 10 33.3 m 90 33.3 l S", "1250", "sign does not show"),
+            ("(Total - 1250) Tj ET 1.5 w 10 33.3 m 90 33.3 l S", "- 1250", "a line crosses them: 1"),
         ]:
             with self.subTest(content):
                 result = self.ocr("run", self.write("in.pdf", pdf(f"BT /F 12 Tf 12 30 Td {content}")))
@@ -185,11 +215,12 @@ class TypesetTests(DocumentTest):
 
     def test_a_minus_sign_is_no_part_of_a_leader(self) -> None:
         rows = {"Balance:": "-25", "Interest:": "-12", "Charges:": "- 370", "Total" + "." * 20: "-48", "Rent:": "560"}
+        rows |= {"Fees:": "-    75"}
         cells = "".join(f"({name}) Tj 104 0 Td ({value}) Tj -104 -20 Td " for name, value in rows.items())
-        page = pdf(f"BT /F 12 Tf 20 100 Td {cells} ET", size="200 130")
+        page = pdf(f"BT /F 12 Tf 20 120 Td {cells} ET", size="200 150")
         source = self.write("in.png", tool("pdftoppm", "-r", "300", "-png", "-", given=page))
         lines = self.ocr("run", source, "--quality", "better").stdout.strip().splitlines()
-        self.assertEqual([line.split("\t")[1] for line in lines], list(rows.values()))
+        self.assertEqual([line.split("\t")[1] for line in lines], [" ".join(own.split()) for own in rows.values()])
 
     def test_two_readings_of_a_row_do_not_repeat_a_word(self) -> None:
         names = ["Balance:", "Interest:", "Charges:", "Total" + "." * 20, "Rent:"]

@@ -2,6 +2,7 @@
 // resolution its scans are. poppler draws pages and does not tell.
 
 #include "contents.h"
+#include "graphics_state.h"
 
 #include <qpdf/QPDFAnnotationObjectHelper.hh>
 #include <qpdf/QPDFMatrix.hh>
@@ -13,11 +14,13 @@
 #include <cstdio>
 #include <cstring>
 #include <memory>
+#include <optional>
 #include <set>
 
 using pdf::Box;
 using pdf::Findings;
 using pdf::Image;
+using pdf::State;
 using pdf::follow;
 using pdf::is_opaque;
 using pdf::page_turns;
@@ -32,6 +35,8 @@ constexpr int depth_limit = 32;
 constexpr int annotation_limit = 10000;
 // Units by which an image may fall short of the sheet that it covers.
 constexpr double cover_slack = 1;
+// In units. A wider stroke may be a marker that redacts a line of text.
+constexpr double widest_line = 5;
 
 Box box_of(const QPDFMatrix &place, double x0, double y0, double x1, double y1) {
     Box box{1e30, 1e30, -1e30, -1e30};
@@ -60,28 +65,6 @@ bool covers(const Box &box, const Box &sheet) {
     return box.left <= sheet.left + cover_slack && box.bottom <= sheet.bottom + cover_slack && box.right >= sheet.right - cover_slack
            && box.top >= sheet.top - cover_slack;
 }
-
-struct State {
-    QPDFMatrix place;
-    Box clip;
-    // Anything but a rectangle, transparency or a blend: what is drawn is not what is seen.
-    bool is_special = false;
-    int text_mode = 0;
-    bool is_fill_transparent = false;
-    int font = 0;
-    // Of the font's size and of the horizontal scaling.
-    double size_sign = 1, scaling_sign = 1;
-    // A Type 3 font often has its glyphs upside down, for a mirrored text matrix.
-    bool is_type3 = false;
-    int drawing = 0;
-    // The marked contents that are open around the form.
-    size_t mark_count = 0;
-    // The last operators that have set the fill colour, the other parameters of graphics, and the clip.
-    std::string colour, graphics, clip_path;
-    // In a form that can be switched off, or in an annotation.
-    bool is_optional = false;
-    bool is_annotation = false;
-};
 
 // Follows the operators of a page or of a form on it.
 class Follower : public QPDFObjectHandle::ParserCallbacks {
@@ -157,7 +140,10 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     }
 
     void follow(const std::string &name) {
-        if (name == "q") {
+        pdf::move_baseline(text_matrix, state.leading, name, [this](size_t index) { return number(index); });
+        if (name == "w") {
+            state.line_width = number(0);
+        } else if (name == "q") {
             if (stack.size() < 256) stack.push_back(state);
         } else if (name == "Q" && !stack.empty()) {
             state = stack.back();
@@ -182,6 +168,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
             rectangles.clear();
             path_count = 0;
         } else if (pdf::is_painting(name)) {
+            if (pdf::is_stroking(name)) note_stroke();
             // The even-odd rule makes a frame of two rectangles.
             const bool is_solid = name[0] != 's' && name != "S" && !state.is_special && (name.size() == 1 || path_count == 1);
             for (const Box &box : rectangles) {
@@ -196,7 +183,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
             if (resource("/Pattern").isStream()) findings.has_pattern = true;
             for (auto &operand : operands) state.colour += operand.unparse() + " ";
         } else if (name == "Tf" && !operands.empty()) {
-            state.size_sign = number(1) < 0 ? -1 : 1;
+            state.font_size = number(1) != 0 ? number(1) : 1;
             operands.pop_back();
             auto font = resource("/Font");
             state.font = findings.fonts.emplace(font.unparse(), findings.fonts.size()).first->second;
@@ -205,10 +192,6 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
             state.scaling_sign = number(0) < 0 ? -1 : 1;
         } else if (name == "Tr") {
             state.text_mode = static_cast<int>(std::clamp(number(0), 0.0, 7.0));
-        } else if (name == "BT") {
-            text_matrix = QPDFMatrix();
-        } else if (name == "Tm") {
-            text_matrix = QPDFMatrix(number(0), number(1), number(2), number(3), 0, 0);
         } else if (pdf::shows_text(name)) {
             show_text();
         } else if (name == "gs") {
@@ -216,7 +199,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
             check(resource("/ExtGState"));
         } else if (name == "BDC" || name == "BMC") {
             if (operands.size() == 2 && operands[1].isDictionary() && operands[1].hasKey("/ActualText")) {
-                actual_text = {marks.size() + 1, findings.texts.size()};
+                actual_text = {marks.size() + 1, findings.texts.size(), {}};
             }
             if (marks.size() < 256) marks.push_back(!operands.empty() && operands[0].isNameAndEquals("/OC"));
         } else if (name == "EMC") {
@@ -230,8 +213,16 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
         }
     }
 
+    void note_stroke() {
+        const double scale = std::max(std::hypot(state.place.a, state.place.b), std::hypot(state.place.c, state.place.d));
+        const bool is_thin = std::abs(state.line_width) * scale <= widest_line;
+        findings.drawings[state.drawing].thin_strokes.push_back(is_thin);
+        findings.has_lines = findings.has_lines || is_thin;
+    }
+
     void end_actual_text() {
         actual_text.depth = 0;
+        actual_text.line.reset();
         if (findings.texts.size() == actual_text.first) return;
         pdf::Text &last = findings.texts.back();
         last.ended_count = last.mark_count + 1 - state.mark_count - marks.size();
@@ -243,7 +234,9 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
         QPDFMatrix line = findings.shown;
         line.concat(state.place);
         line.concat(text_matrix);
-        line.scale(state.size_sign * state.scaling_sign, state.size_sign);
+        line.scale(state.font_size * state.scaling_sign, state.font_size);
+        if (actual_text.line && pdf::is_wrapped(*actual_text.line, line)) findings.texts.at(actual_text.first).begins_wrapped_span = true;
+        if (actual_text.depth > 0 && actual_text.first == findings.texts.size()) actual_text.line = line;
         const bool is_mirrored = !state.is_type3 && line.a * line.d > line.b * line.c;
         const double degrees = std::round(std::atan2(line.b, line.a) * 1800 / M_PI) / 10;
         const double numbers[] = {
@@ -259,6 +252,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     void check(QPDFObjectHandle graphics) {
         if (!graphics.isDictionary()) return;
         auto mask = graphics.getKey("/SMask"), blend = graphics.getKey("/BM"), alpha = graphics.getKey("/ca");
+        if (auto width = graphics.getKey("/LW"); width.isNumber()) state.line_width = width.getNumericValue();
         if (alpha.isNumber()) state.is_fill_transparent = alpha.getNumericValue() == 0;
         if ((!mask.isNull() && !mask.isNameAndEquals("/None")) || (alpha.isNumber() && alpha.getNumericValue() != 1)
             || (!blend.isNull() && !blend.isNameAndEquals("/Normal") && !blend.isNameAndEquals("/Compatible"))) {
@@ -320,9 +314,10 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     int path_count = 0;
     int text_count = 0;
     int drawn_count = 0;
-    // Of the open marked content with an /ActualText: its depth from 1, and the index of its first text.
+    // Of the open marked content with an /ActualText: its depth from 1, and the index and line of its first text.
     struct {
         size_t depth = 0, first = 0;
+        std::optional<QPDFMatrix> line;
     } actual_text;
 };
 
@@ -526,6 +521,7 @@ bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
         look->is_complete = !findings.is_partial;
         look->has_other = findings.has_other;
         look->has_graphics = findings.has_graphics;
+        look->has_lines = findings.has_lines;
         look->finest_images = bounds_of(findings, density_of(findings));
         for (const pdf::Text &text : findings.texts) look->text_kinds |= text.kind | (text.ended_count > 0 ? PDF_TEXT_ACTUAL : 0);
         if (!findings.icons.empty()) look->text_kinds |= PDF_TEXT_ICON;

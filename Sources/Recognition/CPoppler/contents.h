@@ -60,6 +60,8 @@ struct Text {
     size_t mark_count = 0, ended_count = 0;
     // Its glyphs become the clip.
     bool is_clip = false;
+    // It begins an /ActualText that ends on another line. poppler would squeeze all of that into the first.
+    bool begins_wrapped_span = false;
 };
 
 // The page's own contents, or a form each time that it is drawn.
@@ -68,6 +70,8 @@ struct Drawing {
     // The drawing that draws it, and with which of its `Do` operators, from 0.
     int parent = 0, index = 0;
     bool is_repeated = false;
+    // For each of its operators that stroke a path, whether that is one of PDF_TEXT_LINES.
+    std::vector<bool> thin_strokes = {};
 };
 
 // What the operators of a page draw.
@@ -96,6 +100,7 @@ struct Findings {
     bool has_other = false;
     // Anything but text may be seen.
     bool has_graphics = false;
+    bool has_lines = false;
     // An image that is drawn in a way of its own.
     bool is_special = false;
     // A form or an annotation was beyond the limits.
@@ -165,6 +170,8 @@ inline bool is_painting(const std::string &name) {
     static const std::set<std::string> names = {"f", "F", "f*", "B", "B*", "b", "b*", "s", "S", "sh"};
     return names.count(name) != 0;
 }
+
+inline bool is_stroking(const std::string &name) { return is_painting(name) && name != "sh" && name[0] != 'f' && name != "F"; }
 
 inline bool shows_text(const std::string &name) { return name == "Tj" || name == "TJ" || name == "'" || name == "\""; }
 

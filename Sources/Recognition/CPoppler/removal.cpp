@@ -25,6 +25,8 @@ struct Changes {
     std::map<int, const Edit *> edits;
     std::map<int, size_t> ended_counts;
     std::map<int, QPDFObjGen> copies;
+    std::set<int> wrapped_spans;
+    std::vector<bool> omitted_strokes;
 };
 
 // With all the digits of a double: a move may change a size by a billionth.
@@ -61,7 +63,7 @@ class TextEditor : public Object::TokenFilter {
         if (token.getType() == QPDFTokenizer::tt_string) string_start = pending.size();
         const bool is_actual_text = token.getType() == QPDFTokenizer::tt_string && last_name == "/ActualText";
         if (is_actual_text && !changes.ended_counts.empty()) {
-            pending += omits_actual_text ? " null " : without_controls(token.getValue());
+            pending += omits_actual_text || changes.wrapped_spans.count(text_count) != 0 ? " null " : without_controls(token.getValue());
         } else {
             pending += token.getRawValue();
         }
@@ -79,6 +81,9 @@ class TextEditor : public Object::TokenFilter {
             pending = " ";
         } else if (name[0] != 'T' && name != "BDC" && name != "EMC" && name != "ET" && name != "BT") {
             begin(nullptr);
+        }
+        if (stroke_count < changes.omitted_strokes.size() && pdf::is_stroking(name) && changes.omitted_strokes[stroke_count++]) {
+            pending = name == "S" || name == "s" ? " n" : " f" + name.substr(1);
         }
         if (name == "Do") {
             if (const auto copy = changes.copies.find(drawn_count++); copy != changes.copies.end()) pending = " " + pdf::name_of_copy(copy->second) + " Do";
@@ -109,6 +114,7 @@ class TextEditor : public Object::TokenFilter {
     // The operands so far, and where the last string among them begins.
     std::string pending;
     size_t string_start = 0;
+    size_t stroke_count = 0;
     // The token before this one, if it is a name.
     std::string last_name;
     int text_count = 0, drawn_count = 0;
@@ -149,9 +155,13 @@ pdf::Operators pdf::without_text(pdf_contents &contents, int index, unsigned kin
         Changes &own = changes_of(text.drawing);
         own.edits.emplace(text.index, !is_removed ? &edits.back() : text.is_clip ? &clip_removal : &removal);
         if (!is_removed && text.ended_count > 0) own.ended_counts.emplace(text.index, text.ended_count);
+        if (text.begins_wrapped_span) own.wrapped_spans.insert(text.index);
         for (int drawing = text.drawing; is_copy(drawing); drawing = drawings[drawing].parent) {
             changes_of(drawings[drawing].parent).copies.emplace(drawings[drawing].index, QPDFObjGen(-drawing, 0));
         }
+    }
+    for (int drawing = 0; (kinds & PDF_TEXT_LINES) != 0 && drawing < static_cast<int>(drawings.size()); drawing++) {
+        if (!drawings[drawing].is_repeated) changes_of(drawing).omitted_strokes = drawings[drawing].thin_strokes;
     }
     Operators changed;
     for (auto &[id, own] : streams) {

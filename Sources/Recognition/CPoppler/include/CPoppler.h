@@ -111,6 +111,8 @@ enum {
     PDF_TEXT_NAMED_GLYPHS = 64,
     /// The /ActualText of marked content. An excerpt without it has the characters of the glyphs instead.
     PDF_TEXT_ACTUAL = 128,
+    /// No text, but the strokes that are too thin for a redaction.
+    PDF_TEXT_LINES = 256,
 };
 
 /// Text operators in a row that have one font, angle, colour and clip, with nothing painted between them.
@@ -153,6 +155,8 @@ typedef struct pdf_look {
     bool has_other;
     /// Whether there may be anything to see that is no text.
     bool has_graphics;
+    /// Whether it has any of PDF_TEXT_LINES.
+    bool has_lines;
     /// Whether all drawing operators were followed.
     bool is_complete;
     /// Around the images of at least `dpi`.

@@ -67,12 +67,8 @@ struct GlyphSorter {
     }
 
     private func kind(of scalar: Unicode.Scalar) -> GlyphKind {
-        switch scalar.properties.generalCategory {
-        case .privateUse, .control, .unassigned, .surrogate: return .meaningless
-        case .nonspacingMark, .enclosingMark, .format: return .blank
-        default: break
-        }
-        if scalar == "\u{FFFD}" { return .meaningless }
+        if scalar.isMeaningless { return .meaningless }
+        if [.nonspacingMark, .enclosingMark, .format].contains(scalar.properties.generalCategory) { return .blank }
         guard scalar.properties.isAlphabetic else {
             return !scalar.isASCII ? .weak : scalar.isAlphanumeric ? .strict : .sign
         }
@@ -85,4 +81,9 @@ struct GlyphSorter {
 
 extension Unicode.Scalar {
     var isAlphanumeric: Bool { properties.isAlphabetic || properties.numericType != nil }
+
+    /// Whether it is the number of a glyph instead of a character.
+    var isMeaningless: Bool {
+        self == "\u{FFFD}" || [.privateUse, .control, .unassigned, .surrogate].contains(properties.generalCategory)
+    }
 }

@@ -20,6 +20,7 @@ struct TextKinds: OptionSet {
     static let graphics = TextKinds(rawValue: UInt32(PDF_TEXT_GRAPHICS))
     static let namedGlyphs: TextKinds = TextKinds(rawValue: UInt32(PDF_TEXT_NAMED_GLYPHS))
     static let actualText: TextKinds = TextKinds(rawValue: UInt32(PDF_TEXT_ACTUAL))
+    static let lines: TextKinds = TextKinds(rawValue: UInt32(PDF_TEXT_LINES))
     static let painted: TextKinds = [.inFront, .behind, .optional]
 }
 

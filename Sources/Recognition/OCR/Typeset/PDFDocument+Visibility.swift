@@ -26,10 +26,8 @@ extension PDFDocument {
     private static let colourScale: Double = 0.5
     /// A stamp or a watermark is at least so many times as large as the words that it crosses.
     private static let stampSize: Double = 1.5
-    /// What is typed in place of a redacted word, in upper case.
-    private static let redactionLabels: [String] = ["XXX", "***", "███", "REDACTED"]
-    /// Shorter words that an /ActualText replaces are usually ligatures or symbols.
-    private static let leastReplacedLength: Int = 3
+    /// From so many times their size, it is not aimed at any of them.
+    private static let watermarkSize: Double = 4
 
     /// Nil where the page has no painted text.
     ///
@@ -50,22 +48,20 @@ extension PDFDocument {
         let drawn: [TypesetWord] =
             textKinds(ofPage: number).contains(.actualText)
             ? try self.pieces(.painted, without: .actualText, ofPage: number, rendering, limits: limits) : []
-        let replaced: [String] = Self.words(of: drawn, missingFrom: pieces)
-        // An editor that overtypes a name may leave it in the /ActualText.
-        let isStale: Bool = replaced.contains { word in Self.redactionLabels.contains { word.contains($0) } }
-        if isStale { pieces = drawn }
-        for index in pieces.indices { pieces[index].noteInk(hasInk) }
-        if !drawn.isEmpty {
-            let incomplete: [Int] = pieces.indices.filter { index in
-                pieces[index].glyphs.contains { !$0.isSeen && $0.scalar.isAlphanumeric }
-            }
-            for index in incomplete {
-                pieces[index].align(with: drawn)
-                pieces[index].noteInk(hasInk)
-            }
+        let actual = ActualText(pieces, drawn: drawn)
+        pieces = actual.pieces
+        var sorter = GlyphSorter(languages: [])
+        for index in pieces.indices {
+            pieces[index].noteInk(hasInk)
+            guard !drawn.isEmpty, pieces[index].glyphs.contains(where: { !$0.isSeen && $0.scalar.isAlphanumeric })
+            else { continue }
+            pieces[index].align(with: drawn, sorter: &sorter)
+            pieces[index].noteInk(hasInk)
         }
         try measureInColour(&pieces, ofPage: number, rendering, limits: limits)
         try measureUnderStamps(&pieces, ofPage: number, rendering, limits: limits)
+        try measureUnderLines(&pieces, ofPage: number, rendering, limits: limits)
+        let crossedCount: Int = Self.crossedCount(in: pieces)
         completeFields(&pieces, ofPage: number, rendering)
         var hidden: [TypesetWord] = TypesetWord.assembled(pieces.filter { $0.seenParts.isEmpty })
         for index in hidden.indices { hidden[index].trust = .hidden }
@@ -82,25 +78,26 @@ extension PDFDocument {
         let counts: [(what: String, count: Int)] = [
             ("words of which a part was left out as covered or clipped", partialCount),
             ("numbers whose sign does not show, and may be wrong", Self.unseenSignCount(in: pieces)),
-            ("words that differ from the PDF's /ActualText, which was \(isStale ? "ignored" : "used")", replaced.count),
+            ("words kept although other text or a line crosses them", crossedCount),
+            ("words that differ from the PDF's /ActualText, which was ignored", actual.ignoredCount),
+            ("words that differ from the PDF's /ActualText, which was used", actual.usedCount),
         ]
         let remarks: [String] = counts.filter { $0.count > 0 }.map { "\($0.what): \($0.count)" }
         return PaintedText(visible: visible, hidden: hidden, ink: ink, remarks: remarks)
     }
 
-    /// The drawn words, in upper case, for which an /ActualText gives something else. Only ASCII and block glyphs count,
-    /// because other scripts need an /ActualText to reorder and compose their letters.
-    private static func words(of drawn: [TypesetWord], missingFrom pieces: [TypesetWord]) -> [String] {
-        func key(_ word: TypesetWord) -> String {
-            String(String.UnicodeScalarView(word.scalars.filter { $0.isAlphanumeric || $0 == "*" || $0 == "█" }))
-                .uppercased()
-        }
-        guard !drawn.isEmpty else { return [] }
-        let keys: [String] = pieces.map(key)
-        let (known, text) = (Set(keys), keys.joined())
-        return drawn.filter { $0.scalars.allSatisfy { $0.isASCII && $0 >= " " || $0 == "█" } }.map(key).filter {
-            $0.count >= leastReplacedLength && !known.contains($0) && !text.contains($0)
-        }
+    /// Of the visible words that may be crossed out: they have obscured glyphs, or lie mostly under a repeated letter or a
+    /// label. A watermark that leaves every glyph visible does not count.
+    private static func crossedCount(in pieces: [TypesetWord]) -> Int {
+        let overtyped: [Int] = TypesetWord.overlaps(in: pieces, by: leastOverlap).flatMap { [($0, $1), ($1, $0)] }
+            .filter { pair in
+                let (own, other): (TypesetWord, TypesetWord) = (pieces[pair.0], pieces[pair.1])
+                return own.scalars != other.scalars && other.size < watermarkSize * own.size && other.slant == nil
+                    && (other.size >= stampSize * own.size || other.glyphs.count > 1 && Set(other.scalars).count == 1)
+                    && [own, other].allSatisfy { $0.glyphs.contains { $0.isSeen && $0.scalar.isAlphanumeric } }
+                    && 2 * own.pageBox.intersection(other.box.grown(0, -other.box.height / 5)).area > own.pageBox.area
+            }.map(\.0)
+        return Set(overtyped + pieces.indices.filter { pieces[$0].glyphs.contains(where: \.isObscured) }).count
     }
 
     /// Of the signs without ink before a visible digit. Such a sign may be erased, or only struck through.
@@ -134,6 +131,23 @@ extension PDFDocument {
         try measureInColour(&measured, without: stamps, ofPage: number, rendering, limits: limits)
         for (index, word) in zip(indices, measured) where crossed.contains(index) {
             pieces[index].keepObscured { word.glyphs[$0].isSeen }
+        }
+    }
+
+    /// Measures the words with narrow gaps again, without the rules and frames of the page.
+    private func measureUnderLines(
+        _ pieces: inout [TypesetWord], ofPage number: Int, _ rendering: Rendering, limits: RecognitionLimits
+    ) throws(Failure) {
+        let cut: Set<Int> = Set(pieces.indices.filter { pieces[$0].hasUnseenGlyphs && !pieces[$0].narrowGaps.isEmpty })
+        guard !cut.isEmpty, pageInfo(atPage: number).has_lines else { return }
+        let neighbours: [Int] = TypesetWord.overlaps(in: pieces, by: Self.leastOverlap).map { [$0, $1] }
+            .filter { !cut.isDisjoint(with: $0) }.flatMap(\.self)
+        let indices: [Int] = cut.union(neighbours).sorted()
+        var measured: [TypesetWord] = indices.map { pieces[$0] }
+        try measureInColour(&measured, omitting: .lines, ofPage: number, rendering, limits: limits)
+        for (index, word) in zip(indices, measured) {
+            let gaps: [Int] = pieces[index].narrowGaps
+            pieces[index].keepObscured { gaps.contains($0) && word.glyphs[$0].isSeen }
         }
     }
 
@@ -189,9 +203,10 @@ extension PDFDocument {
     /// Measures the pieces again of which the grey rendering of all text says too little: a glyph without ink may only have
     /// the grey of its ground, and the ink in an overlapped one may be that of the other word.
     ///
-    /// - Parameter stamps: the runs that no rendering has.
+    /// No rendering has the runs of `stamps`, or `graphics`.
     private func measureInColour(
-        _ pieces: inout [TypesetWord], without stamps: Set<Int> = [], ofPage number: Int, _ rendering: Rendering,
+        _ pieces: inout [TypesetWord], without stamps: Set<Int> = [], omitting graphics: TextKinds = [],
+        ofPage number: Int, _ rendering: Rendering,
         limits: RecognitionLimits
     ) throws(Failure) {
         var suspects: Set<Int> = Set(pieces.indices.filter { pieces[$0].hasUnseenGlyphs })
@@ -224,7 +239,7 @@ extension PDFDocument {
         func rendered(without kinds: TextKinds, layer: Int? = nil) throws(Failure) -> [UInt32] {
             let omitted: Set<Int> = stamps.union(layers.filter { $0.value == layer }.keys)
             let moves: [PageMap] = omitted.isEmpty ? [] : runs.map { omitted.contains($0) ? Self.offSheet : .identity }
-            return try withExcerpt(ofPage: number, without: kinds, moving: moves, limits: limits) {
+            return try withExcerpt(ofPage: number, without: kinds.union(graphics), moving: moves, limits: limits) {
                 copy throws(Failure) in
                 try copy.colours(region, ofPage: 1)
             }

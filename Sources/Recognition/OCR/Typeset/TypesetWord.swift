@@ -13,7 +13,7 @@ struct TypesetWord {
         /// The `pdf_run` that draws it, if it has one.
         var run: Int?
         var isSeen: Bool = true
-        /// It counts as seen, but lies under a stamp or beyond the edge of its form field.
+        /// It counts as seen, but lies under a stamp or a line, or beyond the edge of its form field.
         var isObscured: Bool = false
     }
 
@@ -129,6 +129,7 @@ struct TypesetWord {
                 own.grown(-min(own.width, own.height) / 6, -own.height / 4)
             // Other scripts have letters that lie below or above the middle.
             case .otherLetter, .control: own.grown(-min(own.width, own.height) / 8, -own.height / 8)
+            case .dashPunctuation where own.width > size / 8: own.grown(-own.width / 4, 0)
             default: own.grown(own.width > size / 8 ? 0 : size / 2, glyph.scalar == "_" ? own.height / 4 : 0)
             }
         let onPage: PageBox = slant == nil && quarterTurns == 0 ? core : core.mapped(levelToPage)
@@ -142,19 +143,23 @@ struct TypesetWord {
         for index in glyphs.indices { glyphs[index].isSeen = hasInk(index, core(of: glyphs[index])) }
     }
 
-    /// poppler spreads the characters of an /ActualText evenly over its span, also over indents and gaps. This gives them the
-    /// boxes of the glyphs that are drawn there, if those differ only in case, spaces and ligatures.
-    mutating func align(with drawn: [TypesetWord]) {
-        func letters(_ glyph: Glyph) -> [Unicode.Scalar] {
-            glyph.scalar.properties.uppercaseMapping.unicodeScalars.filter { !$0.properties.isWhitespace }
-        }
-        func start(_ glyph: Glyph) -> Double { glyph.box.levelled(quarterTurns: quarterTurns).left }
-        let line: [TypesetWord] = drawn.filter {
-            $0.quarterTurns == quarterTurns && $0.slant?.degrees == slant?.degrees
+    /// What is drawn in its box, in the order of its line.
+    func drawnParts(among drawn: [TypesetWord]) -> [TypesetWord] {
+        drawn.filter {
+            $0.box.intersection(box).area > 0 && $0.quarterTurns == quarterTurns && $0.slant?.degrees == slant?.degrees
                 && abs($0.levelBox.bottom - levelBox.bottom) < Gap.raised * size
         }
-        let shown: [Glyph] = line.flatMap(\.glyphs).filter { 2 * $0.box.intersection(box).area > $0.box.area }
-            .sorted { start($0) < start($1) }
+        .flatMap { $0.parts { 2 * $0.box.intersection(box).area < $0.box.area } }
+        .sorted { $0.levelBox.left < $1.levelBox.left }
+    }
+
+    /// poppler spreads the characters of an /ActualText evenly over its span, also over indents and gaps. This gives them the
+    /// boxes of the glyphs that are drawn there, if those differ only in case, accents, signs, spaces and ligatures.
+    mutating func align(with drawn: [TypesetWord], sorter: inout GlyphSorter) {
+        func letters(_ glyph: Glyph) -> [Unicode.Scalar] {
+            glyph.scalar.properties.isWhitespace ? [] : sorter.facts(glyph.scalar).folded
+        }
+        let shown: [Glyph] = drawnParts(among: drawn).flatMap(\.glyphs)
         guard shown.flatMap(letters) == glyphs.flatMap(letters) else { return }
         var boxes: ArraySlice<PageBox> = shown.flatMap { repeatElement($0.box, count: letters($0).count) }[...]
         for (index, glyph) in glyphs.enumerated() {
@@ -164,7 +169,7 @@ struct TypesetWord {
         }
     }
 
-    /// Counts the glyphs at some indices as seen, although a stamp or a form field hides them.
+    /// Counts the glyphs at some indices as seen, although a stamp, a line or a form field hides them.
     mutating func keepObscured(where isKept: (Int) -> Bool = { _ in true }) {
         for index in glyphs.indices where !glyphs[index].isSeen && isKept(index) {
             (glyphs[index].isSeen, glyphs[index].isObscured) = (true, true)
@@ -172,6 +177,13 @@ struct TypesetWord {
     }
 
     var hasUnseenGlyphs: Bool { glyphs.contains { !$0.isSeen && !$0.scalar.properties.isWhitespace } }
+
+    /// The indices of the unseen glyphs in gaps that one line can make. Scribbling makes longer ones.
+    var narrowGaps: [Int] {
+        glyphs.indices.split { glyphs[$0].isSeen || glyphs[$0].scalar.properties.isWhitespace }.filter { gap in
+            gap.reduce(0) { $0 + glyphs[$1].box.levelled(quarterTurns: quarterTurns).width } < size
+        }.flatMap(\.self)
+    }
 
     /// Whether it may be meant to hide text: it has solid shapes, or repeats a letter, which a symbol font may draw as one.
     var mayBeMask: Bool {
@@ -181,7 +193,7 @@ struct TypesetWord {
     }
 
     /// The word without what is covered or clipped away, and split there. A sign has too little ink to be judged beside
-    /// letters, so it shares their fate.
+    /// letters, so it shares the fate of those before it, unless it shows and leads visible ones.
     var seenParts: [TypesetWord] {
         guard glyphs.contains(where: { !$0.isSeen }) else { return [self] }
         guard glyphs.contains(where: \.scalar.isAlphanumeric) else {
@@ -194,7 +206,9 @@ struct TypesetWord {
                 isSeen = glyph.isSeen
             } else {
                 let next: Glyph? = glyphs[(index + 1)...].first(where: \.scalar.isAlphanumeric)
-                own.glyphs[index].isSeen = isSeen && (glyph.isSeen || next?.isSeen != false)
+                let leads: Bool =
+                    glyph.isSeen && next?.isSeen == true && glyph.scalar.properties.generalCategory != .nonspacingMark
+                own.glyphs[index].isSeen = isSeen ? glyph.isSeen || next?.isSeen != false : leads
             }
         }
         return own.parts { !$0.isSeen }

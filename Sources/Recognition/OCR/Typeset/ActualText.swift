@@ -1,0 +1,82 @@
+// Decides between an /ActualText and the glyphs that it stands for. An editor that overtypes a name may leave it there.
+//
+// Invariant: an /ActualText may respell what is drawn, but replaces a whole word only in a font with a wrong character map.
+
+import PageLayout
+import SystemSupport
+
+struct ActualText {
+    private enum Rules {
+        /// Shorter words are usually ligatures or symbols.
+        static let leastLength: Int = 3
+        /// A respelling replaces one glyph in so many letters, such as a ligature, and no more than `limit`.
+        static let respelling: (letters: Int, limit: Int) = (3, 2)
+        /// A font's map is wrong if most of its words are replaced, and at least so many different ones.
+        static let wrongFontWords: Int = 4
+    }
+
+    private(set) var pieces: [TypesetWord] = []
+    /// Of the drawn words that differ from their /ActualText, by what became of that.
+    private(set) var ignoredCount: Int = 0
+    private(set) var usedCount: Int = 0
+
+    /// - Parameters:
+    ///   - stated: the pieces of a page with its /ActualText.
+    ///   - drawn: those without it; none if the page has no /ActualText.
+    init(_ stated: [TypesetWord], drawn: [TypesetWord]) {
+        let boxes: [[Unicode.Scalar]: [PageBox]] = Dictionary(grouping: drawn, by: \.scalars).mapValues {
+            $0.map(\.box)
+        }
+        let shown: [[TypesetWord]] = stated.map {
+            boxes[$0.scalars]?.contains($0.box) == true ? [] : $0.drawnParts(among: drawn)
+        }
+        let differing: [[TypesetWord]] = zip(stated, shown).map { Self.words(of: $1, missingFrom: $0) }
+        let wrongFonts: [Int: [TypesetWord]] = Dictionary(grouping: differing.joined(), by: \.glyphs[0].font).filter {
+            font, words in
+            Set(words.filter { !$0.mayBeMask }.map(\.scalars)).count >= Rules.wrongFontWords
+                && 2 * words.count > drawn.count { $0.glyphs[0].font == font && Self.isComparable($0) }
+        }
+        for (index, piece) in stated.enumerated() {
+            if differing[index].contains(where: { wrongFonts[$0.glyphs[0].font] == nil && !Self.respells(piece, $0) }) {
+                pieces += shown[index]
+                ignoredCount += differing[index].count
+            } else {
+                pieces.append(piece)
+                usedCount += differing[index].count
+            }
+        }
+    }
+
+    /// None if all stated letters are drawn, as where a tab stands for a leader.
+    private static func words(of shown: [TypesetWord], missingFrom piece: TypesetWord) -> [TypesetWord] {
+        guard !shown.isEmpty else { return [] }
+        let text: [Unicode.Scalar] = key(piece.scalars)
+        guard text.filter(\.isAlphanumeric) != key(shown.flatMap(\.scalars)).filter(\.isAlphanumeric) else { return [] }
+        return shown.filter { isComparable($0) && !text.contains(key($0.scalars)) }
+    }
+
+    /// Scripts other than Latin need an /ActualText to reorder and compose their letters, as do glyphs without a character.
+    private static func isComparable(_ word: TypesetWord) -> Bool {
+        let own: [Unicode.Scalar] = key(word.scalars)
+        return own.count >= Rules.leastLength && own.allSatisfy { $0.isASCII || !$0.isAlphanumeric }
+            && !word.scalars.contains(where: \.isMeaningless)
+    }
+
+    private static func respells(_ piece: TypesetWord, _ word: TypesetWord) -> Bool {
+        let own: [Unicode.Scalar] = key(word.scalars)
+        let limit: Int = min(
+            own.count(where: \.properties.isAlphabetic) / Rules.respelling.letters, Rules.respelling.limit)
+        return piece.scalars.split(whereSeparator: \.properties.isWhitespace).contains {
+            own.difference(from: key(Array($0))).insertions.count <= limit
+        }
+    }
+
+    /// Without case, accents and single signs. Repeated signs may be a mask.
+    private static func key(_ scalars: [Unicode.Scalar]) -> [Unicode.Scalar] {
+        let plain: [Unicode.Scalar] = Array(
+            String(String.UnicodeScalarView(scalars)).normalised(.nfkc).folded.unicodeScalars)
+        return plain.enumerated().filter { index, own in
+            own.isAlphanumeric || plain[..<index].last == own || plain[(index + 1)...].first == own
+        }.map(\.element)
+    }
+}
