@@ -15,7 +15,9 @@ struct LowConfidencePagesTests {
         #expect(node.command("submit", lowConfidence, "--batch", "two words", "--language", "heb").exitCode == 0)
         #expect(
             node.command("submit", Self.samples + "/eng_letter.png", "--batch", "good", "-l", "eng").exitCode == 0)
-        let note = "1 page below confidence 60 (try --quality better, --rotate-pages or another --language): node jobs"
+        let note =
+            "1 page to review for ambiguous layout, unrecognised areas or low confidence "
+            + "(try --quality better, --rotate-pages or another --language): node jobs"
         let wait = node.command("wait")
         #expect(wait.exitCode == 0 && wait.errors.hasSuffix(note + " --below 60\n"), "\(wait.errors)")
         #expect(!node.command("wait", "--batch", "good").errors.contains("confidence"))

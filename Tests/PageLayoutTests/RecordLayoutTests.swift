@@ -146,6 +146,18 @@ private struct TypedPage {
         #expect(TypedPage(rows, seed: 1).across().layout.isAmbiguous)
     }
 
+    @Test func `a few labels above other text need no review, but a few names do`() {
+        let text = ["", ""] + (1...9).map { _ in Self.prose.joined(separator: " ") }
+        let labels = ["Age|Height", "Eyes|Skin", "Hair|Weight", "Class|Level"]
+        let names = zip(Self.grooms, ["smith", "baker", "miller", "carter"]).map { "\($0)|\($1)" }
+        let pages = [labels, names].map { rows in
+            var page = TypedPage(rows, seed: 1)
+            page.lines += TypedPage(rows.map { _ in "" } + text, seed: 1).lines
+            return page
+        }
+        #expect(pages.map(\.layout.isAmbiguous) == [false, true])
+    }
+
     @Test func `names are joined to trades, but need a review`() {
         let rows = zip(Self.grooms, ["smith", "baker", "miller", "carter"]).map { "\($0)|\($1)" }
         let page = TypedPage(rows, seed: 1)

@@ -5,10 +5,11 @@ import Results
 
 /// Builds the note about low-confidence pages, and chooses the option that is most likely to improve them.
 package enum LowConfidencePages {
-    /// Returns a note such as "12 pages below confidence 60 (try --quality better, …): node jobs --below 60", or nil if
+    /// Returns a note such as "12 pages to review for … (try --quality better, …): node jobs --below 60", or nil if
     /// `count` is 0.
     ///
     /// - Parameters:
+    ///   - count: of the pages to review, for whichever reason.
     ///   - quality: the quality level at which the pages were recognised; nil if it is not known.
     ///   - isComplete: false if some results were not counted, so that there may be more pages.
     ///   - batch: the batch that was asked for; nil for all.
@@ -19,12 +20,16 @@ package enum LowConfidencePages {
         guard count > 0 else { return nil }
         let limit = Int(Limits.lowConfidenceThreshold)
         let pages = "\(HumanText.count(count)) page\(count == 1 ? "" : "s")"
-        // The higher levels rotate pages themselves.
-        let rotation: String = rank(quality) == 0 ? ", --rotate-pages" : ""
-        let advice: String = "try \(nextOption(after: quality))\(rotation) or another --language"
-        let note = "\(isComplete ? "" : "at least ")\(pages) below confidence \(limit) (\(advice))"
+        let note: String =
+            "\(isComplete ? "" : "at least ")\(pages) to review for ambiguous layout, unrecognised areas or low confidence "
+            + "(\(advice(after: quality)))"
         guard isListed else { return note }
         return note + ": node jobs" + (batch.map { " --batch \(ShellWord.quoted($0))" } ?? "") + " --below \(limit)"
+    }
+
+    /// What to try for pages that had low confidence at a quality level. The higher levels rotate pages themselves.
+    static func advice(after quality: String?) -> String {
+        "try \(nextOption(after: quality))\(rank(quality) == 0 ? ", --rotate-pages" : "") or another --language"
     }
 
     /// What to try after each quality level.

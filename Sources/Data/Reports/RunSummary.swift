@@ -128,8 +128,10 @@ package struct RunSummary: Sendable {
     package var notes: [String] {
         var lines: [String] = problems + [damage.existingTextNote].compactMap(\.self)
         let count: UInt64 = lowConfidencePages - UInt64(damage.reviewCount)
-        if let note = LowConfidencePages.note(count, quality: quality, isListed: false) {
-            lines.append("to review: \(note)")
+        if count > 0 {
+            lines.append(
+                "to review: \(HumanText.count(count)) page\(count == 1 ? "" : "s") below confidence "
+                    + "\(Int(Limits.lowConfidenceThreshold)) (\(LowConfidencePages.advice(after: quality)))")
             lines += worst.map { "  \(HumanText.printable($0.source)) page \($0.page): \(Int($0.confidence))" }
             let more = count - UInt64(worst.count)
             if more > 0 { lines.append("  … and \(HumanText.count(more)) more") }

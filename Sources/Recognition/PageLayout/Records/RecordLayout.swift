@@ -21,6 +21,8 @@ package struct RecordLayout {
         /// The lines through which spaces may run by chance.
         static let longestRiver: Int = 6
         static let leastAmbiguousRows: Int = 4
+        /// A list has several fields in this share of its rows. From so many such rows it is long, and certain.
+        static let list: (share: Double, long: Int, certain: Int) = (0.6, 8, 20)
         /// Tables that were read cell by cell stay if they have so many of the rows.
         static let tableShare: Double = 0.8
     }
@@ -175,14 +177,29 @@ package struct RecordLayout {
             }
             return areReadAcross([one, other])
                 ? columns.allSatisfy { ($0.isWide || $0.hasNames) && !$0.hasValues } && one.isFar(from: other)
+                    && mayBeList([one, other])
                 : [one, other].count { $0.hasValues && $0.isDated } == 1
         }
+    }
+
+    /// Whether the order of some columns matters enough for a review. Nearly every invoice and form has a few blocks side
+    /// by side, which are understood in either order.
+    private func mayBeList(_ columns: [PhraseColumn]) -> Bool {
+        if columns.contains(where: { $0.hasValues && $0.isDated }) || columns.allSatisfy(\.isRunningText) {
+            return true
+        }
+        let rows: [[Phrase]] = Phrase.rows(of: columns.flatMap(\.lines))
+        let count: Int = rows.count { $0.count > 1 }
+        guard Double(count) >= Rules.list.share * Double(rows.count) else { return count >= Rules.list.certain }
+        return count >= (columns.contains(where: \.hasNames) ? Rules.leastAmbiguousRows : Rules.list.long)
+            || 2 * rows.joined().flatMap(\.words).count > lines.flatMap(\.words).count
     }
 
     /// Whether records without strong evidence need a review. Not if several unlike fields were read as rows anyway.
     private func needsReview(_ records: RecordRows) -> Bool {
         let fields: [PhraseColumn] = records.fields
         guard records.rows.count(where: { $0.count { !$0.isEmpty } > 1 }) >= RecordRows.leastKeys else { return false }
+        guard records.entries != nil || mayBeList(fields) else { return false }
         guard areReadAcross(fields), records.entries == nil, !records.mayBeBlocks else { return true }
         return fields.count == 2
             ? fields[0].isFar(from: fields[1])
