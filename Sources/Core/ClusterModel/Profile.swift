@@ -174,7 +174,7 @@ extension Profile {
         Option(
             "existing_text", \.existingText, noun: "treatment of existing text",
             help:
-                "Text in PDFs. replace: extract visible text and recognise old OCR layers again; keep: keep those too; "
+                "Text in PDFs. replace: extract visible text and merge old OCR layers with a new reading; keep: extract both; "
                 + "ignore: recognise everything."),
         Option("pdfa", \.isArchival, help: "Write the PDFs of image files as PDF/A-2b."),
         Option(
