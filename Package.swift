@@ -318,7 +318,7 @@ let package = Package(
             uses:
                 """
                 ClusterModel HTTPTypes Hummingbird HummingbirdCore HummingbirdTLS Logging NIOCore NIOHTTPTypes NIOSSL
-                Results ServiceLifecycle SystemSupport
+                Reports Results ServiceLifecycle SystemSupport
                 """, resources: webFiles.map { .embedInCode("Web/\($0)") }),
         library("Sources/Interfaces/Terminal", uses: "ClusterModel Reports Results"),
         library(
@@ -404,7 +404,9 @@ let package = Package(
         tests("Tests/ClusterModelTests", uses: "ClusterModel"),
         tests("Tests/ClusterTests", uses: "ClusterModel NodeObservation node"),
         tests("Tests/CoordinationTests", uses: "ClusterModel Coordination MemoryLedger"),
-        tests("Tests/DashboardTests", uses: "ClusterModel Dashboard HTTPTypes Hummingbird HummingbirdTesting NIOCore"),
+        tests(
+            "Tests/DashboardTests",
+            uses: "ClusterModel Dashboard HTTPTypes Hummingbird HummingbirdTesting NIOCore Reports"),
         tests("Tests/ExternalTests", uses: "node"),
         tests("Tests/ImageSourcesTests", uses: "CShims ClusterModel ImageSources"),
         tests(

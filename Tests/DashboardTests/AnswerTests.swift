@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import Reports
 import TestHarness
 import Testing
 
@@ -7,19 +8,23 @@ import Testing
 
 @Suite(.computes) struct AnswerTests {
     @Test func `keys are those of the commands, and what is not known is null`() throws {
-        let data = try JSONText.data(WorkRow(jobs: JobCounts(done: 3, total: 4)))
+        var status = StatusReport()
+        (status.work.jobs.done, status.work.jobs.running) = (3, 1)
+        let data = try JSONText.data(Overview(status, failures: FailureSummary()).work)
         let value = try #require(try JSONSerialization.jsonObject(with: data) as? [String: Any])
         #expect(value["eta_seconds"] is NSNull && value["cost_so_far"] is NSNull)
-        #expect((value["jobs"] as? [String: Any])?["done"] as? Int == 3)
+        let jobs = ["pending": 0, "running": 1, "done": 3, "failed": 0, "cancelled": 0, "total": 4, "damaged": 0]
+        #expect(value["jobs"] as? [String: Int] == jobs)
     }
 
     @Test func `an overview has the first batches, those with work left before all others`() {
-        let batches = (1...250).map { number in
-            BatchRow(name: "\(number)", jobs: JobCounts(running: number == 200 ? 1 : 0, total: 1))
+        var status = StatusReport()
+        status.batches = (1...250).map { number in
+            var batch = BatchStatus()
+            (batch.name, batch.jobs.running) = ("\(number)", number == 200 ? 1 : 0)
+            return batch
         }
-        let overview = Overview(
-            cluster: "c", answeredBy: "a", work: WorkRow(jobs: JobCounts()), troubles: [], failures: FailureSummary(),
-            batches: batches, nodes: [])
+        let overview = Overview(status, failures: FailureSummary())
         #expect(overview.batches.prefix(3).map(\.name) == ["200", "1", "2"])
         #expect(overview.batches.count == 100 && overview.batchCount == 250)
     }

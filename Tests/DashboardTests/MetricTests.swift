@@ -1,3 +1,4 @@
+import Reports
 import TestHarness
 import Testing
 
@@ -5,13 +6,15 @@ import Testing
 
 @Suite(.computes) struct MetricTests {
     private static var metrics: NodeMetrics {
-        var metrics = NodeMetrics(version: "1", engine: "a \"b\" \\ c\nd")
-        metrics.ended = [("done", 3), ("failed", 1)]
-        metrics.recognition = .init(buckets: [(0.5, 1), (1, 3)], sum: 4.25, count: 4)
-        metrics.slots = 2
+        var (own, other, status) = (NodeStatus(), NodeStatus(), StatusReport())
+        (own.version, own.engine) = ("1", "a \"b\" \\ c\nd")
+        (own.done, own.workers, own.costSoFar) = (3, 2, 0.5)
+        (other.name, other.waits) = ("scan-2", [WaitingStatus()])
+        other.waits[0].kind = .jobs
+        (status.nodes, status.work.costSoFar) = ([own, other], 22)
+        var metrics = NodeMetrics(status, failures: FailureSummary())
+        metrics.recognition = (buckets: [(0.5, 1), (1, 3)], sum: 4.25, count: 4)
         metrics.pages = 7
-        metrics.cost = 0.5
-        metrics.clusterCost = 22
         return metrics
     }
 
@@ -40,7 +43,12 @@ import Testing
         #expect(text.contains("ocr_pages_total 7\n") && text.contains("\nocr_slots 2\n"))
         #expect(text.contains("ocr_cost_dollars_total 0.5\n"))
         #expect(text.contains("\nocr_cluster_cost_dollars_total 22\n"))
-        #expect(!text.contains("ocr_slots_busy"))
+        #expect(!text.contains("ocr_resident_bytes"))
+    }
+
+    @Test func `a node that fails the jobs which others finish is an unhealthy member`() {
+        let lines = Exposition(Self.metrics).text.split(separator: "\n").filter { $0.hasPrefix("ocr_member_") }
+        #expect(lines == [#"ocr_member_unhealthy{node="scan-2",symptom="failing-jobs"} 1"#])
     }
 
     @Test func `a histogram ends with all of them`() {

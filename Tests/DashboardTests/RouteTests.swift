@@ -4,6 +4,7 @@ import HTTPTypes
 import Hummingbird
 import HummingbirdTesting
 import NIOCore
+import Reports
 import TestHarness
 import Testing
 
@@ -16,20 +17,26 @@ struct FixedAnswers: Answers {
     /// Called at every poll of the cluster.
     var onOverview: @Sendable () -> Void = {}
 
+    private var detail: BatchDetail {
+        var detail = BatchDetail()
+        detail.counts.name = Self.hostile
+        return detail
+    }
+
     func overview() async throws(OperationError) -> Overview {
         onOverview()
-        return Overview(
-            cluster: "archive", answeredBy: "a", work: WorkRow(jobs: JobCounts(done: 1, total: 2)), troubles: [],
-            failures: FailureSummary(), batches: [BatchRow(name: Self.hostile, jobs: JobCounts())], nodes: [])
+        var status = StatusReport()
+        (status.cluster.name, status.batches) = ("archive", [detail.counts])
+        return Overview(status, failures: FailureSummary())
     }
-    func metrics() async throws(OperationError) -> NodeMetrics { NodeMetrics(version: "1", engine: "e") }
+    func metrics() async throws(OperationError) -> NodeMetrics {
+        NodeMetrics(StatusReport(), failures: FailureSummary())
+    }
     func batch(_ name: String) async throws(OperationError) -> BatchAnswer {
         guard name == Self.hostile else {
             throw OperationError("there is no batch \(name)", hint: "see", kind: .notFound)
         }
-        return BatchAnswer(
-            batch: BatchRow(name: name, jobs: JobCounts()), language: "eng", outputs: ["text"], createdSeconds: 0,
-            sink: nil, failures: FailureSummary())
+        return BatchAnswer(detail, failures: FailureSummary(), confidences: [])
     }
     func download(_ batch: String, as format: Download.Format, isPartial: Bool, isForExcel: Bool)
         async throws(OperationError) -> Download
@@ -58,7 +65,7 @@ struct FixedAnswers: Answers {
     }
     func search(_ question: SearchQuestion) async throws(OperationError) -> SearchAnswer { SearchAnswer(hits: []) }
     func node(_ name: String) async throws(OperationError) -> NodeAnswer {
-        NodeAnswer(node: NodeRow(name: name, id: "", state: "alive"), facts: [])
+        NodeAnswer(NodeStatus())
     }
     func change(_ change: Change) async throws(OperationError) -> ChangeAnswer { ChangeAnswer("done", count: 1) }
 }

@@ -28,7 +28,7 @@ import Wire
             job.line.firstPage = UInt32(first)
             job.line.lastPage = UInt32(last)
         }
-        var answer = try PageAnswer(JobDetail(job), page: page)
+        var answer = try PageAnswer(JobDetail(job).line, JobDetail(job).record, page: page)
         answer.findNeighbours(of: JobDetail(job), in: batch, others: others)
         return answer
     }

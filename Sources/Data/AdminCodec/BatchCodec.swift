@@ -4,15 +4,35 @@ import ClusterModel
 import Reports
 import Wire
 
-extension BatchStatus {
-    package init(_ message: Ocr_V1_BatchStatus) {
+/// A message with the numbers of jobs in each state.
+protocol JobCountsMessage {
+    var pending: UInt64 { get }
+    var running: UInt64 { get }
+    var done: UInt64 { get }
+    var failed: UInt64 { get }
+    var cancelled: UInt64 { get }
+}
+
+extension Ocr_V1_BatchStatus: JobCountsMessage {}
+extension Ocr_V1_WaitProgress: JobCountsMessage {}
+extension Ocr_V1_WorkStatus: JobCountsMessage {}
+
+extension JobCounts {
+    init(_ message: some JobCountsMessage) {
         self.init()
-        name = message.name
         pending = message.pending
         running = message.running
         done = message.done
         failed = message.failed
         cancelled = message.cancelled
+    }
+}
+
+extension BatchStatus {
+    package init(_ message: Ocr_V1_BatchStatus) {
+        self.init()
+        name = message.name
+        jobs = JobCounts(message)
         total = message.total
         sink = message.hasSink ? message.sink : nil
         undelivered = message.unsunk
@@ -74,11 +94,7 @@ extension SubmissionStatus {
 extension WaitProgress {
     package init(_ message: Ocr_V1_WaitProgress) {
         self.init()
-        pending = message.pending
-        running = message.running
-        done = message.done
-        failed = message.failed
-        cancelled = message.cancelled
+        jobs = JobCounts(message)
         outbox = message.outbox
         jobsPerSecond = message.hasJobsPerSecond ? message.jobsPerSecond : nil
         etaSeconds = message.hasEtaSeconds ? message.etaSeconds : nil

@@ -159,11 +159,7 @@ extension ClusterStatus {
 extension WorkStatus {
     package init(_ message: Ocr_V1_WorkStatus) {
         self.init()
-        pending = message.pending
-        running = message.running
-        done = message.done
-        failed = message.failed
-        cancelled = message.cancelled
+        jobs = JobCounts(message)
         total = message.total
         jobsPerSecond = message.hasJobsPerSecond ? message.jobsPerSecond : nil
         etaSeconds = message.hasEtaSeconds ? message.etaSeconds : nil

@@ -27,8 +27,7 @@ extension StatusReport {
     private func work(of batch: BatchStatus) -> WorkStatus {
         let all: WorkStatus = self.work
         var work = WorkStatus()
-        (work.pending, work.running, work.done) = (batch.pending, batch.running, batch.done)
-        (work.failed, work.cancelled, work.total) = (batch.failed, batch.cancelled, batch.total)
+        (work.jobs, work.total) = (batch.jobs, batch.total)
         (work.damaged, work.files, work.pages) = (batch.damaged, batch.files, batch.pages)
         work.lowConfidencePages = batch.lowConfidencePages
         work.hasAllConfidences = all.hasAllConfidences

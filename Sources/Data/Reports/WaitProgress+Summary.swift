@@ -7,12 +7,12 @@ extension WaitProgress {
     /// The counts in one line.
     package var summary: String {
         var parts = [
-            "\(HumanText.count(done)) done", "\(HumanText.count(failed)) failed",
+            "\(HumanText.count(jobs.done)) done", "\(HumanText.count(jobs.failed)) failed",
         ]
-        if cancelled > 0 { parts.append("\(HumanText.count(cancelled)) cancelled") }
-        if remaining > 0 {
+        if jobs.cancelled > 0 { parts.append("\(HumanText.count(jobs.cancelled)) cancelled") }
+        if jobs.remaining > 0 {
             let obstacle = obstacle.map { " (\(HumanText.printable($0)))" } ?? ""
-            parts.append("\(HumanText.count(remaining)) remaining\(obstacle)")
+            parts.append("\(HumanText.count(jobs.remaining)) remaining\(obstacle)")
         }
         if outbox > 0 { parts.append("\(HumanText.count(outbox)) awaiting replication") }
         if undelivered > 0 {

@@ -21,10 +21,10 @@ package struct BackupSummary: Sendable {
 
     init(_ header: Ocr_V1_BackupBatch, _ counts: Ocr_V1_BackupBatchEnd) {
         name = header.batch.name
-        var jobs = BatchStatus()
-        (jobs.pending, jobs.done, jobs.failed) = (counts.pending, counts.done, counts.failed)
-        (jobs.cancelled, jobs.total) = (counts.cancelled, counts.total)
-        self.counts = jobs
+        var status = BatchStatus()
+        (status.jobs.pending, status.jobs.done, status.jobs.failed) = (counts.pending, counts.done, counts.failed)
+        (status.jobs.cancelled, status.total) = (counts.cancelled, counts.total)
+        self.counts = status
         sink = header.batch.hasSink ? header.batch.sink : nil
         problems = header.problem.isEmpty ? [] : ["the backup may lack jobs: \(header.problem)"]
     }

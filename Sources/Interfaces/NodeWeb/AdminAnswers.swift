@@ -51,18 +51,21 @@ struct AdminAnswers: Answers {
 
     /// Returns the values for `/metrics`. This node's own are current; those of the cluster may come from a cache.
     func metrics() async throws(OperationError) -> NodeMetrics {
-        try await Self.asking {
+        var metrics: NodeMetrics = try await Self.asking {
             if let recent = clusterMetrics.recent(at: .now) {
                 let node = try await own()
                 var status = recent.status
                 status.nodes = status.nodes.map { $0.id == node.id ? node : $0 }
-                return NodeMetrics(status, failures: recent.failures, machine)
+                return NodeMetrics(status, failures: recent.failures)
             }
             let status = try await client.status()
             let summary = try await failures(status.work.failed)
             clusterMetrics.keep(status, summary, at: .now)
-            return NodeMetrics(status, failures: summary, machine)
+            return NodeMetrics(status, failures: summary)
         }
+        (metrics.recognition, metrics.pages) = (machine.recognition, machine.pageCount)
+        (metrics.commits, metrics.droppedLogLines) = (machine.commitCount, NodeLog.droppedLines.value)
+        return metrics
     }
 
     func node(_ name: String) async throws(OperationError) -> NodeAnswer {
@@ -107,9 +110,7 @@ struct AdminAnswers: Answers {
                 throw OperationError("there is no batch \(name)", hint: "see the overview", kind: .notFound)
             }
             var answer = BatchAnswer(
-                batch: BatchRow(found.counts), language: found.language, outputs: found.outputs,
-                createdSeconds: found.createdSeconds, sink: found.sink,
-                failures: try await failures(found.counts.failed, in: name),
+                found, failures: try await failures(found.counts.failed, in: name),
                 confidences: try await confidences(found.counts.done, in: name))
             if (1...UInt64(FailureSummary.countedLimit)).contains(found.counts.cancelled) {
                 // If they cannot be listed, downloads stay marked as partial.
@@ -123,9 +124,8 @@ struct AdminAnswers: Answers {
 
     func files(_ question: FilesQuestion) async throws(OperationError) -> FilesAnswer {
         try await Self.asking {
-            let state: JobQuery.State? = question.state.flatMap { JobQuery.State(rawValue: $0.rawValue) }
             let page: FilePage = try await client.files(
-                JobQuery(batch: question.batch, state: state, limit: question.limit), after: question.after,
+                JobQuery(batch: question.batch, state: question.state, limit: question.limit), after: question.after,
                 containing: question.text, isNatural: true)
             var answer = FilesAnswer()
             answer.files = page.files.map { FileRow($0.job, $0.counts) }
@@ -176,7 +176,7 @@ struct AdminAnswers: Answers {
     func page(_ question: PageQuestion) async throws(OperationError) -> PageAnswer {
         try await Self.asking {
             let job = try await job(question, withResult: true)
-            var answer = try PageAnswer(job, page: question.isOfFile ? nil : question.page)
+            var answer = try PageAnswer(job.line, job.record, page: question.isOfFile ? nil : question.page)
             // Without a result a job knows its own pages only.
             let others = answer.pageCount == nil ? await parts(of: job) : FileParts()
             let named: Batch = try await pictures.batch(job.line.batch)
@@ -251,5 +251,14 @@ struct AdminAnswers: Answers {
             (answer.suggestions, answer.suggestedQuery) = (result.suggestions, result.suggestedQuery)
             return answer
         }
+    }
+}
+
+extension FoundPage {
+    fileprivate init(_ hit: SearchHit) {
+        self.init(
+            job: hit.job, source: hit.source, batch: hit.batch, page: max(1, hit.page ?? 1),
+            pages: max(1, hit.pageCount ?? 1), snippet: SnippetPart.parts(of: hit.markedSnippet))
+        exact = hit.isExact
     }
 }

@@ -72,7 +72,7 @@ struct PictureSource: Sendable {
     ///
     /// - Parameter job: with its result.
     func words(of job: JobDetail, page: Int?) async throws -> PageWords {
-        let stored = try PageAnswer(job, page: page)
+        let stored = try PageAnswer(job.line, job.record, page: page)
         guard stored.outcome == Outcome.done.name else {
             throw OperationError("the page has not been recognised", kind: .notFound)
         }

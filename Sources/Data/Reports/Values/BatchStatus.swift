@@ -4,16 +4,16 @@ import ClusterModel
 import Results
 
 /// Numbers of jobs by their state.
-package protocol JobCounting {
+package struct JobCounts: Encodable, Hashable, Sendable {
     /// Excludes `running`.
-    var pending: UInt64 { get }
-    var running: UInt64 { get }
-    var done: UInt64 { get }
-    var failed: UInt64 { get }
-    var cancelled: UInt64 { get }
-}
+    package var pending: UInt64 = 0
+    package var running: UInt64 = 0
+    package var done: UInt64 = 0
+    package var failed: UInt64 = 0
+    package var cancelled: UInt64 = 0
 
-extension JobCounting {
+    package init() {}
+
     /// Jobs that are pending or running.
     package var remaining: UInt64 { pending + running }
     /// All other jobs.
@@ -32,14 +32,20 @@ extension JobCounting {
     }
 }
 
+/// A report whose job counts can be read as its own properties.
+@dynamicMemberLookup
+package protocol JobCounting {
+    var jobs: JobCounts { get }
+}
+
+extension JobCounting {
+    package subscript<Value>(dynamicMember count: KeyPath<JobCounts, Value>) -> Value { jobs[keyPath: count] }
+}
+
 /// The counts of a batch.
 package struct BatchStatus: JobCounting, Sendable {
     package var name: String = ""
-    package var pending: UInt64 = 0
-    package var running: UInt64 = 0
-    package var done: UInt64 = 0
-    package var failed: UInt64 = 0
-    package var cancelled: UInt64 = 0
+    package var jobs: JobCounts = JobCounts()
     package var total: UInt64 = 0
     package var sink: String?
     /// Jobs that have ended and are not in the sink yet.
@@ -129,11 +135,7 @@ package struct SubmissionStatus: Sendable {
 
 /// The state of the jobs that are waited for.
 package struct WaitProgress: JobCounting, Sendable {
-    package var pending: UInt64 = 0
-    package var running: UInt64 = 0
-    package var done: UInt64 = 0
-    package var failed: UInt64 = 0
-    package var cancelled: UInt64 = 0
+    package var jobs: JobCounts = JobCounts()
     package var outbox: UInt64 = 0
     package var jobsPerSecond: Double?
     package var etaSeconds: Double?

@@ -33,11 +33,7 @@ package struct ClusterStatus: Sendable {
 
 /// The work of all batches.
 package struct WorkStatus: JobCounting, Sendable {
-    package var pending: UInt64 = 0
-    package var running: UInt64 = 0
-    package var done: UInt64 = 0
-    package var failed: UInt64 = 0
-    package var cancelled: UInt64 = 0
+    package var jobs: JobCounts = JobCounts()
     package var total: UInt64 = 0
     package var jobsPerSecond: Double?
     package var etaSeconds: Double?

@@ -63,13 +63,6 @@ package struct SearchQuestion: Hashable, Sendable {
     package let limit: Int
     /// Whether an answer that may lack pages is better than an error.
     package let isPartial: Bool
-
-    package init(query: String, batch: String?, limit: Int, isPartial: Bool = false) {
-        self.isPartial = isPartial
-        self.query = query
-        self.batch = batch
-        self.limit = limit
-    }
 }
 
 package struct ReviewQuestion: Hashable, Sendable {
@@ -80,11 +73,4 @@ package struct ReviewQuestion: Hashable, Sendable {
     /// How many of the least certain are left out, and how many are wanted then.
     package let offset: Int
     package let limit: Int
-
-    package init(batch: String?, below: Float, offset: Int = 0, limit: Int) {
-        self.batch = batch
-        self.below = below
-        self.offset = offset
-        self.limit = limit
-    }
 }

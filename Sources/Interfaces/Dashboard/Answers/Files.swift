@@ -1,28 +1,18 @@
 // The table of files: what was submitted, however many jobs each file was split into.
 
+import Reports
+
 /// One page of the table.
 package struct FilesQuestion: Hashable, Sendable {
-    /// Selects the files that have a job in this state; `done` those that have no other.
-    package enum State: String, CaseIterable, Hashable, Sendable {
-        case pending, failed, cancelled, done
-    }
-
     /// All when nil.
     package let batch: String?
     /// What the source must contain, ignoring case.
     package let text: String
-    package let state: State?
+    /// Selects the files that have a job in this state; `done` those that have no other.
+    package let state: JobQuery.State?
     /// `FilesAnswer.next` of the page before, decoded; empty for the first page.
     package let after: [UInt8]
     package let limit: Int
-
-    package init(batch: String?, text: String, state: State?, after: [UInt8], limit: Int) {
-        self.batch = batch
-        self.text = text
-        self.state = state
-        self.after = after
-        self.limit = limit
-    }
 }
 
 package struct FilesAnswer: Encodable, Hashable, Sendable {
@@ -39,16 +29,9 @@ package struct FilesAnswer: Encodable, Hashable, Sendable {
 package struct FileRow: Encodable, Hashable, Sendable {
     /// The file's first failed or damaged job, else its first one.
     package var job: JobRow
-    package var jobs: JobCounts
+    package var jobs: CountsRow
     /// Nil until the file's first job is done.
     @Known package var pages: Int?
     /// What is damaged in `job`.
     @Known package var damage: String?
-
-    package init(job: JobRow, jobs: JobCounts, pages: Int?, damage: String?) {
-        self.job = job
-        self.jobs = jobs
-        _pages = Known(wrappedValue: pages)
-        _damage = Known(wrappedValue: damage)
-    }
 }

@@ -62,25 +62,11 @@ package struct JobRow: Encodable, Hashable, Sendable {
     /// Of its worst page, 0...100, where that was asked for.
     @Known package var confidence: Float?
     /// The numbers of the job's low-confidence pages. The name is serialised as a JSON key, so it must not change.
-    package var poorPages: [Int]
+    package var poorPages: [Int] = []
     /// Of a job to review: its pages on which much ink gave no words, those with an ambiguous layout, and the option to try next.
     package var unreadInkPages: [Int] = []
     package var ambiguousPages: [Int] = []
     package var advice: String?
-
-    package init(
-        job: String, source: String, batch: String, page: Int? = nil, reason: String? = nil, detail: String? = nil,
-        confidence: Float? = nil, poorPages: [Int] = []
-    ) {
-        self.job = job
-        self.source = source
-        self.batch = batch
-        _page = Known(wrappedValue: page)
-        _reason = Known(wrappedValue: reason)
-        _detail = Known(wrappedValue: detail)
-        _confidence = Known(wrappedValue: confidence)
-        self.poorPages = poorPages
-    }
 }
 
 package struct BatchAnswer: Encodable, Hashable, Sendable {
@@ -96,19 +82,6 @@ package struct BatchAnswer: Encodable, Hashable, Sendable {
     package var dismissed: Int = 0
     /// Done jobs by the confidence of their worst page: 0 to 1, 1 to 2, … 99 to 100; empty where it is not known.
     package var confidences: [UInt64]
-
-    package init(
-        batch: BatchRow, language: String, outputs: [String], createdSeconds: Int64, sink: String?,
-        failures: FailureSummary, confidences: [UInt64] = []
-    ) {
-        self.batch = batch
-        self.language = language
-        self.outputs = outputs
-        self.createdSeconds = createdSeconds
-        _sink = Known(wrappedValue: sink)
-        self.failures = failures
-        self.confidences = confidences
-    }
 }
 
 package struct ReviewAnswer: Encodable, Hashable, Sendable {

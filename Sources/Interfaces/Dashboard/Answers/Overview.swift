@@ -1,5 +1,7 @@
 // The run at a glance. Names of fields are those of `node status --json` (docs/reference/json.md#status).
 
+import Reports
+
 /// The whole cluster, as one node sees it now.
 package struct Overview: Encodable, Hashable, Sendable {
     /// Batches that an overview shows: it is sent at every change.
@@ -20,23 +22,6 @@ package struct Overview: Encodable, Hashable, Sendable {
     package var departed: [String] = []
     /// By name.
     package var readers: [ReaderRow]
-
-    package init(
-        cluster: String, answeredBy: String, work: WorkRow, troubles: [ProblemRow], failures: FailureSummary,
-        batches: [BatchRow], nodes: [NodeRow], readers: [ReaderRow] = []
-    ) {
-        self.cluster = cluster
-        self.answeredBy = answeredBy
-        self.work = work
-        self.troubles = troubles
-        self.failures = failures
-        let moving = batches.filter { $0.jobs.pending + $0.jobs.running > 0 }
-        let resting = batches.filter { $0.jobs.pending + $0.jobs.running == 0 }
-        self.batches = Array((moving + resting).prefix(Self.batchLimit))
-        batchCount = batches.count
-        self.nodes = nodes
-        self.readers = readers
-    }
 }
 
 /// A fallback engine, as the dashboard shows it.
@@ -45,11 +30,6 @@ package struct ReaderRow: Encodable, Hashable, Sendable {
     /// Dollars; no part of what the machines cost.
     package var spent: Double
 
-    package init(name: String, spent: Double) {
-        self.name = name
-        self.spent = spent
-    }
-
     /// Makes one row for each reader of those that the nodes tell, ordered by name.
     package static func sums(of rows: [ReaderRow]) -> [ReaderRow] {
         Dictionary(rows.map { ($0.name, $0.spent) }, uniquingKeysWith: +)
@@ -57,33 +37,24 @@ package struct ReaderRow: Encodable, Hashable, Sendable {
     }
 }
 
-/// Jobs by what has become of them.
-package struct JobCounts: Encodable, Hashable, Sendable {
-    package var pending: UInt64
-    package var running: UInt64
-    package var done: UInt64
-    package var failed: UInt64
-    package var cancelled: UInt64
-    package var total: UInt64
-    /// Done although a page, or some of one, is lost; part of `done`.
-    package var damaged: UInt64
+/// Job counts with their total, as one flat object.
+package struct CountsRow: JobCounting, Encodable, Hashable, Sendable {
+    private enum CodingKeys: CodingKey { case total, damaged }
 
-    package init(
-        pending: UInt64 = 0, running: UInt64 = 0, done: UInt64 = 0, failed: UInt64 = 0, cancelled: UInt64 = 0,
-        total: UInt64 = 0, damaged: UInt64 = 0
-    ) {
-        self.pending = pending
-        self.running = running
-        self.done = done
-        self.failed = failed
-        self.cancelled = cancelled
-        self.total = total
-        self.damaged = damaged
+    package let jobs: JobCounts
+    /// Done although a page, or some of one, is lost; part of `done`.
+    let damaged: UInt64?
+
+    package func encode(to encoder: any Encoder) throws {
+        try jobs.encode(to: encoder)
+        var container = encoder.container(keyedBy: CodingKeys.self)
+        try container.encode(jobs.remaining + jobs.ended, forKey: .total)
+        try container.encode(damaged ?? 0, forKey: .damaged)
     }
 }
 
 package struct WorkRow: Encodable, Hashable, Sendable {
-    package var jobs: JobCounts
+    package var jobs: CountsRow
     /// Whether the numbers cover everything that was submitted; if not, why.
     package var isComplete: Bool
     package var incompleteReason: String = ""
@@ -101,12 +72,6 @@ package struct WorkRow: Encodable, Hashable, Sendable {
     @Known package var costToFinish: Double?
     /// The number of low-confidence pages in all batches. The name is serialised as a JSON key, so it must not change.
     @Known package var poorPages: UInt64?
-
-    package init(jobs: JobCounts, isComplete: Bool = true, unknownShards: UInt64 = 0) {
-        self.jobs = jobs
-        self.isComplete = isComplete
-        self.unknownShards = unknownShards
-    }
 }
 
 /// A problem that needs an operator's attention, with its fix, as the dashboard shows it.
@@ -115,29 +80,17 @@ package struct ProblemRow: Encodable, Hashable, Sendable {
     /// The fix for the problem. The name is serialised as a JSON key, so it must not change.
     package var cure: String
     package var nodes: [String]
-
-    package init(text: String, cure: String, nodes: [String]) {
-        self.text = text
-        self.cure = cure
-        self.nodes = nodes
-    }
 }
 
 package struct BatchRow: Encodable, Hashable, Sendable {
     package var name: String
-    package var jobs: JobCounts
+    package var jobs: CountsRow
     /// The number of low-confidence pages in the batch. The name is serialised as a JSON key, so it must not change.
     @Known package var poorPages: UInt64?
     /// As in `WorkRow`.
     @Known package var files: UInt64?
     @Known package var pages: UInt64?
     package var incompleteReason = ""
-
-    package init(name: String, jobs: JobCounts, poorPages: UInt64? = nil) {
-        self.name = name
-        self.jobs = jobs
-        _poorPages = Known(wrappedValue: poorPages)
-    }
 }
 
 /// One member.
@@ -164,12 +117,6 @@ package struct NodeRow: Encodable, Hashable, Sendable {
     /// Seconds since somebody has heard of one that is silent; whole minutes after the first.
     @Known package var ageSeconds: Double?
     package var slots: [SlotRow] = []
-
-    package init(name: String, id: String, state: String) {
-        self.name = name
-        self.id = id
-        self.state = state
-    }
 }
 
 /// One worker.
@@ -179,12 +126,6 @@ package struct SlotRow: Encodable, Hashable, Sendable {
     @Known package var language: String?
     /// Whole seconds, so that an overview in which nothing else has changed is the same.
     @Known package var runningSeconds: Int?
-
-    package init(state: String, language: String?, runningSeconds: Int?) {
-        self.state = state
-        _language = Known(wrappedValue: language)
-        _runningSeconds = Known(wrappedValue: runningSeconds)
-    }
 }
 
 /// Everything that a node tells about itself.
@@ -203,12 +144,6 @@ package struct NodeAnswer: Encodable, Hashable, Sendable {
     /// In the order in which they are shown.
     package var facts: [Fact]
     package var workers: [WorkerRow]
-
-    package init(node: NodeRow, facts: [Fact], workers: [WorkerRow] = []) {
-        self.node = node
-        self.facts = facts
-        self.workers = workers
-    }
 }
 
 /// What one worker reads now.
@@ -220,12 +155,4 @@ package struct WorkerRow: Encodable, Hashable, Sendable {
     /// 32 hexadecimal digits.
     @Known package var job: String?
     @Known package var source: String?
-
-    package init(state: String, language: String?, runningSeconds: Double?, job: String?, source: String?) {
-        self.state = state
-        _language = Known(wrappedValue: language)
-        _runningSeconds = Known(wrappedValue: runningSeconds)
-        _job = Known(wrappedValue: job)
-        _source = Known(wrappedValue: source)
-    }
 }

@@ -13,18 +13,18 @@ package struct PageAnswer: Encodable, Hashable, Sendable {
     /// The neighbours in the file, which may belong to other jobs; nil at its ends.
     @Known package var previous: PageLocation?
     @Known package var next: PageLocation?
-    package var text: String
+    package var text: String = ""
     /// The lines of `text` that are rows of tables.
     package var tables: [TableLines] = []
     /// 0...100; nil where there is no word.
     @Known package var confidence: Float?
     /// Pixels of the upright page, to which the boxes of words belong.
-    package var width: Int
-    package var height: Int
+    package var width: Int = 0
+    package var height: Int = 0
     /// Degrees by which the image must be rotated clockwise to match the orientation of its text.
-    package var rotation: Int
+    package var rotation: Int = 0
     /// Degrees by which it was straightened on top of that.
-    package var skew: Float
+    package var skew: Float = 0
     /// As Tesseract read them; nil where the batch asks for neither `words` nor `tsv`.
     @Known package var words: [WordBox]?
     /// The fallback engine that produced `text`; nil if Tesseract did.
@@ -34,29 +34,7 @@ package struct PageAnswer: Encodable, Hashable, Sendable {
     /// What of the page is damaged.
     @Known package var damage: String?
     /// The text of the page is in the sink of its batch, not in the cluster.
-    package var isElsewhere: Bool
-
-    package init(
-        job: JobRow, outcome: String, language: String, page: Int, firstPage: Int, lastPage: Int, text: String = "",
-        confidence: Float? = nil, width: Int = 0, height: Int = 0, rotation: Int = 0, skew: Float = 0,
-        words: [WordBox]? = nil, damage: String? = nil, isElsewhere: Bool = false
-    ) {
-        self.job = job
-        self.outcome = outcome
-        self.language = language
-        self.page = page
-        self.firstPage = firstPage
-        self.lastPage = lastPage
-        self.text = text
-        _confidence = Known(wrappedValue: confidence)
-        self.width = width
-        self.height = height
-        self.rotation = rotation
-        self.skew = skew
-        _words = Known(wrappedValue: words)
-        _damage = Known(wrappedValue: damage)
-        self.isElsewhere = isElsewhere
-    }
+    package var isElsewhere: Bool = false
 }
 
 /// The words of a page that was recognised once more. The members replace those of the same names in `PageAnswer`.
@@ -83,11 +61,6 @@ package struct TableLines: Encodable, Hashable, Sendable {
     /// From 0.
     package var firstLine: Int
     package var rowCount: Int
-
-    package init(firstLine: Int, rowCount: Int) {
-        self.firstLine = firstLine
-        self.rowCount = rowCount
-    }
 }
 
 /// Identifies a page of a file by its number and the job that holds it.
@@ -115,14 +88,6 @@ package struct WordBox: Codable, Hashable, Sendable {
     package var table: Int?
     package var row: Int?
     package var column: Int?
-
-    package init(text: String, confidence: Float, box: [Int], line: Int, block: Int) {
-        self.text = text
-        self.confidence = confidence
-        self.box = box
-        self.line = line
-        self.block = block
-    }
 
     /// The words of a page of the output `tsv`, numbered as in its column `page_num`. Lines and blocks count from 1.
     package static func words(inTSV bytes: [UInt8], page: Int) -> [WordBox] {

@@ -9,7 +9,7 @@ package final class APIMeter: Sendable {
         /// By operation, and then by status.
         var requests: [String: [Int: UInt64]] = [:]
         var pages: UInt64 = 0
-        var durations = NodeMetrics.Histogram(buckets: ends.map { ($0, 0) }, sum: 0, count: 0)
+        var durations: NodeMetrics.Histogram = (buckets: ends.map { ($0, 0) }, sum: 0, count: 0)
         let slots: Int
         /// Parts of files that workers have, or that wait for one.
         fileprivate var parts: Int = 0

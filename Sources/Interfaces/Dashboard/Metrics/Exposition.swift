@@ -3,6 +3,9 @@
 // Names begin with `ocr_`, have their unit in them, and end in `_total` where they only grow. No label has a file name, a
 // job or a batch: the number of series does not depend on the work.
 
+import ClusterModel
+import Reports
+
 /// Writes metrics one after the other.
 struct Exposition {
     enum Kind: String { case counter, gauge, histogram }
@@ -77,14 +80,15 @@ struct Exposition {
 
 extension Exposition {
     /// All metrics of a node.
-    init(_ node: NodeMetrics) {
+    init(_ metrics: NodeMetrics) {
+        let node: NodeStatus = metrics.status.own ?? NodeStatus()
         add(
             "ocr_build_info", "Version of the node and of its engine.",
-            facts: [("version", node.version), ("engine", node.engine)])
-        add("ocr_uptime_seconds", .gauge, "Node uptime.", node.uptimeSeconds)
-        addWork(node)
-        addCluster(node)
-        addMachine(node)
+            facts: [("version", node.version), ("engine", node.engine ?? "")])
+        add("ocr_uptime_seconds", .gauge, "Node uptime.", node.uptimeSeconds ?? 0)
+        addWork(node, metrics)
+        addCluster(node, metrics)
+        addMachine(node, metrics)
     }
 
     /// The metrics of the HTTP API.
@@ -102,61 +106,82 @@ extension Exposition {
         add("ocr_api_queue_jobs", .gauge, "Files, or parts of long files, queued for /v1/ocr.", UInt64(api.queued))
     }
 
-    private mutating func addWork(_ node: NodeMetrics) {
+    private mutating func addWork(_ node: NodeStatus, _ metrics: NodeMetrics) {
         add(
-            "ocr_jobs_ended_total", .counter, "Jobs finished on this node since startup.", by: "outcome", node.ended
+            "ocr_jobs_ended_total", .counter, "Jobs finished on this node since startup.", by: "outcome",
+            [("done", node.done ?? 0), ("failed", node.failed ?? 0)]
         )
-        add("ocr_pages_total", .counter, "Pages of batches recognised by this node.", node.pages)
+        add("ocr_pages_total", .counter, "Pages of batches recognised by this node.", metrics.pages)
         add(
             "ocr_recognition_seconds", "Job processing time on this node.",
-            node.recognition)
-        add("ocr_slots", .gauge, "Worker processes on this node.", node.slots)
-        add("ocr_slots_busy", .gauge, "Busy workers on this node.", node.busySlots)
+            metrics.recognition)
+        add("ocr_slots", .gauge, "Worker processes on this node.", node.workers ?? 0)
+        add("ocr_slots_busy", .gauge, "Busy workers on this node.", node.busy ?? 0)
         add(
             "ocr_slots_waiting_seconds_total", .counter, "Time workers spent waiting for images.",
             node.waitingSeconds)
-        add("ocr_queue_jobs", .gauge, "Jobs queued on this node.", node.queued)
-        add("ocr_stolen_in_total", .counter, "Jobs that this node stole from other nodes.", node.stolenIn)
-        add("ocr_stolen_out_total", .counter, "Jobs that other nodes stole from this node.", node.stolenOut)
+        add("ocr_queue_jobs", .gauge, "Jobs queued on this node.", node.pending ?? 0)
+        add("ocr_stolen_in_total", .counter, "Jobs that this node stole from other nodes.", node.stolenIn ?? 0)
+        add("ocr_stolen_out_total", .counter, "Jobs that other nodes stole from this node.", node.stolenOut ?? 0)
     }
 
-    private mutating func addCluster(_ node: NodeMetrics) {
-        add("ocr_cluster_jobs", .gauge, "Jobs in the whole cluster.", by: "outcome", node.jobs)
+    private mutating func addCluster(_ node: NodeStatus, _ metrics: NodeMetrics) {
+        let work: WorkStatus = metrics.status.work
+        let jobs: [(name: String, count: UInt64)] = [
+            ("pending", work.pending), ("running", work.running), ("done", work.done), ("failed", work.failed),
+            ("cancelled", work.cancelled),
+        ]
+        add("ocr_cluster_jobs", .gauge, "Jobs in the whole cluster.", by: "outcome", jobs)
         add(
             "ocr_cluster_jobs_complete", .gauge, "1 when ocr_cluster_jobs covers everything that was submitted.",
-            node.isComplete ? 1.0 : 0)
-        add("ocr_cluster_missing_jobs", .gauge, "Accepted jobs that are on no node.", node.missingJobs)
-        add("ocr_cluster_failures", .gauge, "Failed jobs in the whole cluster.", by: "reason", node.failures)
+            work.complete ? 1.0 : 0)
+        add("ocr_cluster_missing_jobs", .gauge, "Accepted jobs that are on no node.", work.completeness.missing)
+        add(
+            "ocr_cluster_failures", .gauge, "Failed jobs in the whole cluster.", by: "reason",
+            metrics.failures.groups.map { ($0.reason, $0.count) })
         add(
             "ocr_cluster_cost_dollars_total", .counter, "Cost of all machines so far, including those that have left.",
-            node.clusterCost)
-        add("ocr_members", .gauge, "Members of the cluster, as this node sees them.", by: "state", node.members)
-        head("ocr_member_unhealthy", .gauge, "1 for each member that reports a symptom, as this node sees them.")
-        // Names are labels and may repeat; a series may not.
-        var seen: Set<[String]> = []
-        for member in node.unhealthyMembers where seen.insert([member.node, member.symptom]).inserted {
-            sample("ocr_member_unhealthy", [("node", member.node), ("symptom", member.symptom)], 1)
-        }
+            work.costSoFar)
+        addMembers(metrics.status.nodes)
         add(
             "ocr_shards_under_replicated", .gauge, "Under-replicated shards, as this node sees them.",
-            node.underReplicatedShards)
-        add("ocr_outbox_records", .gauge, "Replication backlog of this node, in records.", node.outbox)
+            metrics.status.cluster.underReplicatedShards ?? 0)
+        add("ocr_outbox_records", .gauge, "Replication backlog of this node, in records.", node.outbox ?? 0)
         add(
             "ocr_gossip_dropped_total", .counter, "Datagrams that this node dropped.", by: "reason",
-            node.droppedDatagrams)
+            node.droppedDatagrams.sorted { $0.key < $1.key }.map { ($0.key, $0.value) })
         add(
             "ocr_gossip_suspicions_refuted_total", .counter, "Suspicions that this node refuted.",
             node.suspicionsRefuted)
     }
 
-    private mutating func addMachine(_ node: NodeMetrics) {
-        add("ocr_ledger_commits_total", .counter, "Ledger transactions since startup.", node.commits)
-        add("ocr_ledger_writable", .gauge, "0 while the ledger cannot be written.", node.isLedgerWritable ? 1.0 : 0)
-        add("ocr_log_dropped_lines_total", .counter, "Log lines dropped since startup.", node.droppedLogLines)
+    private mutating func addMembers(_ nodes: [NodeStatus]) {
+        // All states, so that a series does not end when nobody is in its state any more.
+        let counts = [NodeState.alive, .suspect, .draining, .stopped, .dead].map { state in
+            (name: state.rawValue, count: UInt64(nodes.count { $0.shownState == state }))
+        }
+        add("ocr_members", .gauge, "Members of the cluster, as this node sees them.", by: "state", counts)
+        var unhealthy = nodes.filter(\.isDegraded).map { ($0.name, $0.health?.symptom?.name ?? "unknown") }
+        // Such a node still serves its shards, and is not passed over.
+        for (kind, symptom) in [(WaitingStatus.Kind.model, "unusable-model"), (.jobs, "failing-jobs")] {
+            unhealthy += nodes.filter { $0.waits.contains { $0.kind == kind } }.map { ($0.name, symptom) }
+        }
+        head("ocr_member_unhealthy", .gauge, "1 for each member that reports a symptom, as this node sees them.")
+        // Names are labels and may repeat; a series may not.
+        var seen: Set<[String]> = []
+        for (name, symptom) in unhealthy where seen.insert([name, symptom]).inserted {
+            sample("ocr_member_unhealthy", [("node", name), ("symptom", symptom)], 1)
+        }
+    }
+
+    private mutating func addMachine(_ node: NodeStatus, _ metrics: NodeMetrics) {
+        add("ocr_ledger_commits_total", .counter, "Ledger transactions since startup.", metrics.commits)
+        add("ocr_ledger_writable", .gauge, "0 while the ledger cannot be written.", node.ledgerProblem == nil ? 1.0 : 0)
+        add("ocr_log_dropped_lines_total", .counter, "Log lines dropped since startup.", metrics.droppedLogLines)
         add("ocr_disk_free_bytes", .gauge, "Free space on the data directory's disk.", node.diskFreeBytes)
         add("ocr_disk_size_bytes", .gauge, "Size of the data directory's disk.", node.diskBytes)
-        add("ocr_resident_bytes", .gauge, "Resident memory of the node, excluding workers.", node.residentBytes)
-        add("ocr_cost_dollars_total", .counter, "Accumulated cost of this machine.", node.cost)
+        add("ocr_resident_bytes", .gauge, "Resident memory of the node, excluding workers.", node.rssBytes)
+        add("ocr_cost_dollars_total", .counter, "Accumulated cost of this machine.", node.costSoFar)
         add("ocr_cost_dollars_per_hour", .gauge, "Hourly cost of this machine.", node.costPerHour)
     }
 }

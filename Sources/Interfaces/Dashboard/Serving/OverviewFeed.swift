@@ -3,6 +3,7 @@
 import ClusterModel
 import FoundationEssentials
 import NIOCore
+import Reports
 import ServiceLifecycle
 import Synchronization
 

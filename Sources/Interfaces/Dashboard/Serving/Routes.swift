@@ -5,6 +5,7 @@ import FoundationEssentials
 import HTTPTypes
 import Hummingbird
 import NIOCore
+import Reports
 import ServiceLifecycle
 
 /// Everything that is served. Who may see it is decided in `Gate` before.
@@ -61,7 +62,7 @@ struct Routes: Sendable {
             [.required("job", .hex(32))]
             + ["page", "file_page"].map { .optional($0, .integer(1...Int(Int32.max))) }
         let files: [Schema.Field] = [
-            batch, limit, .optional("state", .choice(FilesQuestion.State.allCases.map(\.rawValue))),
+            batch, limit, .optional("state", .choice(Outcome.allCases.map(\.name))),
             .optional("q", .text(0...Self.filterLength)), .optional("after", .text()),
         ]
         let download: [Schema.Field] = [
@@ -130,7 +131,7 @@ struct Routes: Sendable {
         }
         return FilesQuestion(
             batch: call.text("batch"), text: call.text("q") ?? "",
-            state: call.text("state").flatMap(FilesQuestion.State.init),
+            state: call.text("state").flatMap(JobQuery.State.init),
             after: Array(after), limit: call.integer("limit") ?? usualLimit)
     }
 

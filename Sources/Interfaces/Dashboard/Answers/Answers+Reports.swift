@@ -1,22 +1,22 @@
-// What a node says, as the values of the web page.
+// Builds the dashboard's answers from the reports of a node.
 
 import ClusterModel
-import Dashboard
 import FoundationEssentials
-import OCRClient
 import Reports
 import Results
 
 extension Overview {
-    init(_ status: StatusReport, failures: FailureSummary) {
+    package init(_ status: StatusReport, failures: FailureSummary) {
         let readers = status.nodes.flatMap(\.readers).map { ReaderRow(name: $0.name, spent: $0.spent) }
+        let batches = status.batches.filter { $0.remaining > 0 } + status.batches.filter { $0.remaining == 0 }
         self.init(
             cluster: status.cluster.name,
             answeredBy: status.own?.name ?? status.answeredBy,
             work: WorkRow(status.work, status.batches),
             troubles: status.problems.map { ProblemRow(text: $0.text, cure: $0.fix, nodes: $0.nodes) }
                 + Self.warnings(status),
-            failures: failures, batches: status.batches.map { BatchRow($0) },
+            failures: failures, batches: batches.prefix(Self.batchLimit).map { BatchRow($0) },
+            batchCount: batches.count,
             nodes: status.nodes.filter { $0.state != .left }.map { NodeRow($0) },
             readers: ReaderRow.sums(of: readers))
         departed = Set(status.nodes.map(\.name)).subtracting(nodes.map(\.name)).sorted()
@@ -47,7 +47,7 @@ extension Overview {
 extension WorkRow {
     fileprivate init(_ work: WorkStatus, _ batches: [BatchStatus]) {
         self.init(
-            jobs: JobCounts(work, damaged: work.damaged),
+            jobs: CountsRow(jobs: work.jobs, damaged: work.damaged),
             isComplete: work.complete, unknownShards: work.unknownShards)
         incompleteReason = work.completeness.problem ?? batches.lazy.compactMap(\.sinkShortfall).first ?? ""
         isPaused = work.clusterPaused
@@ -66,23 +66,24 @@ extension WorkRow {
 extension BatchStatus {
     /// Why a batch whose jobs have all ended has not finished.
     fileprivate var sinkShortfall: String? {
-        guard remaining == 0 else { return nil }
+        guard jobs.remaining == 0 else { return nil }
         return sinkProblem ?? (undelivered > 0 ? "some results are not in their sink yet" : nil)
     }
 }
 
-extension JobCounts {
-    fileprivate init(_ jobs: some JobCounting, damaged: UInt64?) {
+extension BatchAnswer {
+    package init(_ batch: BatchDetail, failures: FailureSummary, confidences: [UInt64]) {
         self.init(
-            pending: jobs.pending, running: jobs.running, done: jobs.done, failed: jobs.failed,
-            cancelled: jobs.cancelled, total: jobs.remaining + jobs.ended, damaged: damaged ?? 0)
+            batch: BatchRow(batch.counts), language: batch.language, outputs: batch.outputs,
+            createdSeconds: batch.createdSeconds, sink: batch.sink, failures: failures, confidences: confidences)
     }
 }
 
 extension BatchRow {
-    init(_ batch: BatchStatus) {
+    package init(_ batch: BatchStatus) {
         self.init(
-            name: batch.label, jobs: JobCounts(batch, damaged: batch.damaged), poorPages: batch.lowConfidencePages)
+            name: batch.label, jobs: CountsRow(jobs: batch.jobs, damaged: batch.damaged),
+            poorPages: batch.lowConfidencePages)
         files = batch.files
         pages = batch.pages
         incompleteReason = batch.completeness.problem ?? ""
@@ -90,15 +91,16 @@ extension BatchRow {
 }
 
 extension FileRow {
-    init(_ line: JobLine, _ counts: BatchStatus) {
+    package init(_ line: JobLine, _ counts: BatchStatus) {
         self.init(
-            job: JobRow(line), jobs: JobCounts(counts, damaged: counts.damaged), pages: line.part.filePageCount,
+            job: JobRow(line), jobs: CountsRow(jobs: counts.jobs, damaged: counts.damaged),
+            pages: line.part.filePageCount,
             damage: line.damage)
     }
 }
 
 extension NodeRow {
-    init(_ node: NodeStatus) {
+    package init(_ node: NodeStatus) {
         self.init(name: node.name, id: node.id, state: node.state.rawValue)
         isStopped = node.stopped
         isPaused = node.paused == true
@@ -125,7 +127,7 @@ extension NodeRow {
 }
 
 extension NodeAnswer {
-    init(_ node: NodeStatus) {
+    package init(_ node: NodeStatus) {
         let known: [(String, String?)] = [
             ("Address", node.address), ("Version", node.version),
             ("Uptime", node.uptimeSeconds.map(HumanText.duration)),
@@ -168,7 +170,7 @@ extension NodeAnswer {
 }
 
 extension JobRow {
-    init(_ line: JobLine) {
+    package init(_ line: JobLine) {
         self.init(
             job: line.job, source: line.source.text, batch: line.batch,
             page: line.firstPage, reason: line.failure?.code, detail: line.failure?.detail,
@@ -178,21 +180,11 @@ extension JobRow {
     }
 }
 
-extension FoundPage {
-    init(_ hit: SearchHit) {
-        self.init(
-            job: hit.job, source: hit.source, batch: hit.batch, page: max(1, hit.page ?? 1),
-            pages: max(1, hit.pageCount ?? 1), snippet: SnippetPart.parts(of: hit.markedSnippet))
-        exact = hit.isExact
-    }
-}
-
 extension PageAnswer {
     /// Throws `OperationError` for a page that the job does not have, and for a result that cannot be read.
-    init(_ job: JobDetail, page wanted: Int?) throws {
-        let line = job.line
+    package init(_ line: JobLine, _ record: Result<ExportRecord, any Error>, page wanted: Int?) throws {
         let first = line.firstPage ?? 1
-        guard case .success(let record) = job.record else {
+        guard case .success(let record) = record else {
             throw OperationError("the result of the job cannot be read", kind: .unavailable)
         }
         guard record.outcome == .done, let result = record.result else {
@@ -205,7 +197,7 @@ extension PageAnswer {
     }
 
     /// One page of a result.
-    init(_ line: JobLine, _ result: JobResult, firstPage first: Int, page wanted: Int?) throws {
+    package init(_ line: JobLine, _ result: JobResult, firstPage first: Int, page wanted: Int?) throws {
         let last = first + result.pages.count - 1
         let number = wanted ?? first
         guard (first...last).contains(number) else {
