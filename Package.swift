@@ -341,7 +341,7 @@ let package = Package(
             uses:
                 """
                 ClusterConfiguration ClusterModel Crypto Dashboard HTTPTypes Hummingbird HummingbirdCore ImageSources
-                Logging NIOCore NodeCluster NodeCore NodeEngine NodeRuntime NodeServices NodeSupport OCRClient
+                Logging NIOCore NodeCore NodeEngine NodeServices NodeSupport OCRClient
                 ObjectStorage Operations Reports Results Submission SystemPackage SystemSupport Wire WorkerPool
                 """),
         program(

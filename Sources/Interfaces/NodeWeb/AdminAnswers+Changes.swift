@@ -2,7 +2,6 @@
 
 import ClusterModel
 import Dashboard
-import NodeRuntime
 import OCRClient
 import Operations
 import Reports

@@ -2,7 +2,8 @@
 
 import ClusterModel
 import Dashboard
-import NodeEngine
+import NodeServices
+import NodeSupport
 import Operations
 import WorkerPool
 
@@ -21,7 +22,7 @@ extension AdminAnswers {
             }
         }
         let request = DownloadProcess.Request(
-            batch: batch, format: format.rawValue, isPartial: isPartial, dataDirectory: machine.directory,
+            batch: batch, format: format.rawValue, isPartial: isPartial, dataDirectory: host.facts.dataDirectory,
             isForExcel: isForExcel)
         do throws(OperationError) {
             return try await Self.asking { try await DownloadProcess.start(request, context, try downloads.take()) }

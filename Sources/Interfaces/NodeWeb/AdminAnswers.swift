@@ -15,12 +15,9 @@ import Synchronization
 /// Asks this node as a command does.
 struct AdminAnswers: Answers {
     let client: AdminClient
-    let machine: MachineGauges
+    let host: HostNode
     let pictures: PictureSource
-    let service: AdminService
     let context: OperationContext
-    /// This node alone, without its jobs in the ledger: asks nobody else.
-    let own: @Sendable () async throws -> NodeStatus
     let downloads = Permits(4, of: "downloads")
     private let failures = AnswerCache<FailureSummary>(lasting: .seconds(300))
     private let distributions = AnswerCache<[UInt64]>(lasting: .seconds(60))
@@ -53,7 +50,7 @@ struct AdminAnswers: Answers {
     func metrics() async throws(OperationError) -> NodeMetrics {
         var metrics: NodeMetrics = try await Self.asking {
             if let recent = clusterMetrics.recent(at: .now) {
-                let node = try await own()
+                let node = try await host.status()
                 var status = recent.status
                 status.nodes = status.nodes.map { $0.id == node.id ? node : $0 }
                 return NodeMetrics(status, failures: recent.failures)
@@ -63,8 +60,8 @@ struct AdminAnswers: Answers {
             clusterMetrics.keep(status, summary, at: .now)
             return NodeMetrics(status, failures: summary)
         }
-        (metrics.recognition, metrics.pages) = (machine.recognition, machine.pageCount)
-        (metrics.commits, metrics.droppedLogLines) = (machine.commitCount, NodeLog.droppedLines.value)
+        (metrics.recognition, metrics.pages) = (host.gauges.recognition, host.gauges.pageCount)
+        (metrics.commits, metrics.droppedLogLines) = (host.gauges.commitCount, NodeLog.droppedLines.value)
         return metrics
     }
 
@@ -179,7 +176,7 @@ struct AdminAnswers: Answers {
             var answer = try PageAnswer(job.line, job.record, page: question.isOfFile ? nil : question.page)
             // Without a result a job knows its own pages only.
             let others = answer.pageCount == nil ? await parts(of: job) : FileParts()
-            let named: Batch = try await pictures.batch(job.line.batch)
+            let named: Batch = try await host.batch(named: job.line.batch)
             let batch: BatchID = named.id
             // Such boxes belong to the picture as the file has it.
             if named.profile.coordinates == .source { (answer.rotation, answer.skew) = (0, 0) }
@@ -231,8 +228,8 @@ struct AdminAnswers: Answers {
 
     func uploadOptions() async throws(OperationError) -> UploadOptions {
         try await Self.asking {
-            let (languages, qualities) = try await service.admissions.installedChoices()
-            let facts: NodeFacts = service.facts
+            let (languages, qualities) = try await host.installedChoices()
+            let facts: NodeFacts = host.facts
             let outputs: Set<Profile.Output> = Set(facts.defaultProfile.outputs + [.words, .pdfLayer])
             return UploadOptions(
                 languages: languages, defaultLanguage: facts.defaultLanguage, qualities: qualities.map(\.rawValue),

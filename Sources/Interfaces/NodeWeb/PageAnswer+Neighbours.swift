@@ -2,8 +2,6 @@
 
 import ClusterModel
 import Dashboard
-import NodeEngine
-import NodeServices
 import OCRClient
 import Reports
 import Wire

@@ -2,9 +2,9 @@
 
 import ClusterModel
 import Dashboard
-import ImageSources
 import NodeEngine
 import NodeServices
+import NodeSupport
 import OCRClient
 import Reports
 import Results
@@ -27,18 +27,14 @@ struct PictureSource: Sendable {
     private let thumbnails = AnswerCache<Picture>(lasting: memoryAge, capacity: 500)
     /// Up to a megabyte each.
     private let readings = AnswerCache<PageWords>(lasting: memoryAge, capacity: 20)
-    /// The present batch of a name.
-    let batch: @Sendable (String) async throws -> Batch
+    private let host: HostNode
 
-    init(
-        beside workers: WorkerPoolConfiguration, node: NodeID, resolver: SourceResolver,
-        batch: @escaping @Sendable (String) async throws -> Batch
-    ) {
-        self.batch = batch
-        recognisers = VerifyWorkers(beside: workers, node: node, resolver: resolver)
-        var scaling: WorkerPoolConfiguration = workers
+    init(_ host: HostNode) {
+        self.host = host
+        recognisers = host.makeWorkers(host.options.workers, for: .texts)
+        var scaling: WorkerPoolConfiguration = host.options.workers
         scaling.pictureSidePixels = [Self.thumbnailReader: Self.thumbnailSidePixels]
-        self.workers = VerifyWorkers(beside: scaling, node: node, resolver: resolver, product: .pictures)
+        workers = host.makeWorkers(scaling, for: .pictures)
     }
 
     /// Ends what is being made.
@@ -52,7 +48,7 @@ struct PictureSource: Sendable {
     /// - Parameter page: as in the whole file, from 1; nil: the first of the job.
     /// - Throws: `OperationError` where the file is gone or cannot be shown, `OperationError` where nobody makes pictures now.
     func picture(of job: JobDetail, page: Int?, profile: Profile = .standard) async throws -> Picture {
-        let specification = job.specification(in: try await batch(job.line.batch).id)
+        let specification = job.specification(in: try await host.batch(named: job.line.batch).id)
         let bytes: [UInt8] = try await Self.body(
             of: specification, page: page, profile, by: workers, otherwise: "the image cannot be shown")
         guard let format = Picture.Format(firstBytes: bytes) else {
@@ -77,7 +73,7 @@ struct PictureSource: Sendable {
             throw OperationError("the page has not been recognised", kind: .notFound)
         }
         return try await Self.remembered(in: readings, job, page: stored.page) {
-            let named: Batch = try await batch(job.line.batch)
+            let named: Batch = try await host.batch(named: job.line.batch)
             var profile: Profile = named.profile
             (profile.outputs, profile.reader, profile.coordinates) = ([.text, .words], nil, .upright)
             // A second pass may have had a higher quality level, or have rotated the page.

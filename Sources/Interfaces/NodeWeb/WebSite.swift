@@ -3,7 +3,6 @@
 import ClusterModel
 import Dashboard
 import Logging
-import NodeEngine
 import NodeServices
 import NodeSupport
 import OCRClient
@@ -29,7 +28,7 @@ package struct WebSite: FrontEnd {
     ///   - configuration: the bytes of the configuration file.
     package static func start(
         _ settings: DashboardSettings?, _ rules: CallerRules, configuration: [UInt8], environment: [String: String],
-        _ node: FrontEndParts
+        _ node: HostNode
     ) async throws -> WebSite {
         var context = OperationContext(
             dataDirectory: .success(Array(node.options.dataDirectory.utf8)), configurationFile: nil,
@@ -38,23 +37,19 @@ package struct WebSite: FrontEnd {
         var served: Served?
         if let settings { served = try await serve(settings, rules, context, node) }
         let sender = WebhookSender(
-            webhooks: node.service.webhooks, client: node.service.stores.client, context: context, logger: node.logger)
+            webhooks: node.webhooks, client: node.storeClient, context: context, logger: node.logger)
         return WebSite(webhooks: Task { await sender.run() }, served: served)
     }
 
     private static func serve(
-        _ settings: DashboardSettings, _ rules: CallerRules, _ context: OperationContext, _ node: FrontEndParts
+        _ settings: DashboardSettings, _ rules: CallerRules, _ context: OperationContext, _ node: HostNode
     ) async throws -> Served {
-        let (engine, own) = (node.engine, node.service.own)
-        let pictures = PictureSource(
-            beside: node.options.workers, node: engine.facts.id, resolver: engine.sources.resolver,
-            batch: { try await own.batch(named: $0) })
+        let pictures = PictureSource(node)
         let (admin, connection) = try NodeClient.attach(toSocket: node.socketPath)
         var isServing: Bool = false
         defer { if !isServing { connection.cancel() } }
         let answers = AdminAnswers(
-            client: admin.within(AdminAnswers.timeout), machine: engine.gauges, pictures: pictures,
-            service: node.service, context: context, own: { try await own.ownStatus() })
+            client: admin.within(AdminAnswers.timeout), host: node, pictures: pictures, context: context)
         let api = try await API(node, rules: rules, context: context, admin: admin, answers: answers)
         do {
             let server = try await DashboardServer.start(

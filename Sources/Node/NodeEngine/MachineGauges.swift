@@ -17,17 +17,10 @@ package final class MachineGauges: Sendable {
 
     private let times = Mutex(Times())
     private let start = ContinuousClock.now
-    /// The data directory.
-    package let directory: String
     private let commits: @Sendable () -> UInt64
 
-    /// - Parameters:
-    ///   - directory: on whose disk the node keeps its data.
-    ///   - commits: transactions of the ledger since the start.
-    init(directory: String, commits: @escaping @Sendable () -> UInt64) {
-        self.directory = directory
-        self.commits = commits
-    }
+    /// - Parameter commits: transactions of the ledger since the start.
+    init(commits: @escaping @Sendable () -> UInt64) { self.commits = commits }
 
     /// A worker has recognised the pages of a job.
     package func note(milliseconds: Int, pageCount: Int) {

@@ -114,7 +114,7 @@ package struct NodeEngine: Sendable {
             loop.post(.loads([]))
         }
         workerNote = WorkerNote(parts.logger, faults: faults)
-        gauges = MachineGauges(directory: options.dataDirectory) { loop.commits.value }
+        gauges = MachineGauges { loop.commits.value }
         sources = try NodeSources(
             options, node: ledger.nodeID, loop: loop, reader: reader, cluster: parts.cluster,
             models: faults.usedModels.names, logger: parts.logger)

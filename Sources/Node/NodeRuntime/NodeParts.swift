@@ -105,7 +105,7 @@ struct NodeParts: Sendable {
         let cluster: Cluster
         do {
             site = try await frontEnd?(
-                FrontEndParts(
+                HostNode(
                     options: options, socketPath: socketPath, engine: engine, service: service, logger: logger))
             cluster = try await Cluster.start(
                 ClusterSettings(facts, options), logger: logger,

@@ -74,7 +74,7 @@ extension API {
         let source: [UInt8] = file.jobs[0].line.source.bytes
         let request = DownloadProcess.Request(
             batch: file.batch, format: format.rawValue, isPartial: call.flag("partial"),
-            dataDirectory: service.facts.dataDirectory, source: source,
+            dataDirectory: host.facts.dataDirectory, source: source,
             isForExcel: call.flag("excel"))
         let download: Download = try await DownloadProcess.start(request, context, try documents.take())
         let name = String(decoding: RawPath.name(of: SourceReference(bytes: source).asUploaded.bytes), as: UTF8.self)

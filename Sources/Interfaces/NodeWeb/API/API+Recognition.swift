@@ -5,6 +5,7 @@ import Dashboard
 import Hummingbird
 import ImageSources
 import NodeServices
+import NodeSupport
 import Operations
 import Results
 import Synchronization
@@ -33,10 +34,11 @@ extension API {
         let format: DocumentFormat = call.text("format").flatMap(DocumentFormat.init) ?? usual
         var options: [String: String] = call.options
         options["outputs"] = (format.kind ?? .words).preferredOutput.rawValue
-        let (language, profile) = try await service.localRecognition(language: call.language, options: options)
+        let (language, profile) = try await host.recognition(language: call.language, options: options)
         let records: [ExportRecord] = try await records(of: file, language: language, profile: profile)
         let (acceptsPartial, isForExcel): (Bool, Bool) = (call.flag("partial"), call.flag("excel"))
-        let (bytes, warnings): ([UInt8], [String]) = try await Self.blocking { [assemblers] isCancelled in
+        let (bytes, warnings): ([UInt8], [String]) = try await Self.blocking {
+            [assemblers = host.options.workers] isCancelled in
             let output = BufferedOutput()
             // For a PDF this only checks that no page is missing.
             let document = try SingleDocument(

@@ -26,28 +26,28 @@ extension API {
         let webhook: Webhook? = try call["webhook"].map { try self.webhook(url: $0["url"], secret: $0["secret"]) }
         let receipt = Receipt()
         // Paths are read by this node and URLs by any, so they are two submissions. The hold spans both.
-        var hold: OpenStreams.Hold? = call.text("batch").map(service.incomingUploads.hold)
+        var hold: OpenStreams.Hold? = call.text("batch").map(host.incomingUploads.hold)
         defer { withExtendedLifetime(hold) {} }
         for group in [sources.filter { !$0.isPath }, sources.filter(\.isPath)] where !group.isEmpty {
             let filter = SourceFilter(api: self, receipt: receipt, named: sources, isLocal: group[0].isPath)
             try await submit(group, call, filter, receipt)
-            hold = receipt.batch.map(service.incomingUploads.hold)
+            hold = receipt.batch.map(host.incomingUploads.hold)
         }
         guard receipt.hasJobs else {
             throw OperationError.refused(
                 "unprocessable", "the sources contain no file to recognise",
                 hint: "check that they are mounted and hold scans")
         }
-        if let webhook, let batch = receipt.batch { try await service.webhooks.register(webhook, for: batch) }
+        if let webhook, let batch = receipt.batch { try await host.webhooks.register(webhook, for: batch) }
         return receipt.response(to: call, warnings: webhook.map { WebhookSecret($0.secret).warnings } ?? [])
     }
 
     /// `POST /v1/jobs`.
     func upload(_ call: Call) async throws -> Response {
         var call: Call = call
-        var hold: OpenStreams.Hold? = call.text("batch").map(service.incomingUploads.hold)
+        var hold: OpenStreams.Hold? = call.text("batch").map(host.incomingUploads.hold)
         let all: [IncomingFile] = try await incoming.receive(&call, skips: true) {
-            hold = service.incomingUploads.hold(batch: $0)
+            hold = host.incomingUploads.hold(batch: $0)
         }
         defer { withExtendedLifetime((all, hold)) {} }
         let files: [IncomingFile] = all.filter { $0.skipReason == nil }
@@ -101,7 +101,7 @@ extension API {
     func addWebhook(_ call: Call) async throws -> Response {
         let batch: String = call.text("batch") ?? ""
         let webhook: Webhook = try webhook(url: call["url"], secret: call["secret"])
-        try await service.webhooks.register(webhook, for: batch)
+        try await host.webhooks.register(webhook, for: batch)
         let state: BatchState = try await context.state(ofBatch: batch, timeout: .zero)
         return await context.countingFiles(of: state).json.response(.accepted)
             .warning(WebhookSecret(webhook.secret).warnings)
@@ -184,7 +184,7 @@ private struct SourceFilter: SubmissionFilter {
             let name = SourceReference(bytes: entry.source.bytes + " (not allowed)".utf8)
             return .rejected(name, Failure(.sourceUnreadable, "it leads outside of [api] sources"))
         }
-        receipt.add(checked, to: try await api.service.own.batch(named: batch))
+        receipt.add(checked, to: try await api.host.batch(named: batch))
         return checked
     }
 }
@@ -209,14 +209,14 @@ private struct UploadFilter: SubmissionFilter {
     }
 
     func prepare(_ entries: [SubmitEntry], batch name: String) async throws -> [SubmitEntry] {
-        let batch: Batch = try await api.service.own.batch(named: name)
+        let batch: Batch = try await api.host.batch(named: name)
         return try await BlockingQueue("upload").run {
             try entries.map { found in
                 guard let named = files.first(where: { $0.file.path == found.source }) else {
                     throw OperationError(
                         "an uploaded file has disappeared", hint: "repeat the request", kind: .unavailable)
                 }
-                let replicas: Int = try api.uploads.store(
+                let replicas: Int = try api.host.uploads.store(
                     try api.open(named.file), as: named.source, named.fingerprint, in: batch)
                 let entry: SubmitEntry = .input(
                     SourceEntry(source: named.source, language: nil, priority: nil, fingerprint: named.fingerprint))

@@ -106,7 +106,7 @@ extension API {
             throw OperationError.refused(
                 "too-large", "\(fingerprint.byteCount) bytes, more than \(incoming.byteLimit) ([limits] max_bytes)")
         }
-        return (try await service.own.batch(named: call.text("batch") ?? ""), source, fingerprint)
+        return (try await host.batch(named: call.text("batch") ?? ""), source, fingerprint)
     }
 
     /// "done" if the batch has recognised every page of this very file, so that nobody will need its bytes.
@@ -128,7 +128,7 @@ extension API {
             guard try file.uploadFingerprint(name: source) == fingerprint else {
                 throw OperationError.refused("source-changed", "\(source.text) changed while it was uploaded")
             }
-            _ = try uploads.store(file, as: source, fingerprint, in: batch)
+            _ = try host.uploads.store(file, as: source, fingerprint, in: batch)
         }
         return Response(Array("stored".utf8), type: "text/plain")
     }

@@ -5,8 +5,6 @@ import Dashboard
 import HTTPTypes
 import Hummingbird
 import NIOCore
-import NodeCluster
-import NodeEngine
 import NodeServices
 import NodeSupport
 import OCRClient
@@ -17,17 +15,14 @@ import WorkerPool
 
 /// What the handlers of all routes share.
 struct API: Sendable {
-    let service: AdminService
+    let host: HostNode
     let context: OperationContext
     let rules: CallerRules
     let admin: AdminClient
     let answers: AdminAnswers
-    let uploads: Uploads
     let incoming: IncomingFiles
     let workers: VerifyWorkers
     let meter: APIMeter
-    /// How the workers are started that put PDFs together.
-    let assemblers: WorkerPoolConfiguration
 
     // Together they leave some of the server's 256 connections to the dashboard and the probes.
     /// Requests with files, and submissions.
@@ -40,16 +35,13 @@ struct API: Sendable {
     private static let readinessTimeout: Duration = .seconds(1)
 
     init(
-        _ node: FrontEndParts, rules: CallerRules, context: OperationContext, admin: AdminClient,
+        _ node: HostNode, rules: CallerRules, context: OperationContext, admin: AdminClient,
         answers: AdminAnswers
     ) async throws {
-        (service, self.rules, self.context, self.admin, self.answers) = (node.service, rules, context, admin, answers)
-        uploads = node.engine.sources.uploads
+        (host, self.rules, self.context, self.admin, self.answers) = (node, rules, context, admin, answers)
         incoming = try await IncomingFiles(in: node.options.dataDirectory, byteLimit: node.options.workers.limits.bytes)
-        workers = VerifyWorkers(
-            aheadOf: node.options.workers, node: node.engine.facts.id, resolver: node.engine.sources.resolver)
+        workers = node.makePriorityWorkers()
         meter = APIMeter(slots: node.options.workers.slots)
-        assemblers = node.options.workers
     }
 
     /// Ends the recognitions in progress, and refuses later ones.
@@ -58,9 +50,8 @@ struct API: Sendable {
     var healthy: Response { JSONValue.object([("status", .text("ok"))]).response() }
 
     func readiness() async throws -> Response {
-        if service.departure.isUnderWay { throw Self.leaving }
-        guard service.loop.failing == nil else { throw Self.notReady("its ledger cannot be written") }
-        guard service.cluster.value?.joinProblem == nil else { throw Self.notReady("it has not joined its cluster") }
+        if host.departure.isUnderWay { throw Self.leaving }
+        if let problem = host.problem { throw Self.notReady(problem) }
         guard (try? await admin.within(Self.readinessTimeout).ping()) != nil else {
             throw Self.notReady("it is starting")
         }
@@ -69,7 +60,7 @@ struct API: Sendable {
 
     /// Answers a request that brings files. A drain waits until its response is sent, and a leaving node takes none.
     func serving(_ respond: () async throws -> Response) async throws -> Response {
-        guard let running = service.departure.beginRequest() else { throw Self.leaving }
+        guard let running = host.departure.beginRequest() else { throw Self.leaving }
         var response: Response = try await respond()
         response.body = ResponseBody(contentLength: response.body.contentLength) { [body = response.body] writer in
             defer { withExtendedLifetime(running) {} }

@@ -50,8 +50,3 @@ package final class OpenStreams: Sendable {
         report.watches.filter { $0.id.hasPrefix(kind.rawValue) }.map { String($0.id.dropFirst(kind.rawValue.count)) }
     }
 }
-
-extension AdminService {
-    /// The uploads that this node is receiving.
-    package var incomingUploads: OpenStreams { own.watches.uploads }
-}

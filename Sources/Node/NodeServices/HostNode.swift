@@ -1,0 +1,69 @@
+// What a front end may use of its own process. It asks everything else through the admin socket, as a command does.
+
+import ClusterModel
+import Logging
+import NodeCluster
+import NodeEngine
+import NodeSupport
+import ObjectStorage
+import Reports
+import WorkerPool
+
+/// The node in which a front end runs.
+package struct HostNode: Sendable {
+    package let options: NodeOptions
+    /// The admin socket, which opens later than the front end.
+    package let socketPath: String
+    package let logger: Logger
+    private let engine: NodeEngine
+    let service: AdminService
+
+    package init(options: NodeOptions, socketPath: String, engine: NodeEngine, service: AdminService, logger: Logger) {
+        self.options = options
+        self.socketPath = socketPath
+        self.engine = engine
+        self.service = service
+        self.logger = logger
+    }
+
+    package var facts: NodeFacts { service.facts }
+    package var gauges: MachineGauges { engine.gauges }
+    package var departure: Departure { service.departure }
+    package var uploads: Uploads { engine.sources.uploads }
+    /// The uploads that this node is receiving.
+    package var incomingUploads: OpenStreams { service.own.watches.uploads }
+    package var webhooks: Webhooks { service.webhooks }
+    package var storeClient: StoreClient { service.stores.client }
+
+    /// Why the node cannot take work, as a clause; nil if it can.
+    package var problem: String? {
+        if service.loop.failing != nil { return "its ledger cannot be written" }
+        return service.cluster.value?.joinProblem == nil ? nil : "it has not joined its cluster"
+    }
+
+    /// The status of this node, without its jobs in the ledger. Asks no other node.
+    package func status() async throws -> NodeStatus { try await service.own.ownStatus() }
+
+    /// A batch with its generation and profile, which job keys and workers need.
+    package func batch(named name: String) async throws -> Batch { try await service.own.batch(named: name) }
+
+    /// What a submission through this node may ask for.
+    package func installedChoices() async throws -> (languages: [String], qualities: [Profile.Quality]) {
+        try await service.admissions.installedChoices()
+    }
+
+    /// The language and profile with which this node's own workers would recognise a page. Throws if they cannot.
+    package func recognition(language: String?, options: [String: String]) async throws -> (String, Profile) {
+        try await service.localRecognition(language: language, options: options)
+    }
+
+    /// Workers that run before those of the queue.
+    package func makePriorityWorkers() -> VerifyWorkers {
+        VerifyWorkers(aheadOf: options.workers, node: facts.id, resolver: engine.sources.resolver)
+    }
+
+    /// A few workers beside those of the queue.
+    package func makeWorkers(_ pool: WorkerPoolConfiguration, for product: SampleWorkers.Product) -> VerifyWorkers {
+        VerifyWorkers(beside: pool, node: facts.id, resolver: engine.sources.resolver, product: product)
+    }
+}
