@@ -25,14 +25,9 @@ extension API {
         try await rules.check(sources: sources)
         let webhook: Webhook? = try call["webhook"].map { try self.webhook(url: $0["url"], secret: $0["secret"]) }
         let receipt = Receipt()
-        // Paths are read by this node and URLs by any, so they are two submissions. The hold spans both.
-        var hold: OpenStreams.Hold? = call.text("batch").map(host.incomingUploads.hold)
+        let hold: OpenStreams.Hold? = call.text("batch").map(host.incomingUploads.hold)
         defer { withExtendedLifetime(hold) {} }
-        for group in [sources.filter { !$0.isPath }, sources.filter(\.isPath)] where !group.isEmpty {
-            let filter = SourceFilter(api: self, receipt: receipt, named: sources, isLocal: group[0].isPath)
-            try await submit(group, call, filter, receipt)
-            hold = receipt.batch.map(host.incomingUploads.hold)
-        }
+        try await submitByKind(sources, call, receipt)
         guard receipt.hasJobs else {
             throw OperationError.refused(
                 "unprocessable", "the sources contain no file to recognise",
@@ -40,6 +35,26 @@ extension API {
         }
         if let webhook, let batch = receipt.batch { try await host.webhooks.register(webhook, for: batch) }
         return receipt.response(to: call, warnings: webhook.map { WebhookSecret($0.secret).warnings } ?? [])
+    }
+
+    /// Paths are read by this node, URLs by any, and prefixes are listed by the cluster, so each kind is a submission.
+    private func submitByKind(_ sources: [SourceReference], _ call: Call, _ receipt: Receipt) async throws {
+        // A malformed source must be refused before another kind has become jobs.
+        _ = try SourceFeed(
+            sources: sources.map(\.bytes), manifest: nil, isNullSeparated: false, rules: LanguageRules([[UInt8]]()))
+        // Prefixes come last, because their jobs do not pass the filter that opens the record.
+        let urls: [SourceReference] = sources.filter { !$0.isPath && !$0.isInBucket }
+        let groups = [sources.filter(\.isPath), urls, sources.filter(\.isInBucket)].filter { !$0.isEmpty }
+        let command: String = "POST /v1/batches (the same sources, from \(sources.first?.withoutSecrets.text ?? ""))"
+        let compound = CompoundSubmission(of: sources, command: command, on: host)
+        try await compound.run {
+            for group in groups {
+                let filter = SourceFilter(
+                    api: self, receipt: receipt, named: sources, isLocal: group[0].isPath,
+                    compound: groups.count > 1 ? compound : nil)
+                try await submit(group, call, filter, receipt)
+            }
+        }
     }
 
     /// `POST /v1/jobs`.
@@ -132,6 +147,9 @@ private final class Receipt: Sendable {
     func add(_ tally: SubmissionTally) {
         state.withLock { state in
             state.tallies.append(tally)
+            // The node skips these after the filter has seen them.
+            let outputs = Set(tally.skipped.filter { $0.reason == SkipReason.sinkOutput }.map(\.source))
+            state.jobs.removeAll { outputs.contains($0["source"]?.plainText ?? "") }
             state.replicas = min(state.replicas, Int(tally.copies))
         }
     }
@@ -169,6 +187,8 @@ private struct SourceFilter: SubmissionFilter {
     /// All sources of the request.
     let named: [SourceReference]
     let isLocal: Bool
+    /// Nil if this is the only submission of its request.
+    let compound: CompoundSubmission?
 
     func adjust(_ header: inout SubmitHeader) {
         header.sources = named.map(\.bytes)
@@ -176,7 +196,9 @@ private struct SourceFilter: SubmissionFilter {
         header.remotePaths = isLocal ? .checkedFiles : .uploads
     }
 
-    func prepare(_ entries: [SubmitEntry], batch: String) async throws -> [SubmitEntry] {
+    func prepare(_ entries: [SubmitEntry], batch name: String) async throws -> [SubmitEntry] {
+        let batch: Batch = try await api.host.batch(named: name)
+        try await compound?.add(entries.count, in: batch.id)
         let allowed: [Bool] = await api.rules.allow(sources: entries.map { $0.source })
         let checked: [SubmitEntry] = zip(entries, allowed).map { entry, isAllowed in
             guard !isAllowed else { return entry }
@@ -184,7 +206,7 @@ private struct SourceFilter: SubmissionFilter {
             let name = SourceReference(bytes: entry.source.bytes + " (not allowed)".utf8)
             return .rejected(name, Failure(.sourceUnreadable, "it leads outside of [api] sources"))
         }
-        receipt.add(checked, to: try await api.host.batch(named: batch))
+        receipt.add(checked, to: batch)
         return checked
     }
 }
