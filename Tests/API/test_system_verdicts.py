@@ -100,6 +100,22 @@ class Verdicts(DocumentTest, APITest):
         self.ocr("submit", source, *options, *self.batch)
         return source
 
+    def test_the_pages_of_an_earlier_version_count_nowhere(self) -> None:
+        members = {f"{number}.pdf": typeset("anchor") for number in range(9)} | {"9.pdf": b"%PDF-1.4 cut"}
+        *_, last = self.rows(self.write("in.zip", archive(members)), status=1)
+        self.rows(self.write("in.zip", b"no archive"), status=1)
+        self.ocr("cancel", "--failed", *self.batch)
+        self.ocr("wait", *self.batch)
+        self.assertIn("superseded", self.ocr("show", last["job"], "--batch", f"{self.batch[1]}#0").stdout)
+        self.assertEqual(self.node.call("GET", "/api/page", params={"job": last["job"]}).status_code, 404)
+
+    def test_cancelling_a_file_cancels_all_its_parts(self) -> None:
+        self.rows(self.write("in.zip", archive({f"{number}.pdf": typeset("anchor") for number in range(9)})))
+        self.ocr("pause")
+        self.addCleanup(self.ocr, "resume")
+        self.ocr("relabel", *self.batch, "--language", "deu", "--match", "*", "--redo")
+        self.assertEqual(self.node.json("POST", f"/v1/jobs/{self.job()}/cancel")["changed"], 3)
+
     def test_a_shortened_file_is_whole(self) -> None:
         source = self.replace_book(self.typeset_book(WORDS[9:]))
         self.assert_verdict(source, Verdict(WORDS[9:]))

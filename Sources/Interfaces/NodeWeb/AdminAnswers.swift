@@ -178,6 +178,11 @@ struct AdminAnswers: Answers {
             let others = answer.pageCount == nil ? await parts(of: job) : FileParts()
             let named: Batch = try await host.batch(named: job.line.batch)
             let batch: BatchID = named.id
+            if named.improves == nil, job.line.part.outcome == .done,
+                try await client.isSuperseded(job.line, in: batch.selector)
+            {
+                throw OperationError.notFound("the page belongs to an earlier version of its file")
+            }
             // Such boxes belong to the picture as the file has it.
             if named.profile.coordinates == .source { (answer.rotation, answer.skew) = (0, 0) }
             answer.findNeighbours(of: job, in: batch, others: others)

@@ -84,13 +84,12 @@ extension AdminClient {
         -> ExportHeader?
     {
         let request: Ocr_V1_ExportRequest = query.message
-        let first: ExportRecord? =
+        let start: StalePageFilter =
             request.after.firstPage > 0 || !request.after.job.isEmpty
-            ? try await firstPart(of: SourceReference(bytes: Array(request.after.source)), in: request.batch) : nil
+            ? try await filter(within: SourceReference(bytes: Array(request.after.source)), in: request.batch)
+            : StalePageFilter()
         return try await stub.export(request, options: options) { response in
-            var staleFilter = StalePageFilter()
-            // A stream that resumes within a file does not repeat the part that tells its version.
-            if let first { _ = staleFilter.pass(first) }
+            var staleFilter: StalePageFilter = start
             var rows: UInt64 = 0
             var (hasBegun, isComplete) = (false, false)
             for try await message in response.messages {

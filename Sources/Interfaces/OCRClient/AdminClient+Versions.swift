@@ -34,34 +34,33 @@ extension AdminClient {
             if files.last?.batch != record.batch || record.page == nil {
                 let named = record.page == nil ? nil : try await batches().batch(named: record.batch)
                 files.append(ShownFile(isOneJob: record.job == target.id, isSecondPass: named?.improves != nil))
-                staleFilter = StalePageFilter()
+                let needsFirstPart: Bool = record.page != nil && record.result != nil && named?.improves == nil
+                staleFilter =
+                    needsFirstPart
+                    ? try await filter(within: record.source, in: batch ?? record.batch) : StalePageFilter()
             }
             files[files.count - 1].jobs.append((detail, record))
-            if record.job == target.id, record.result != nil, files.last?.isSecondPass == false,
-                try await isSuperseded(record.part, of: record.source, in: batch ?? record.batch)
-            {
-                continue
-            }
-            let current: ExportRecord = record.job == target.id ? record : staleFilter.pass(record)
-            if record.job == target.id || !current.part.isBeyondEnd { files[files.count - 1].records.append(current) }
+            let current: ExportRecord = staleFilter.pass(record)
+            if !current.part.isBeyondEnd { files[files.count - 1].records.append(current) }
         }
         return files
     }
 
-    /// The job that was submitted for a source, with the result that the cluster has; nil if there is none.
-    func firstPart(of source: SourceReference, in batch: String) async throws -> ExportRecord? {
+    /// The filter for records that start within a file, and so lack the first part, which tells its version.
+    func filter(within source: SourceReference, in batch: String) async throws -> StalePageFilter {
+        var filter = StalePageFilter()
         do {
             let parts = try await jobs(of: JobTarget(source: source.bytes), in: batch, withResults: false)
-            guard let first = parts.first(where: { $0.line.firstPage == nil }) else { return nil }
-            return try await jobs(of: JobTarget(id: first.line.job), withResults: true)[0].record.get()
-        } catch  where OperationError(from: error).kind == .notFound {
-            return nil
-        }
+            guard let first = parts.first(where: { $0.line.firstPage == nil }) else { return filter }
+            _ = filter.pass(try await jobs(of: JobTarget(id: first.line.job), withResults: true)[0].record.get())
+        } catch  where OperationError(from: error).kind == .notFound {}
+        return filter
     }
 
-    /// Whether a part is known to belong to an earlier version of its file.
-    func isSuperseded(_ part: FilePart, of source: SourceReference, in batch: String) async throws -> Bool {
-        guard part.pages != .all, let first = try await firstPart(of: source, in: batch) else { return false }
-        return FileResult([first.part, part]).parts.count == 1
+    /// Whether a job is known to belong to an earlier version of its file.
+    package func isSuperseded(_ line: JobLine, in batch: String) async throws -> Bool {
+        guard line.firstPage != nil else { return false }
+        var file: FileResult = try await filter(within: line.source, in: batch).file
+        return !file.add(line.part)
     }
 }

@@ -75,8 +75,4 @@ extension AdminClient: JobQueries {
     package func list(_ query: JobQuery, to send: @escaping @Sendable (JobLine) async throws -> Void) async throws {
         try await jobs(query) { for try await line in $0 { try await send(line) } }
     }
-
-    package func isSuperseded(_ line: JobLine, in batch: String) async throws -> Bool {
-        try await isSuperseded(line.part, of: line.source, in: batch)
-    }
 }

@@ -36,6 +36,12 @@ extension API {
         JobSelection(ids: try await file(of: call).jobs.map(\.line.job))
     }
 
+    /// All parts of that file. `parts` has only the first one while that is pending.
+    func allParts(of call: Call) async throws -> JobSelection {
+        let file: FileDetail = try await file(of: call)
+        return JobSelection(batch: file.batch, sources: [file.jobs[0].line.source.bytes])
+    }
+
     func jobState(_ call: Call) async throws -> Response {
         let deadline: ContinuousClock.Instant = .now + .seconds(call.integer("wait") ?? 0)
         var pause: Duration = Self.pollPauses.lowerBound

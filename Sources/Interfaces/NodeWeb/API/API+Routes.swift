@@ -207,7 +207,7 @@ extension API {
                 method: .post, path: "/v1/jobs/{id}/cancel", name: "cancelJob",
                 summary: "Cancel the pending parts of a file.",
                 role: .operating, parameters: [Parameter.job, Parameter.failed], reply: .json(.changed),
-                handle: { try await cancel(parts(of: $0), $0) }),
+                handle: { try await cancel(allParts(of: $0), $0) }),
         ]
     }
 

@@ -58,7 +58,9 @@ package struct ShowCommand: AsyncParsableCommand {
             if printsText, !json { return writeTexts(of: files) }
             for (index, job) in files.flatMap({ file in file.jobs.map { (file, $0.detail, $0.record) } }).enumerated() {
                 let (file, detail, record) = job
-                let isSuperseded: Bool = !file.records.contains { $0.job == record.job }
+                // An old part counts as pending if the new version has its pages too.
+                let counted: Outcome? = file.records.first { $0.job == record.job }?.outcome
+                let isSuperseded: Bool = counted == nil || counted == .pending && record.outcome != .pending
                 if json {
                     Output.resultLine(document(detail, record, isSuperseded: isSuperseded).line)
                 } else {

@@ -64,7 +64,7 @@ extension ClusterQuestions: JobQueries {
             part.shards = shards.words
             if request.hasBelowConfidence {
                 part.belowConfidence = request.belowConfidence
-                try await listLowConfidence(part, on: node) { line in
+                try await listCurrent(part, on: node) { line in
                     try await send(line)
                     try await pacer.pass(weight: Self.lineByteCount)
                     sent.add(1)
@@ -91,7 +91,11 @@ extension ClusterQuestions: JobQueries {
                 sent.add(1)
             }
             do {
-                try await list(part, on: node, write)
+                if wantsDamaged {
+                    try await listCurrent(part, on: node, write)
+                } else {
+                    try await list(part, on: node, write)
+                }
             } catch let error as OperationError where node != nil && wantsDamaged && error.code == "bad-usage" {
                 // An older node does not know the question. It marks no damage either: such files fail there.
                 continue
@@ -120,8 +124,8 @@ extension ClusterQuestions: JobQueries {
         try await node.follow(PeerMethod.ListJobs.self, request, receive: take)
     }
 
-    /// Gives the low-confidence jobs of one node. Superseded ones are left out, and do not count towards the limit.
-    private func listLowConfidence(
+    /// Gives the jobs of one node. Superseded ones are left out, and do not count towards the limit.
+    private func listCurrent(
         _ request: Ocr_V1_PeerListRequest, on node: RemoteNode?,
         _ take: @escaping @Sendable (Ocr_V1_JobLine) async throws -> Void
     ) async throws {
@@ -136,7 +140,7 @@ extension ClusterQuestions: JobQueries {
             }
         }
         let receive: @Sendable (Ocr_V1_JobLine) async throws -> Void = { line in
-            guard line.hasConfidence else {
+            guard line.hasConfidence || !request.hasBelowConfidence else {
                 throw OperationError(
                     "node \(node?.name ?? facts.name) cannot list low-confidence pages",
                     hint: "it runs an older version: upgrade it", code: "older-node")
@@ -199,7 +203,11 @@ extension ClusterQuestions: JobQueries {
         var jobs: [Ocr_V1_JobDetail] = []
         if request.hasJob, let bits = Bits128(hex: request.job) {
             jobs = try await show([JobKey(bits)], withResult: request.withResult)
-            if let name { jobs = jobs.filter { $0.line.batch == name } }
+            if let name, let job = jobs.first, job.line.batch != name,
+                try await own.batch(named: name).id.name != job.line.batch
+            {
+                jobs = []
+            }
         }
         if jobs.isEmpty, request.hasSource {
             let source = SourceReference(bytes: Array(request.source))
