@@ -72,6 +72,7 @@ extension AdminAnswers {
         // No deadline: scanning the results of a million jobs takes a long time.
         let passes: [RedoProgress] = try await client.within(nil).redo(
             batch: batch, below: below, ids: ids, language: reading.language, asked: reading.options)
+        try passes.requireConfirmed()
         func sum(_ count: KeyPath<RedoProgress, UInt64>) -> UInt64 {
             passes.reduce(0) { $0 + $1[keyPath: count] }
         }

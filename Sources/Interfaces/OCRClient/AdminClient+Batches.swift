@@ -1,8 +1,10 @@
 // Changes to whole batches: second passes, accepting a loss, and removal.
 
 import AdminCodec
+import ClusterModel
 import GRPCCore
 import Reports
+import Results
 internal import Wire
 
 /// The counts of the second pass of one batch.
@@ -32,6 +34,17 @@ package struct RedoProgress: Sendable {
         wantedCopies = Int(message.wantedCopies)
         skipped = message.skipped
         skippedReason = message.skippedReason
+    }
+}
+
+extension [RedoProgress] {
+    /// Throws if some jobs may not have been queued.
+    package func requireConfirmed() throws {
+        let unanswered: UInt64 = reduce(0) { $0 + $1.unanswered }
+        guard unanswered > 0 else { return }
+        throw OperationError(
+            "timed out waiting for confirmation of \(HumanText.count(unanswered)) jobs",
+            hint: "try again: nothing is duplicated")
     }
 }
 

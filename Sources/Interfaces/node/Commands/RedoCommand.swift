@@ -112,12 +112,7 @@ package struct RedoCommand: AsyncParsableCommand {
                 "\(HumanText.count(passes.reduce(0) { $0 + $1.skipped })) jobs were skipped: \(skipping.skippedReason)",
                 hint: "install it on each node and rerun the command")
         }
-        let unanswered = passes.reduce(0) { $0 + $1.unanswered }
-        if unanswered > 0 {
-            throw OperationError(
-                "timed out waiting for confirmation of \(HumanText.count(unanswered)) jobs",
-                hint: "rerun the command: nothing is duplicated")
-        }
+        try passes.requireConfirmed()
         return 0
     }
 
