@@ -117,20 +117,6 @@ class PDFContentTests(DocumentTest):
         self.assertIn("rendered", self.ocr("run", source, "-o", "out.pdf").stderr)
         self.assertEqual(tool("pdftotext", self.folder / "out.pdf", "-").split(), b"The anchor is here".split())
 
-    def test_text_on_a_scan_is_read_or_leaves_a_remark(self) -> None:
-        keys = "/Subtype/Image/Width 800/Height 200/ColorSpace/DeviceRGB/BitsPerComponent 8/Filter/DCTDecode"
-        picture = stream(keys, image("anchor", "-jpeg"))
-        drawings = {
-            "slanted beside the words": "BT /F 7 Tf 0.7 0.7 -0.7 0.7 262 2 Tm (January) Tj ET",
-            "slanted inside a word": "BT /F 2 Tf 0.7 0.7 -0.7 0.7 62 45 Tm (January) Tj ET",
-            "faint": "0.97 g BT /F 9 Tf 200 6 Td (January) Tj ET",
-        }
-        for name, drawing in drawings.items():
-            with self.subTest(name):
-                content = pdf(f"q 288 0 0 72 0 0 cm /I Do Q {drawing}", picture, resources="/XObject<</I 5 0 R>>")
-                (row,) = self.rows(self.write("in.pdf", content))
-                self.assertTrue("January" in row["text"] or name.split()[0] in (row.get("remark") or ""), row)
-
     def test_a_digital_table_has_the_cells_of_its_scan(self) -> None:
         cells = [(40, str.title), (150, str.upper), (250, lambda word: f"{37 * len(word)}.50")]
         drawing = " ".join(

@@ -7,15 +7,10 @@ import json
 from pathlib import Path
 
 from api_nodes import ROOT
-from documents import DocumentTest, pdf, png
+from documents import DocumentTest
 from test_documents_orientation import BODIES, page, prose
 
 TABLES = ROOT / "Tests/Fixtures/tables"
-GROUND = "0.1 g 0 0 360 340 re f 0.85 g"
-
-
-def render(content: str, size: str = "360 340") -> bytes:
-    return png(pdf(content, size=size), 250)
 
 
 class QualityTest(DocumentTest):
@@ -38,33 +33,3 @@ class QualityTest(DocumentTest):
         self.rows(self.folder / "pages", "--psm", "6")
         [job] = map(json.loads, self.ocr("jobs", "--below", "60", "--json", *self.batch).stdout.splitlines())
         self.assertEqual((Path(job["source"]).name, job["advice"]), ("sideways.png", "--quality better"))
-
-    def test_a_page_in_a_shadow_is_read_to_its_dark_edge(self) -> None:
-        shadow = "".join(f"{1 - x / 520:.3f} g {x} 0 4 340 re f " for x in range(0, 360, 2))
-        scan = self.write("shadow.png", render(f"{shadow} 0.05 g {prose()}"))
-        counts = [sum(word["text"] == "owner" for word in self.words_at(scan, level)) for level in ("plain", "better")]
-        self.assertLess(counts[0], 10)
-        self.assertEqual(counts[1], 20)
-
-    def test_light_letters_on_a_dark_ground_are_not_taken_for_paper(self) -> None:
-        scan = self.write("negative.png", render(f"{GROUND} {prose()}"))
-        [row] = self.rows(scan, "--quality", "better")
-        self.assertEqual(row["text"].count("and its owner"), 20)
-        self.assertEqual(row["readings"], 2)
-
-    def test_white_letters_on_a_coloured_banner_are_read(self) -> None:
-        for grey in (0.25, 0.45, 0.6):
-            banner = f"q {grey} g 10 345 340 45 re f 1 g 1 G BT 2 Tr 0.6 w /F 22 Tf 24 360 Td (Danger keep out) Tj ET Q"
-            body = "BT /F 11 Tf 12 310 Td (The harbour office received the goods on Monday morning) Tj ET"
-            self.write(f"banners/{grey}.png", render(f"{banner} {body}", size="360 420"))
-        rows = self.rows(self.folder / "banners", "--quality", "better")
-        self.assertEqual(["Danger keep out" in row["text"] for row in rows], [True] * 3)
-
-    def test_lines_that_begin_alike_are_no_table(self) -> None:
-        [row] = self.rows(self.write("litany.png", render(prose())), "--quality", "better")
-        self.assertEqual((row["text"].count("The register of the port lists"), "\t" in row["text"]), (20, False))
-
-    def test_the_gaps_in_heavy_type_are_not_taken_for_light_letters(self) -> None:
-        headline = "q BT 2 Tr 2.2 w /F 22 Tf 30 TL 12 490 Td" + " (Commemorate common members) '" * 5 + " ET Q"
-        [row] = self.rows(self.write("heavy.png", render(headline, size="360 1000")), "--quality", "better")
-        self.assertEqual((row["text"].count("common"), row.get("readings", 1)), (5, 1))

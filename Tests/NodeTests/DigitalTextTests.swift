@@ -1,39 +1,12 @@
 // The text of PDFs that need no recognition, from the submission to the result.
 
+import ClusterModel
 import Foundation
-import OCRClient
-import PageFiles
 import TestHarness
 import Testing
 
-@Suite(.waits) struct DigitalTextTests {
-    /// A PDF of one page, with Helvetica as /F. `annotation` is object 5.
-    private func pdf(
-        _ content: String, size: String = "288 72", page: String = "", font: String = "", catalog: String = "",
-        annotation: String? = nil
-    ) -> [UInt8] {
-        PDFBuilder.document([
-            "<</Type/Catalog/Pages 2 0 R\(catalog)>>", "<</Type/Pages/Kids[3 0 R]/Count 1>>",
-            "<</Type/Page/Parent 2 0 R/MediaBox[0 0 \(size)]/Contents 4 0 R\(page)"
-                + (annotation == nil ? "" : "/Annots[5 0 R]")
-                + "/Resources<</Font<</F<</Type/Font/Subtype/Type1\(font)/BaseFont/Helvetica>>>>>>>>",
-            "<</Length \(content.utf8.count)>>\nstream\n\(content)\nendstream", annotation ?? "null",
-        ])
-    }
-
-    /// The texts of up to ten files, which must all succeed.
-    private func texts(of files: [[UInt8]]) async throws -> [String] {
-        let node = try RunningNode()
-        defer { withExtendedLifetime(node) {} }
-        let paths: [String] = files.indices.map { "\(node.directory)/\($0).pdf" }
-        for (file, path) in zip(files, paths) { try Data(file).write(to: URL(filePath: path)) }
-        let cluster = OCRCluster(dataDirectory: node.dataDirectory)
-        try await cluster.submit(paths, batch: "b")
-        #expect(try await cluster.wait(batch: "b").verdict <= .damaged)
-        let results: [RecognisedFile] = try await cluster.files()
-        #expect(results.map(\.source) == paths)
-        return results.map { $0.pages.map(\.text).joined() }
-    }
+@Suite(.waits) struct DigitalTextTests: DrawnPages {
+    private func texts(of files: [[UInt8]]) async throws -> [String] { try await pages(of: files).map(\.text) }
 
     private func words(_ text: String) -> [Substring] { text.split(whereSeparator: \.isWhitespace) }
 
@@ -89,5 +62,54 @@ import Testing
         for (text, (name, _, others)) in zip(try await texts(of: cases.map(\.file)), cases) {
             #expect(words(text).sorted() == words("Kjrgrd IO01-l1O0 \(others)").sorted(), "\(name)")
         }
+    }
+
+    @Test func `records that may be mixed up need a review`() async throws {
+        let grooms: [String] = ["John Smith", "Peter Miller", "Henry Baker", "Thomas Wright", "Samuel Green"]
+        let brides: [String] = ["Mary Jones", "Anna Clark", "Jane Lewis", "Sarah Young", "Emma Allen"]
+        func date(_ year: Int) -> String { "\(3 + 2 * year) May 180\(year)" }
+        let dates: [String] = (0..<5).map(date)
+        var wrapped: [[String]] = [dates, grooms, brides]
+        for (column, rest) in ["", "Junior", "Reed"].enumerated() { wrapped[column].insert(rest, at: 2) }
+        let withAges: [[String]] = [dates, grooms.map { "\($0), 41" }, (5..<10).map(date), brides]
+        let short: [[String]] = [dates, grooms, (5..<7).map(date), Array(brides[..<2])]
+        let files: [[UInt8]] = [withAges, short, wrapped].map { columns in
+            var drawing = ""
+            for (left, column) in zip([20, 105, 240, 325], columns) {
+                for (row, cell) in column.enumerated() {
+                    drawing += "BT /F 9 Tf \(left) \(80 - 12 * row) Td (\(cell)) Tj ET "
+                }
+            }
+            return pdf(drawing, size: "400 100")
+        }
+        #expect(try await pages(of: files).map { $0.remarks(on: "ambiguous") } == [true, true, true])
+    }
+
+    @Test func `concealed text on a background is no layer`() async throws {
+        let paper = stream(
+            "fc>", "/Subtype/Image/Width 1/Height 1/ColorSpace/DeviceGray/BitsPerComponent 8/Filter/ASCIIHexDecode")
+        let text = "BT /F 12 Tf 12 40 Td (anchor) Tj 70 0 Td (covered) Tj 1 g 70 0 Td (white) Tj ET 80 30 60 24 re f"
+        let file = pdf("q 288 0 0 72 0 0 cm /I Do Q \(text)", objects: [paper])
+        #expect(try await words(pages(of: [file], ["existing_text": "keep"])[0].text) == ["anchor"])
+    }
+
+    @Test func `text beyond the limits is recognised with a remark`() async throws {
+        let form = "/Subtype/Form/BBox[0 0 288 72]"
+        let nested: [String] = (7..<47).map { stream("/I Do", "\(form)/Resources<</XObject<</I \($0) 0 R>>>>") }
+        let text = stream("BT /F 14 Tf 12 40 Td (The anchor) Tj ET", form)
+        let page = try await pages(of: [pdf("/I Do", objects: nested + [text])])[0]
+        #expect(page.text.contains("anchor") && page.remarks(on: "too complex"))
+    }
+
+    @Test func `a lost layer has a remark, unless it lies on its own words`() async throws {
+        let line = "BT /F 12 Tf (Kjrgrd IO01-l1O0) Tj ET"
+        let files = ["", "\(line) 1 0 0 1 0 -30 cm", line].map { pdf("1 0 0 1 12 50 cm \($0) 3 Tr \(line)") }
+        #expect(try await pages(of: files).map { $0.remarks(on: "OCR layer") } == [true, true, false])
+    }
+
+    @Test func `a short word without characters is not certain`() async throws {
+        let characters = stream("1 beginbfrange <41> <42> <E000> endbfrange")
+        let file = pdf("BT /F 12 Tf 12 40 Td (AB) Tj ET", font: "/ToUnicode 6 0 R", objects: [characters])
+        #expect(try await pages(of: [file])[0].confidence == 50)
     }
 }
