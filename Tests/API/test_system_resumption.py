@@ -52,6 +52,19 @@ class Resumption(InboxTest):
                 self.assertIn("another folder", self.ocr(*submit, status=1))
         self.submit()
 
+    def test_a_mount_point_does_not_finish_the_submission_of_another_fleet(self) -> None:
+        other = scratch(self.addCleanup)
+        (other / "barrel.png").write_bytes(image("barrel"))
+        submit = ("submit", self.inbox, other, "--batch", "b", "--sink", self.sink)
+        self.ocr("pause")
+        self.ocr(*submit)
+        self.node.kill()
+        self.node = self.start("next")
+        with self.unmounted(self.inbox):
+            for _ in range(2):
+                self.assertIn("another folder", self.ocr(*submit, status=1))
+        self.ocr(*submit)
+
     def test_a_request_with_the_same_first_file_does_not_finish_another(self) -> None:
         self.submit("--sink", self.sink)
 

@@ -3,6 +3,7 @@
 // The same command may find other inputs: a mount is down, or a manifest was rewritten.
 
 import ClusterModel
+import SystemSupport
 import Wire
 
 /// The evidence that an unfinished run has left about its inputs. The default demands nothing.
@@ -15,8 +16,8 @@ struct Resumption: Sendable {
     /// Why a run with so many inputs does not finish the submission; nil if it does.
     func problem(received: UInt64) -> String? {
         if let displaced {
-            return "the submission stays unfinished: an earlier run found another folder at \(displaced.text), "
-                + "which may not be mounted now"
+            return "the submission stays unfinished: an earlier run may have read another folder at \(displaced.text), "
+                + "which is not mounted now"
         }
         guard received < inputCount else { return nil }
         let reason =
@@ -30,9 +31,14 @@ struct Resumption: Sendable {
 extension Resumption {
     /// Blocks.
     /// - Parameter earlier: nil if only the batch's sink knows of the run.
-    init(after earlier: SubmissionRecord?) {
+    /// - Parameter current: that of the repetition. A sink records no folders, so an empty one may be a mount point.
+    init(after earlier: SubmissionRecord?, repeating current: Ocr_V1_SubmitRecipe? = nil) {
         // A run may die before it has stored any count.
         inputCount = max(1, earlier?.count ?? 0)
-        displaced = earlier.flatMap { SubmissionCodec.recipe($0.recipe) }?.displacedSource()
+        if let recipe = earlier.flatMap({ SubmissionCodec.recipe($0.recipe) }), recipe.hasPaths {
+            displaced = recipe.displacedSource()
+        } else {
+            displaced = current?.named.first { $0.isPath && (try? Files.names(in: $0.text)) == [] }
+        }
     }
 }

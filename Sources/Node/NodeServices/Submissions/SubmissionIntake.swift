@@ -105,12 +105,14 @@ actor SubmissionIntake {
         let earlier = known[id]
         let (isUnfinished, hadFailures) = try await admissions.history(of: id, after: earlier, in: batch.id)
         var required = Resumption()
-        if isUnfinished, !mayShrink { required = await admissions.tasks.files.run { Resumption(after: earlier) } }
+        if isUnfinished, !mayShrink {
+            required = await admissions.tasks.files.run { Resumption(after: earlier, repeating: recipe) }
+        }
         var record = admissions.changes.nextRun(id, after: earlier, kind: .client)
         record.count = required.inputCount
         record.command = command ?? recipe.command(batch: batch.id.name)
         record.recipe = recipe.bytes
-        if let earlier, required.displaced != nil { record.recipe = earlier.recipe }
+        if required.displaced != nil { record.recipe = earlier?.recipe ?? [] }
         record.position.mayHaveFailures = hadFailures
         parts.append(
             Part(
