@@ -101,7 +101,7 @@ class Models(InboxTest):
         self.ocr("backup", "saved")
         self.stored(self.node).unlink()
         self.assertIn(self.model, self.ocr("backup", "saved", status=2))
-        self.assertIn(self.model, self.ocr("backup", "partial", "--partial"))
+        self.assertIn(self.model, self.ocr("backup", "partial", "--partial", status=2))
         self.replace_fleet()
         self.assertIn(self.model, self.ocr("restore", "partial", status=2))
         self.ocr("restore", "saved")
