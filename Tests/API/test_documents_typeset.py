@@ -56,6 +56,9 @@ class TypesetTests(DocumentTest):
                 ),
                 "café near the harbour",
             ),
+            "corrected-numbers": (pdf(stated("INV1234 of 25", "(INV1235 of 25) Tj")), "INV1235 of 25"),
+            "short-mask": (pdf(stated("paid Miller", "(paid XX) Tj")), "paid XX"),
+            "abbreviated": (pdf(stated("paid Miller", "(paid M.) Tj")), "paid M."),
             "respelled": (pdf(stated("\\t-12 caf\\351", "[( )-6000(\\26112 CAFE)] TJ")), "-12 café"),
             "signs-after-white-digits": (
                 pdf("BT /F 12 Tf 9 30 Td 1 g (0) Tj 0 g (-25 ) Tj 1 g (0) Tj 0 g (.75 ) Tj 1 g (0-) Tj 0 g (44) Tj ET"),

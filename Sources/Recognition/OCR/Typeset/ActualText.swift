@@ -7,8 +7,10 @@ import SystemSupport
 
 struct ActualText {
     private enum Rules {
-        /// Shorter words are usually ligatures or symbols.
-        static let leastLength: Int = 3
+        /// A single glyph is usually a ligature or a symbol.
+        static let leastLength: Int = 2
+        /// The most letters that one glyph stands for.
+        static let ligatureLength: Int = 3
         /// A respelling replaces one glyph in so many letters, such as a ligature, and no more than `limit`.
         static let respelling: (letters: Int, limit: Int) = (3, 2)
         /// A font's map is wrong if most of its words are replaced, and at least so many different ones.
@@ -40,6 +42,9 @@ struct ActualText {
             if differing[index].contains(where: { wrongFonts[$0.glyphs[0].font] == nil && !Self.respells(piece, $0) }) {
                 pieces += shown[index]
                 ignoredCount += differing[index].count
+            } else if differing[index].isEmpty, Self.isShortened(piece, to: shown[index]) {
+                pieces += shown[index]
+                ignoredCount += 1
             } else {
                 pieces.append(piece)
                 usedCount += differing[index].count
@@ -52,7 +57,19 @@ struct ActualText {
         guard !shown.isEmpty else { return [] }
         let text: [Unicode.Scalar] = key(piece.scalars)
         guard text.filter(\.isAlphanumeric) != key(shown.flatMap(\.scalars)).filter(\.isAlphanumeric) else { return [] }
-        return shown.filter { isComparable($0) && !text.contains(key($0.scalars)) }
+        return shown.filter {
+            isComparable($0) && !text.contains(key($0.scalars))
+                && ($0.glyphs.count > Rules.leastLength || text.allSatisfy(\.isASCII))
+        }
+    }
+
+    /// Whether words were deleted or abbreviated.
+    private static func isShortened(_ piece: TypesetWord, to shown: [TypesetWord]) -> Bool {
+        guard let whole = TypesetWord(shown.flatMap(\.glyphs)), isComparable(whole) else { return false }
+        func letterCount(_ word: TypesetWord) -> Int {
+            key(word.scalars).count { $0.isASCII && $0.properties.isAlphabetic }
+        }
+        return letterCount(piece) > letterCount(whole) + Rules.ligatureLength
     }
 
     /// Scripts other than Latin need an /ActualText to reorder and compose their letters, as do glyphs without a character.
@@ -62,12 +79,17 @@ struct ActualText {
             && !word.scalars.contains(where: \.isMeaningless)
     }
 
+    /// A ligature may be mapped to a digit, but another number is no respelling.
     private static func respells(_ piece: TypesetWord, _ word: TypesetWord) -> Bool {
+        func isDigit(_ scalar: Unicode.Scalar) -> Bool { ("0"..."9").contains(scalar) }
         let own: [Unicode.Scalar] = key(word.scalars)
         let limit: Int = min(
             own.count(where: \.properties.isAlphabetic) / Rules.respelling.letters, Rules.respelling.limit)
         return piece.scalars.split(whereSeparator: \.properties.isWhitespace).contains {
-            own.difference(from: key(Array($0))).insertions.count <= limit
+            let stated: [Unicode.Scalar] = key(Array($0))
+            let digits: [Unicode.Scalar] = stated.filter(isDigit)
+            return own.difference(from: stated).insertions.count <= max(limit, 1)
+                && (digits.isEmpty || digits == own.filter(isDigit))
         }
     }
 
