@@ -36,6 +36,8 @@ final class DocumentStage: @unchecked Sendable {
     private let queue = BlockingQueue("documents")
     /// Whether a document with pending pages gets its PDF too.
     var acceptsUnfinished: Bool = true
+    /// Whether the command has said already which images of a METS file it takes.
+    var isChoiceReported: Bool = false
     /// The kind of error that a PDF that cannot be made throws; nil passes its rows on as failed.
     var missingPDF: OperationError.Kind?
     /// Whether the writer has a document's PDF already, by its name, its first job and its recipe.
@@ -144,7 +146,9 @@ final class DocumentStage: @unchecked Sendable {
             var feed: SourceFeed = listed.feed
             if feed.book?.hasFileGroups == true {
                 // The batch decides, because a server may answer differently today than at the submission.
-                if feed.book?.restrict(to: joined) == true { feed = try await context.choosingImages(of: feed) }
+                if feed.book?.restrict(to: joined) == true {
+                    feed = try await context.choosingImages(of: feed, isReported: isChoiceReported)
+                }
                 positions = try await positions(in: feed, name: name)
             }
             for other in sources where positions[other.source] == nil {

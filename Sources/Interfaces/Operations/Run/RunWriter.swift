@@ -51,6 +51,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         self.context = context
         self.selection = selection
         stage = DocumentStage(request.documents, makesPDFs: request.kinds.contains(.pdf), context: context)
+        stage.isChoiceReported = true
         stage.acceptsUnfinished = false
         isFiltered = !request.list.filter.isEmpty
         file = try request.file.map { try OutputFile(path: $0) }

@@ -43,8 +43,12 @@ extension OperationContext {
 
     /// The feed with the file groups of its METS file ordered by the size of their images. Reports the choice.
     ///
-    /// - Parameter held: as of `BookPages.choose`.
-    func choosingImages(of feed: SourceFeed, held: Set<SourceReference> = []) async throws -> SourceFeed {
+    /// - Parameters:
+    ///   - held: as of `BookPages.choose`.
+    ///   - isReported: whether the command has reported its choice already.
+    func choosingImages(of feed: SourceFeed, held: Set<SourceReference> = [], isReported: Bool = false) async throws
+        -> SourceFeed
+    {
         guard var book = feed.book, book.hasFileGroups else { return feed }
         let samples: [SourceReference] = book.samples
         // The nodes may have credentials that this user cannot read.
@@ -54,7 +58,8 @@ extension OperationContext {
             await ImageSample($0, stores: stores).measure()
         }
         try Task.checkCancellation()
-        for remark in try book.choose(by: Dictionary(uniqueKeysWithValues: zip(samples, measured)), held: held) {
+        let remarks = try book.choose(by: Dictionary(uniqueKeysWithValues: zip(samples, measured)), held: held)
+        for remark in remarks where !isReported {
             let text: String = HumanText.printable(remark.text)
             report(remark.isWarning ? .warning(text) : .note(text))
         }
