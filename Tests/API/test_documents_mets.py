@@ -92,7 +92,7 @@ class METSTests(DocumentTest):
         for message, status, document in [
             ("B is taken as further pages", 0, groups.replace(b'"page"', b'"leaf"')),
             ("B is taken as further pages", 0, groups.replace(other, b"")),
-            ("for 2 pages", 0, groups.replace(other, volume + other)),
+            ("B is taken as further pages", 0, groups.replace(other, volume + other)),
             ("out of order", 0, book.replace(last, b"")),
             ("those files separately", 1, book.replace(last, last + b'<m:div><m:mptr xlink:href="2.xml"/></m:div>')),
         ]:
@@ -101,7 +101,7 @@ class METSTests(DocumentTest):
                 ran = self.ocr("run", "m.xml", "--join", "m.xml", "--to", "out", "--overwrite", status=status)
                 [joined] = (self.folder / "out").rglob("*.txt")
                 self.assertEqual(words_in(joined.read_text()), ["anchor", "barrel"])
-                self.assertIn(message, ran.stderr)
+                self.assertEqual(ran.stderr.count(message), 1, ran.stderr)
                 joined.unlink()
 
     def test_the_order_comes_from_a_physical_map_of_any_spelling(self) -> None:

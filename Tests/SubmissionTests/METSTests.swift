@@ -146,6 +146,19 @@ import Testing
         }
     }
 
+    @Test func `sizes and not names tell whether another structure map has a volume or a copy`() throws {
+        let first: [String] = ["3000/1.png", "3000/2.png"]
+        for (name, size) in [("Minutes", 3000), ("access", 1500), ("small", 150)] {
+            let second: [String] = ["\(size)/3.png", "\(size)/4.png"]
+            let maps: [String] = [first, second].map {
+                "<structMap>\($0.map { "<div><fptr FILEID='\($0)'/></div>" }.joined())</structMap>"
+            }
+            let groups: String = group("USE='Letters'", first) + group("USE='\(name)'", second.reversed())
+            #expect(
+                try chosen(groups + maps.joined(), first.map { [$0] }).images == first + (size == 3000 ? second : []))
+        }
+    }
+
     @Test func `a copy that has more images than the book is refused`() {
         let groups: String = group("USE='MAX'", ["3000/1.png"]) + group("USE='MIN'", ["1500/1.png", "1500/2.png"])
         #expect(throws: SubmissionError.self) { try chosen(groups, [["3000/1.png", "1500/1.png"]]) }

@@ -278,7 +278,7 @@ extension BookPages {
     /// - Parameter sides: the `Evidence.side` of each group.
     private func relation(of group: Int, to taken: Int, sides: [Double]) -> Relation {
         let (own, other): (Group, Group) = (groups[group], groups[taken])
-        let isNamedCopy: Bool = own.statesRank && own.rank != other.rank && (other.statesRank || own.rank > other.rank)
+        let isNamedCopy: Bool = own.statesRank && other.statesRank && own.rank != other.rank
         // Copies exist to offer another size or format.
         let isAlike: Bool =
             !isNamedCopy && own.format == other.format
@@ -286,7 +286,7 @@ extension BookPages {
         let excess: Int = versions(of: group).count - versions(of: taken).count
         let shared: [Int] = sharedPages(group, taken)
         if shared.isEmpty {
-            return isNamedCopy && excess <= 0 ? .copies : !isAlike && excess == 0 ? .likelyCopies : .furtherPages
+            return isNamedCopy && excess <= 0 || !isAlike && excess == 0 ? .likelyCopies : .furtherPages
         }
         let areLeaves: Bool = 2 * shared.count(where: declaredPages.contains) < shared.count
         let mayBeSide: Bool = !isNamedCopy && own.preference == other.preference
@@ -365,7 +365,7 @@ extension BookPages {
         }
         if count > 0, pages.contains(where: { !$0.isEmpty }) {
             warnings.append(
-                "pages may be out of order: images that come last, because no page of the structure map names them: "
+                "pages may be out of order: images that come last, because the main structure map omits them: "
                     + "\(count)")
         }
         return warnings

@@ -154,7 +154,8 @@ struct METSDocument {
     func book(group wanted: String?, image: ([[UInt8]]) -> BookPages.Image) throws(SubmissionError) -> BookPages {
         let all: [Int] = files.indices.filter { !files[$0].locations.isEmpty && files[$0].isImage != false }
         let byID: [String: Int] = Dictionary(all.map { (files[$0].id, $0) }) { first, _ in first }
-        let (divisions, linkCount): ([Page], Int) = pages(byID)
+        let (divisions, linkCount, undecidedIDs) = pages(byID)
+        let positions: [String: Int] = Dictionary(zip(undecidedIDs, 0...)) { first, _ in first }
         let pages: [[Int]] = divisions.map { $0.fileIDs.compactMap { byID[$0] } }
         var pagesOfFile: [Int: [Int]] = [:]
         for (page, members) in pages.enumerated() {
@@ -163,7 +164,8 @@ struct METSDocument {
         let versions: [[Int]] = versions(of: all, pagesOfFile)
         var groups: [BookPages.Group] = groups(versions)
         let members: [(file: Int, group: Int, names: [String])] = versions.indices.flatMap { group in
-            versions[group].map { ($0, group, ([groups[group].name] + files[$0].names).map { $0.lowercased() }) }
+            versions[group].sorted { positions[files[$0].id, default: .max] < positions[files[$1].id, default: .max] }
+                .map { ($0, group, ([groups[group].name] + files[$0].names).map { $0.lowercased() }) }
         }
         let preferences: [(name: String, isAdded: Bool)]? = try wanted.map { wanted throws(SubmissionError) in
             try self.preferences(wanted, among: Set(members.flatMap(\.names)), groups)
@@ -255,8 +257,9 @@ struct METSDocument {
 
     // MARK: Pages
 
-    /// The pages of all volumes, and `BookPages.linkCount`. A page whose image is lost keeps its position.
-    private func pages(_ byID: [String: Int]) -> (pages: [Page], linkCount: Int) {
+    /// The pages of all volumes, `BookPages.linkCount`, and the images of maps that may repeat the main one.
+    /// A page whose image is lost keeps its position.
+    private func pages(_ byID: [String: Int]) -> (pages: [Page], linkCount: Int, undecidedIDs: [String]) {
         let otherIDs: Set<String> = Set(files.filter { !$0.mayHavePages }.map(\.id))
         let linkedIDs: Set<String> = Set(files.filter { $0.mayHavePages && $0.isImage == false }.map(\.id))
         func images(_ page: Page) -> [File] { page.fileIDs.compactMap { byID[$0] }.map { files[$0] } }
@@ -265,17 +268,21 @@ struct METSDocument {
             maps.firstIndex { $0.type == "physical" } ?? maps.firstIndex { $0.type.contains("physical") } ?? 0
         var pages: [Page] = maps.isEmpty ? [] : maps[main].pages
         var seen: Set<String> = Set(pages.flatMap(\.fileIDs))
-        let ranks: Set<Int> = Set(pages.flatMap(images).map(\.rank))
+        let families: Set<String> = Set(pages.flatMap(images).map(\.family))
+        let areEquallyLong: Bool = maps.allSatisfy { $0.type != maps[main].type || $0.pages.count == pages.count }
+        var undecidedIDs: [String] = []
         for (index, map) in maps.enumerated() where index != main {
             let isPhysical: Bool = map.type == maps[main].type || map.type.contains("physical")
             let further: [Page] = map.pages.filter { page in
                 (isPhysical || page.isExternal) && !page.fileIDs.contains { byID[$0] != nil && seen.contains($0) }
             }
             seen.formUnion(further.flatMap(\.fileIDs))
-            let own: [Int] = further.flatMap(images).map(\.rank)
-            // Some libraries write a map for each version, and others one for each volume.
-            if further.count == pages.count, !own.isEmpty, ranks.isDisjoint(with: own) {
-                for page in pages.indices { pages[page].fileIDs += further[page].fileIDs }
+            let own: [File] = further.flatMap(images)
+            // Some libraries write a map for each version, and others one for each volume. Only the images can tell.
+            let mayBeVersion: Bool = areEquallyLong || own.allSatisfy { $0.rank == Self.uses.count - 1 }
+            if mayBeVersion, further.allSatisfy({ images($0).count == 1 }), families.isDisjoint(with: own.map(\.family))
+            {
+                undecidedIDs += own.map(\.id)
             } else if further.contains(where: hasContent) {
                 pages += further
             }
@@ -283,7 +290,8 @@ struct METSDocument {
         let pageTypes: Set<String> = Set(pages.filter { !images($0).isEmpty }.map(\.type)).subtracting([""])
         return (
             pages.filter { hasContent($0) || $0.isDeclared || pageTypes.contains($0.type) },
-            pages.count { images($0).isEmpty && ($0.isExternal || !linkedIDs.isDisjoint(with: $0.fileIDs)) }
+            pages.count { images($0).isEmpty && ($0.isExternal || !linkedIDs.isDisjoint(with: $0.fileIDs)) },
+            undecidedIDs
         )
     }
 
