@@ -18,16 +18,16 @@ Parameters:
     ConstraintDescription: must look like s3://bucket/prefix, with no slash at the end, in letters, digits and . _ = -
   Languages:
     Type: String
-    Description: Tesseract language codes, such as eng or deu+fra. Instances install their models.
+    Description: Tesseract language codes, such as eng, deu+fra or frak2021. Instances install their models.
     Default: eng
-    # The languages that Debian packages. Any other would fail only after the whole fleet has booted.
+    # The languages that Debian packages, and frak2021. Any other would fail only after the whole fleet has booted.
     AllowedPattern: "^((\
       auto|afr|amh|ara|asm|aze|aze_cyrl|bel|ben|bod|bos|bre|bul|cat|ceb|ces|chi_sim|chi_sim_vert|chi_tra|\
       chi_tra_vert|chr|cos|cym|dan|deu|div|dzo|ell|eng|enm|epo|est|eus|fao|fas|fil|fin|fra|frk|frm|fry|gla|gle|\
       glg|grc|guj|hat|heb|hin|hrv|hun|hye|iku|ind|isl|ita|ita_old|jav|jpn|jpn_vert|kan|kat|kat_old|kaz|khm|kir|\
       kmr|kor|kor_vert|lao|lat|lav|lit|ltz|mal|mar|mkd|mlt|mon|mri|msa|mya|nep|nld|nor|oci|ori|osd|pan|pol|por|\
       pus|que|ron|rus|san|sin|slk|slv|snd|spa|spa_old|sqi|srp|srp_latn|sun|swa|swe|syr|tam|tat|tel|tgk|tha|tir|\
-      ton|tur|uig|ukr|urd|uzb|uzb_cyrl|vie|yid|yor\
+      ton|tur|uig|ukr|urd|uzb|uzb_cyrl|vie|yid|yor|frak2021\
       )([+](?!$)|$))+$"
     ConstraintDescription: must be Tesseract codes joined by +, such as deu+fra; `apt-cache search tesseract-ocr-` lists them
   Size:
@@ -369,10 +369,8 @@ Resources:
                   values() { echo " $options" | grep -oE -- " ($1)(=| +)[^ ]+" | sed 's/.*[ =]//'; }
                   asks_for() { [ "$(values "$1" | tail -n 1)" = "$2" ]; }
                   # Flags may also name a language in words, which only selects among those that are installed.
-                  languages() {
-                      { echo '${Languages}' && values '-l|--lang|--language|--language-for'; } | tr + '\n' |
-                          grep -xE '[a-z]{3}(_[a-z]+)*'
-                  }
+                  requested() { { echo '${Languages}' && values '-l|--lang|--language|--language-for'; } | tr + '\n'; }
+                  languages() { requested | grep -xE '[a-z]{3}(_[a-z]+)*'; }
                   install_aws() {
                       command -v aws >/dev/null || { apt-get update -q && apt-get install -qy awscli; } ||
                           snap install aws-cli --classic || dnf install -y awscli2
@@ -409,6 +407,7 @@ Resources:
                           apt-get install -qy python3.11-venv || dnf install -y python3.11
                   }
                   install_models() {
+                      if requested | grep -qx frak2021; then ocr-node models install fast frak2021 || return; fi
                       if asks_for --quality best; then ocr-node models install lines || return; fi
                       if asks_for --model best; then
                           # `auto` alone has only English to pick. It detects the script with the osd model of the same set.

@@ -3,6 +3,7 @@
 // The names are in `LanguageNames`. A model that is installed always goes by its own name first.
 
 import ClusterModel
+import OCR
 import SystemSupport
 
 package enum LanguageWords {
@@ -63,7 +64,7 @@ package enum LanguageWords {
         if name.hasPrefix("script/") || special.values.contains(where: { $0.contains(name) }) { return true }
         let code = String(name.prefix { $0 != "_" })
         return LanguageNames.codes[code] == code
-            || ["frk", "equ", "osd"].contains(code)
+            || ["frk", "equ", "osd"].contains(code) || ContributedModel.named(name) != nil
     }
 
     /// Other codes: those of library catalogues (ISO 639-2/B), and countries that people write.

@@ -130,13 +130,16 @@ package enum ModelDirectory {
         let isDebian: Bool =
             directory?.hasPrefix(debianDirectory)
             ?? (!Installation.current.isPortable && access("/usr/bin/apt-get", X_OK) == 0)
-        guard isDebian else { return "run \(own), with `--from DIR` if the models are already in a folder" }
+        guard isDebian, languages.allSatisfy({ ContributedModel.named($0) == nil }) else {
+            return "run \(own), with `--from DIR` if the models are already in a folder"
+        }
         let packages: String = languages.map(debianPackage).joined(separator: " ")
         return "run `apt-get \(replacing ? "reinstall" : "install") \(packages)` or \(own)"
     }
 
-    /// Where Tesseract's repositories have a model in version 4.1.0: scripts are in a folder, and `deu_latf` is still `frk`.
+    /// Where its repository has a model. In Tesseract's 4.1.0, scripts are in a folder, and `deu_latf` is still `frk`.
     package static func publishedName(of language: String) -> String {
+        if let contributed = ContributedModel.named(language) { return contributed.publishedName }
         if language == "deu_latf" { return "frk" }
         let script: String = language.hasSuffix("_vert") ? String(language.dropLast(5)) : language
         return scriptCodes[script] == nil ? language : "script/" + language

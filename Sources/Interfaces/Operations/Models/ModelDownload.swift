@@ -11,6 +11,8 @@ struct ModelDownload: Sendable {
     /// Nil where only the commit in the URL is pinned.
     let sha256: String?
 
+    private static let github: String = "https://raw.githubusercontent.com/"
+
     var name: String { String(url.split(separator: "/").last ?? "") }
 
     /// Microsoft's wheel for this processor, in the version of Readers/Paddle/requirements.txt.
@@ -48,12 +50,22 @@ struct ModelDownload: Sendable {
     }
 
     /// A model of tessdata_fast or tessdata_best 4.1.0. Debian and Ubuntu package the same version of tessdata_fast.
-    static func tessdata(_ language: String, of set: Profile.ModelSet) -> ModelDownload {
+    /// Or a contributed model; throws `OperationError` if the set does not have that.
+    static func tessdata(_ language: String, of set: Profile.ModelSet) throws -> ModelDownload {
+        if let model = ContributedModel.named(language) {
+            guard set == .fast else {
+                throw OperationError(
+                    "\(language) can be downloaded only as a fast model",
+                    hint: "run `node models install fast \(language)`")
+            }
+            return ModelDownload(
+                url: ModelDirectory.path(of: model.publishedName, in: github + model.revision), sha256: model.sha256)
+        }
         let commit: String =
             set == .best
             ? "tessdata_best/e2aad9b983032bb1beff9133104a67cdbb87ca4d"
             : "tessdata_fast/65727574dfcd264acbb0c3e07860e4e9e9b22185"
-        let folder: String = "https://raw.githubusercontent.com/tesseract-ocr/" + commit
+        let folder: String = github + "tesseract-ocr/" + commit
         let name: String = ModelDirectory.publishedName(of: language)
         return ModelDownload(url: ModelDirectory.path(of: name, in: folder), sha256: nil)
     }
