@@ -28,7 +28,7 @@ from recognisers import OurNode
 
 COMMAND, PLAIN, ROTATED, AUTOMATIC = "tesseract", "plain", "--rotate-pages", "--language auto"
 # (numerator, denominator, bound, target)
-RATIOS = [(COMMAND, PLAIN, "≥", 7.0), (ROTATED, PLAIN, "≤", 1.15), (AUTOMATIC, PLAIN, "≤", 1.5)]
+RATIOS = [(COMMAND, PLAIN, "≥", 7.0), (ROTATED, PLAIN, "≤", 1.15), (AUTOMATIC, PLAIN, "≤", 1.2)]
 IMAGES_AT_ONCE = 3
 
 

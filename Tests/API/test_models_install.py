@@ -197,6 +197,11 @@ class InstallTests(ModelTest):
 
 
 class NodeTests(ModelTest):
+    def test_a_page_says_that_it_was_denied_the_line_model(self) -> None:
+        node = self.node("a", TINY.parent)
+        self.assertIn("does not suit frk", self.recognised(node, "old", "--quality=best", "-l", "frk")["remark"])
+        self.assertNotIn("remark", self.recognised(node, "new", "--quality=best"))
+
     def test_a_running_node_loads_the_model_when_needed_and_reuses_only_its_results(self) -> None:
         node = self.node("a", self.models)
         for verb in ("submit", "run"):

@@ -108,7 +108,8 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         read: (String) -> String = \.self
     ) throws -> [TypesetWord.Trust] {
         let words = try shown.map { try typeset(String(String.UnicodeScalarView($0.unicodeScalars.map(claim)))) }
-        var check = FontCheck(words, sorter: GlyphSorter(languages: ["eng"]))
+        var check = FontCheck(
+            words, sorter: GlyphSorter(models: [NamedModel("eng", in: try #require(Samples.tessdata))]))
         while case let samples = check.nextSamples(), !samples.isEmpty {
             check.take(
                 samples.map { FontCheck.Reading(text: read(shown[$0.word]), confidence: confidence, isKnown: true) })
@@ -130,7 +131,9 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
 
     @Test func `a word with a subscript is no sample`() throws {
         let glyphs = try typeset("A").glyphs + typeset("V", x: 20, y: 18, size: 28).glyphs
-        var check = FontCheck([try #require(TypesetWord(glyphs))], sorter: GlyphSorter(languages: ["eng"]))
+        var check = FontCheck(
+            [try #require(TypesetWord(glyphs))],
+            sorter: GlyphSorter(models: [NamedModel("eng", in: try #require(Samples.tessdata))]))
         #expect(check.nextSamples().isEmpty)
     }
 

@@ -23,6 +23,8 @@ final class Engine {
     let tessdata: String
     /// "deu:<16 hexadecimal digits>,eng:…".
     let models: String
+    /// Those that `language` names, as they were when it was loaded.
+    let namedModels: [NamedModel]
     /// The user words and patterns that it was loaded with.
     let lists: WordLists
     private let handle: OpaquePointer
@@ -60,6 +62,7 @@ final class Engine {
         self.language = language
         self.tessdata = tessdata
         self.lists = lists
+        namedModels = NamedModel.all(of: language, in: tessdata)
     }
 
     deinit { ocr_engine_free(handle) }
@@ -119,7 +122,7 @@ final class Engine {
         var turns: Int32 = 0
         let status: ocr_status = withRequest(
             for: page, number: context.number, profile: context.profile, remaining: context.remaining
-        ) { ocr_survey_sample_tables(survey.handle, handle, $0, context.hasFrakturModel, &turns) }
+        ) { ocr_survey_sample_tables(survey.handle, handle, $0, context.repairsLigatures, &turns) }
         try Self.check(status, page, message: "Tesseract gave up on a cell of a table")
         return turns < 0 ? nil : Int(turns)
     }
@@ -130,7 +133,7 @@ final class Engine {
     func readTables(_ survey: PageSurvey, of page: borrowing DecodedPage, _ context: PageContext) throws(Failure) {
         let status: ocr_status = withRequest(
             for: page, number: context.number, profile: context.profile, remaining: context.remaining
-        ) { ocr_survey_read_tables(survey.handle, handle, $0, context.hasFrakturModel) }
+        ) { ocr_survey_read_tables(survey.handle, handle, $0, context.repairsLigatures) }
         try Self.check(status, page, message: "Tesseract gave up on a row of a table")
     }
 

@@ -19,6 +19,9 @@ enum FunctionWords {
         return scores
     }
 
+    /// Whether the words of a language are known here.
+    static func has(_ language: String) -> Bool { lists[language] != nil }
+
     /// The words of a text in small letters without accents; ideographs one by one.
     static func words(in text: String) -> [String] {
         var words: [String] = []

@@ -12,6 +12,9 @@ struct PageSample {
     let reader: String
     let directory: String
     let deadline: ProcessorClock.Instant
+
+    /// Those of the reader.
+    var scripts: Set<String> { Set(NamedModel.all(of: reader, in: directory).map(\.properties.script)) }
 }
 
 extension Recogniser {
@@ -41,6 +44,11 @@ extension Recogniser {
         /// Letters that it classifies: for a script that is only reported, and otherwise Tesseract's default.
         static let reportedLetterCount = 80
         static let decisiveLetterCount = 250
+        /// Letters of a first attempt, which settles the script of most pages at a fifth of the cost.
+        static let quickLetterCount: Int = 40
+        /// The confidence from which that attempt is trusted. Where it errs, it takes Latin for another alphabet.
+        static let quickLatinConfidence: Float = 1.5
+        static let quickConfidence: Float = 6
     }
 
     /// These may be written in columns, so the axis of their lines does not tell the orientation.
@@ -52,6 +60,8 @@ extension Recogniser {
         var reading: LineReading
         /// In letters, over the opposite rotation.
         var lead: Double
+
+        var confidence: Float { OrientationDetector.rounded(Float(10 * lead / OrientationBounds.certainLead)) }
     }
 
     /// Turns a page so that its body is upright; tells by how many quarter turns, 0...3.
@@ -73,7 +83,7 @@ extension Recogniser {
     ///
     /// - Parameter candidates: the languages among which the script will choose; empty where it is only reported.
     /// - Throws: as `prepare`.
-    func turnUpright(_ page: inout DecodedPage, _ sample: PageSample, choosingAmong candidates: [String])
+    func turnUpright(_ page: inout DecodedPage, _ sample: PageSample, choosingAmong candidates: [NamedModel])
         throws(Failure) -> OrientationDetector.Detection
     {
         if let legible = try legibleRotation(of: page, sample) {
@@ -81,8 +91,12 @@ extension Recogniser {
             try page.turn(quarterTurns: legible.quarterTurns)
             return detection
         }
+        if let detection = try detection(inOtherScriptOf: candidates, on: page, sample) {
+            try page.turn(quarterTurns: detection.quarterTurns)
+            return detection
+        }
         var detection = try detect(in: page.image)
-        let reader = candidates.isEmpty ? sample.reader : Self.choices(candidates, detection)[0][0]
+        let reader = candidates.isEmpty ? sample.reader : Self.choices(candidates, detection)[0][0].name
         let turns = try fallbackRotation(
             of: page,
             PageSample(body: sample.body, reader: reader, directory: sample.directory, deadline: sample.deadline),
@@ -126,7 +140,7 @@ extension Recogniser {
 
     /// The rotation in which the sample lines are legible, or nil if they are inconclusive.
     private func legibleRotation(of page: borrowing DecodedPage, _ sample: PageSample) throws(Failure) -> Legible? {
-        guard Self.scripts(of: sample.reader).isDisjoint(with: Self.columnScripts) else { return nil }
+        guard sample.scripts.isDisjoint(with: Self.columnScripts) else { return nil }
         if let clear = try clearRotation(of: page, sample) { return clear }
         for count in OrientationBounds.lineCounts {
             var ways: [Legible] = []
@@ -168,7 +182,7 @@ extension Recogniser {
         of page: borrowing DecodedPage, _ sample: PageSample, _ detection: OrientationDetector.Detection?
     ) throws(Failure) -> Int {
         let mayHaveColumns: Bool =
-            !Self.scripts(of: sample.reader).isDisjoint(with: Self.columnScripts)
+            !sample.scripts.isDisjoint(with: Self.columnScripts)
             || detection?.script.map(Self.columnScripts.contains) == true
                 && detection?.confidence ?? 0 >= OrientationBounds.certainDetection
         let possible: [Int] = sample.body.hasClearAxis && !mayHaveColumns ? sample.body.levelTurns : [0, 1, 2, 3]
@@ -190,11 +204,11 @@ extension Recogniser {
     private func detection(of legible: Legible, on page: borrowing DecodedPage, _ sample: PageSample, isDecisive: Bool)
         throws(Failure) -> OrientationDetector.Detection
     {
-        let confidence = OrientationDetector.rounded(Float(10 * legible.lead / OrientationBounds.certainLead))
+        let confidence = legible.confidence
         var detection = OrientationDetector.Detection(
             quarterTurns: legible.quarterTurns, confidence: confidence, script: "Latin", scriptConfidence: confidence)
         let reading = legible.reading
-        if Self.scripts(of: sample.reader) == ["Latin"],
+        if sample.scripts == ["Latin"],
             reading.letters >= OrientationBounds.latinShare * reading.characters,
             !isDecisive || reading.knownLetters >= OrientationBounds.knownShare * reading.characters
         {
@@ -203,7 +217,7 @@ extension Recogniser {
         let fewest = isDecisive ? OrientationBounds.decisiveLineCount : OrientationBounds.reportedLineCount
         let letterLimit: Int =
             isDecisive ? OrientationBounds.decisiveLetterCount : OrientationBounds.reportedLetterCount
-        var detected: OrientationDetector.Detection?
+        var detected = isDecisive ? try quickScript(of: page, sample, quarterTurns: legible.quarterTurns) : nil
         // Short lines have too few letters for the detector.
         for count in [fewest, 4 * fewest] where detected == nil {
             guard let excerpt = sample.body.excerpt(of: page, quarterTurns: legible.quarterTurns, lineCount: count)
@@ -215,8 +229,38 @@ extension Recogniser {
         return detection
     }
 
-    private static func scripts(of specification: String) -> Set<String> {
-        Set(specification.split(separator: "+").map { LanguageCandidates.script(of: String($0)) })
+    /// For lines that the first reader cannot read: the rotation in which a candidate of their script can, if there is one.
+    private func detection(
+        inOtherScriptOf candidates: [NamedModel], on page: borrowing DecodedPage, _ sample: PageSample
+    ) throws(Failure) -> OrientationDetector.Detection? {
+        guard candidates.count > 1, sample.body.hasClearAxis,
+            var detection = try quickScript(of: page, sample, quarterTurns: sample.body.levelTurns[0]),
+            let model = candidates.first(where: { $0.properties.script == detection.script })
+        else { return nil }
+        let other = PageSample(
+            body: sample.body, reader: model.name, directory: sample.directory, deadline: sample.deadline)
+        guard let legible = try legibleRotation(of: page, other),
+            legible.quarterTurns == (sample.body.levelTurns[0] + detection.quarterTurns) % 4
+        else { return nil }
+        (detection.quarterTurns, detection.confidence) = (legible.quarterTurns, legible.confidence)
+        return detection
+    }
+
+    /// What the detector makes of a few letters; nil unless their script is clear.
+    private func quickScript(of page: borrowing DecodedPage, _ sample: PageSample, quarterTurns: Int) throws(Failure)
+        -> OrientationDetector.Detection?
+    {
+        let count = OrientationBounds.reportedLineCount
+        guard let excerpt = sample.body.excerpt(of: page, quarterTurns: quarterTurns, lineCount: count) else {
+            return nil
+        }
+        defer { withExtendedLifetime(excerpt) {} }
+        guard let found = try detect(in: excerpt.image, letterLimit: OrientationBounds.quickLetterCount) else {
+            return nil
+        }
+        let isLatin = found.script == "Latin" || found.script == "Fraktur"
+        let least = isLatin ? OrientationBounds.quickLatinConfidence : OrientationBounds.quickConfidence
+        return found.scriptConfidence >= least ? found : nil
     }
 
     private func detect(in image: OpaquePointer?, letterLimit: Int = OrientationBounds.decisiveLetterCount)

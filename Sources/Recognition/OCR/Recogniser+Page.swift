@@ -231,6 +231,11 @@ extension Recogniser {
         var result: PageResult = reading.result(of: page, job.profile.coordinates)
         (result.findings, result.notes.enhancement) = (prepared.findings, enhancement.isNone ? nil : enhancement)
         (result.notes.remark, result.notes.textOrigin) = (remark, origin)
+        if job.profile.quality == .best, !result.isEmpty,
+            let unsuited = engine.namedModels.first(where: { !$0.properties.suitsLineModel })
+        {
+            result.notes.add(remark: "read at quality better, because the line model does not suit \(unsuited.name)")
+        }
         return ReadText(
             reading: reading, language: engine.language, result: result, original: origin == nil ? original : nil,
             omitted: omitted,
@@ -242,8 +247,8 @@ extension Recogniser {
     {
         guard job.profile.quality == .plain, !job.profile.shrinks, !keepsLayout else {
             let context = PageContext(
-                number: job.number, language: engine.language, directory: job.directory, profile: job.profile,
-                limits: job.limits, deadline: job.deadline)
+                number: job.number, language: engine.language, models: engine.namedModels, directory: job.directory,
+                profile: job.profile, limits: job.limits, deadline: job.deadline)
             return try recognise(&page, context)
         }
         let image: OpaquePointer? = page.take()
@@ -286,8 +291,9 @@ extension Recogniser {
         var result: PageResult = reading.result(of: page, job.profile.coordinates)
         result.notes.textOrigin = existing.origin(of: overlay)
         if LanguageSpecification.isAutomatic(job.language) {
-            let names: [String] = LanguageCandidates.names(job.language, in: job.directory)
-            let best = zip(names, FunctionWords.scores(of: result.text, among: names)).max { $0.1 < $1.1 }
+            let models = LanguageCandidates.models(job.language, in: job.directory)
+            let scores = FunctionWords.scores(of: result.text, among: models.map(\.properties.base))
+            let best = zip(models.map(\.name), scores).max { $0.1 < $1.1 }
             result.findings = PageFindings(language: best.flatMap { $0.1 > 0 ? $0.0 : nil })
         }
         return ReadText(reading: reading, language: engine.language, result: result, omitted: overlay.omitted)

@@ -155,7 +155,7 @@ extension Recogniser {
             let column = ocr_column(
                 region: Int32(region),
                 body: ocr_area(left: body.left, top: body.top, right: body.right, bottom: body.bottom),
-                is_fraktur: context.hasFrakturModel)
+                is_fraktur: context.repairsLigatures)
             try withEngine(context) { engine throws(Failure) in
                 try engine.reread(column, of: best.survey, in: best.reading, of: page, context)
             }
@@ -266,7 +266,7 @@ extension Recogniser {
         let enhances = context.profile.quality != .plain
         var parameters = ocr_look()
         parameters.has_local_thresholds = pass.hasLocalThresholds
-        parameters.is_fraktur = enhances && context.hasFrakturModel
+        parameters.is_fraktur = enhances && context.repairsLigatures
         parameters.certain_confidence = enhances ? Float(Rules.certain) : 0
         parameters.tables = pass.usesTables ? pass.survey?.handle : nil
         parameters.page = page.image
@@ -291,7 +291,7 @@ extension Recogniser {
             let parameters = ocr_completion(
                 survey: best.survey.handle, line_model: model,
                 seeks_lines: Rules.pageModes.contains(engine.mode(of: context.profile)),
-                is_fraktur: context.hasFrakturModel, keeps_accents: context.keepsAccents)
+                is_fraktur: context.repairsLigatures, keeps_accents: context.keepsAccents)
             try engine.complete(best.reading, of: page, parameters, context)
         }
     }

@@ -22,7 +22,7 @@ extension Recogniser {
         /// Lines that are read to choose between scripts, and between languages: the few, and all if those are
         /// inconclusive.
         static let scriptLineCount = 4
-        static let languageLineCounts = [6, 14]
+        static let languageLineCounts = [3, 4, 6, 8, 10, 14]
         /// Function words of the first few lines that say this much, and twice as much as for any other language, suffice.
         static let earlyScore = 2.0
         /// The least that function words must say, and how close the next language may come.
@@ -44,14 +44,14 @@ extension Recogniser {
             return PreparedPage(language: language, findings: nil)
         }
         var findings = PageFindings()
-        let candidates = isAutomatic ? LanguageCandidates.names(language, in: directory) : []
+        let candidates = isAutomatic ? LanguageCandidates.models(language, in: directory) : []
         if isAutomatic, candidates.isEmpty {
             throw Failure(.languageUnavailable, "no language is installed in \(directory)")
         }
         var detection: OrientationDetector.Detection?
         var body: PageBody?
         if isAutomatic || profile.rotatesPages {
-            let reader = isAutomatic ? Self.choices(candidates, nil)[0][0] : language
+            let reader = isAutomatic ? Self.choices(candidates, nil)[0][0].name : language
             let sample = PageSample(body: try PageBody(page), reader: reader, directory: directory, deadline: deadline)
             detection = try turnUpright(&page, sample, choosingAmong: candidates)
             if detection?.quarterTurns == 0 { body = sample.body }
@@ -62,7 +62,7 @@ extension Recogniser {
         if profile.deskews { findings.skewDegrees = try deskew(&page) }
         guard isAutomatic else { return PreparedPage(language: language, findings: findings) }
         let choices = Self.choices(candidates, detection)
-        var found = choices[0][0]
+        var found = choices[0][0].name
         if choices.count > 1 || choices[0].count > 1 {
             let level: PageBody = if let body, findings.skewDegrees == 0 { body } else { try PageBody(page) }
             found = try self.language(
@@ -98,10 +98,10 @@ extension Recogniser {
     // MARK: Language
 
     /// The candidates of each script that the page may be in, the likeliest first. None is empty.
-    static func choices(_ candidates: [String], _ detection: OrientationDetector.Detection?) -> [[String]] {
+    static func choices(_ candidates: [NamedModel], _ detection: OrientationDetector.Detection?) -> [[NamedModel]] {
         let script = detection?.script ?? "Latin"
-        func written(in script: String) -> [String] {
-            candidates.filter { LanguageCandidates.script(of: $0) == script }
+        func written(in script: String) -> [NamedModel] {
+            candidates.filter { $0.properties.script == script }
         }
         var choices = [written(in: script)]
         // Where the detector errs, it takes Latin for something else.
@@ -112,21 +112,23 @@ extension Recogniser {
     }
 
     /// Reads a few lines with one language of each script, and decides by what can be read and by its function words.
-    private func language(of page: borrowing DecodedPage, among choices: [[String]], _ sample: PageSample)
+    private func language(of page: borrowing DecodedPage, among choices: [[NamedModel]], _ sample: PageSample)
         throws(Failure) -> String
     {
-        var (languages, mostLetters) = (choices[0], 0.0)
+        var (models, mostLetters) = (choices[0], 0.0)
         for choice in choices where choices.count > 1 {
-            let letters = try read(Bounds.scriptLineCount, of: page, sample, language: choice[0]).letters
-            if letters > mostLetters { (languages, mostLetters) = (choice, letters) }
+            let letters = try read(Bounds.scriptLineCount, of: page, sample, language: choice[0].name).letters
+            if letters > mostLetters { (models, mostLetters) = (choice, letters) }
         }
-        guard languages.count > 1 else { return languages[0] }
+        let languages = models.map(\.name)
+        let bases = models.map(\.properties.base)
+        guard languages.count > 1, bases.contains(where: FunctionWords.has) else { return languages[0] }
         var reading = LineReading()
         var (scores, order, lineCount): ([Double], [Int], Int) = ([], [], 0)
         for count in Bounds.languageLineCounts {
             lineCount = count
             reading = try read(count, of: page, sample, language: languages[0])
-            scores = FunctionWords.scores(of: reading.text, among: languages)
+            scores = FunctionWords.scores(of: reading.text, among: bases)
             order = scores.indices.sorted { (-scores[$0], $0) < (-scores[$1], $1) }
             if scores[order[0]] >= max(Bounds.earlyScore, 2 * scores[order[1]]) { return languages[order[0]] }
         }

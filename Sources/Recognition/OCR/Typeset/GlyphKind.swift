@@ -41,10 +41,8 @@ struct GlyphSorter {
         "Japanese": ["CJK", "HIRAGANA", "KATAKANA", "KATAKANA-HIRAGANA"], "Korean": ["HANGUL"],
     ]
 
-    /// - Parameter languages: the names of the models.
-    init(languages: [String]) {
-        scripts = Set(
-            languages.map(LanguageCandidates.script(of:)).flatMap { Self.scriptNames[$0] ?? [$0.uppercased()] })
+    init(models: [NamedModel]) {
+        scripts = Set(models.map(\.properties.script).flatMap { Self.scriptNames[$0] ?? [$0.uppercased()] })
     }
 
     mutating func facts(_ scalar: Unicode.Scalar) -> Facts {
@@ -58,9 +56,14 @@ struct GlyphSorter {
 
     /// Whether no model reads most of the letters of some words.
     mutating func areForeign(_ words: some Sequence<TypesetWord>) -> Bool {
+        areForeign(characters: words.lazy.flatMap(\.glyphs).map(\.scalar))
+    }
+
+    /// Whether no model reads most of the letters among some characters.
+    mutating func areForeign(characters: some Sequence<Unicode.Scalar>) -> Bool {
         var balance: Int = 0
-        for glyph in words.lazy.flatMap(\.glyphs) {
-            let kind: GlyphKind = facts(glyph.scalar).kind
+        for character in characters {
+            let kind: GlyphKind = facts(character).kind
             balance += kind == .foreign ? 1 : kind == .strict || kind == .bulk || kind == .weak ? -1 : 0
         }
         return balance > 0

@@ -165,7 +165,7 @@ extension Recogniser {
         }
         let language: String = sampleLanguage(job, for: painted.visible)
         var check = FontCheck(
-            painted.visible, sorter: GlyphSorter(languages: LanguageSpecification.names(in: language) ?? []))
+            painted.visible, sorter: GlyphSorter(models: NamedModel.all(of: language, in: job.directory)))
         let engine: Engine = try self.engine(for: language, in: job.directory)
         used(engine)
         while case let samples = check.nextSamples(), !samples.isEmpty {
@@ -210,7 +210,7 @@ extension Recogniser {
             return word.ground == .strokes && !labelled.contains(word.typeset.pageBox)
         }
         var layer: [TypesetWord] = unseen.filter(isKept).map(\.typeset)
-        var sorter = GlyphSorter(languages: [])
+        var sorter = GlyphSorter(models: [])
         let glyphs: [TypesetWord.Glyph] = layer.flatMap(\.glyphs)
         guard 2 * glyphs.count(where: { sorter.facts($0.scalar).kind == .meaningless }) < glyphs.count else {
             text.needsRecognition = text.needsRecognition || text.ink == nil
@@ -261,7 +261,7 @@ extension Recogniser {
         guard !unseen.isEmpty else { return (entries, nil) }
         let layer: [TypesetWord] = unseen.filter { $0.ground == .strokes }.map(\.typeset)
         let language: String = sampleLanguage(job, for: layer)
-        var sorter = GlyphSorter(languages: LanguageSpecification.names(in: language) ?? [])
+        var sorter = GlyphSorter(models: NamedModel.all(of: language, in: job.directory))
         for (own, var word) in zip(unseen, text.located(unseen.map(\.typeset), on: page)) {
             let isRemoved: Bool = own.isPainted ? isGone(own.typeset) : removed.contains(.hidden)
             word.trust = .kept
@@ -278,11 +278,12 @@ extension Recogniser {
     /// The models that check typeset text. Of the candidates of `auto`, the first that reads its script.
     func sampleLanguage(_ job: PageJob, for words: [TypesetWord]) -> String {
         guard LanguageSpecification.isAutomatic(job.language) else { return job.language }
-        let names: [String] = LanguageCandidates.names(job.language, in: job.directory)
-        let usual: String = Self.choices(names, nil)[0].first ?? job.language
-        return ([usual] + names).first { name in
-            var sorter = GlyphSorter(languages: [name])
+        let models = LanguageCandidates.models(job.language, in: job.directory)
+        guard let usual = Self.choices(models, nil)[0].first else { return job.language }
+        let fitting = ([usual] + models).first { model in
+            var sorter = GlyphSorter(models: [model])
             return !sorter.areForeign(words)
-        } ?? usual
+        }
+        return (fitting ?? usual).name
     }
 }
