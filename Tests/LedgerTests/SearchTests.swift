@@ -229,6 +229,21 @@ struct SearchTests {
         #expect(access(directory.path + "/search-next.sqlite", F_OK) != 0)
     }
 
+    @Test("finds near matches in an index of 0.3 while it is rebuilt")
+    func renewalWithVocabulary() throws {
+        let ledger = try SQLiteLedger(directory: directory.path)
+        try store(ledger, 0, 1, "Der Schuͤtze")
+        try catchUp(open(ledger))
+        try SearchFile.connect("\(directory.path)/search.sqlite").execute("PRAGMA user_version = 4")
+        let index = try open(ledger)
+        try store(ledger, 0, 2, "Der Zimmermann")
+        #expect(try index.update(limit: 2) == 1 && index.isBeingRenewed)
+        #expect(try index.missingCount(upTo: 2, forNearMatches: true) == 0)
+        #expect(try numbers(index, "Zimmermaun~") == ["/2"])
+        try catchUp(index)
+        #expect(try !index.isBeingRenewed && numbers(index, "Schuetze") == ["/1"])
+    }
+
     @Test("gives a search up that takes too long, and answers the next one")
     func timeout() throws {
         let ledger = try SQLiteLedger(directory: directory.path)

@@ -21,6 +21,7 @@ import Testing
             ("แผนที่", "ของแผนที่โบราณ"), ("ห้องสมุด", "ที่ห้องสมุดประชาชนมีแผนที่โบราณ"), ("서울", "그는 서울에서 산다"),
             ("introduced", "was in-\ntroduced by"), ("\"was introduced\"", "was in-\ntroduced by"),
             ("\"introduced by\"", "was in-\ntroduced by"), ("Strasse", "Die Straße"), ("Mueller", "Herr Müller"),
+            ("Schuetze", "der Schuͤtze"), ("Schütze", "der Schuͤtze"), ("Christian", "Chꝛiſtian"),
             ("שלום", "אמר שָׁלוֹם לכל"), ("\"שלום לכל\"", "אמר שָׁלוֹם לכל"), ("مصطفى", "قال مُصْطَفَى"), ("finden", "wir ﬁnden"),
             ("手机", "我的iPhone手机"), ("\"John MacDonald\"", "John Mac-\nDonald of"),
             ("\"MacDonald of\"", "John Mac-\nDonald of"),

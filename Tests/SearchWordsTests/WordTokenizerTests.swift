@@ -38,6 +38,8 @@ import Testing
         arguments: [
             ("Strasse", "Die Straße"), ("Straße", "Die Strasse"), ("STRASSE", "Die Straße"), ("Mueller", "Herr Müller"),
             ("Muller", "Herr Müller"), ("Müller", "Herr Mueller"), ("Müller", "Herr Muller"),
+            ("Schuetze", "der Schuͤtze"), ("Schütze", "der Schuͤtze"), ("Schuͤtze", "der Schuetze"), ("Oel", "Oͤl"),
+            ("Christian", "Chꝛiſtian"), ("Hoefe", "Hoͤ⸗\nfe"),
             ("Muell*", "Herr Müller"), ("Mueller", "Herr Mu\u{308}ller"), ("Aarhus", "i Århus"),
             ("Encyclopaedia", "Encyclopædia"),
         ])

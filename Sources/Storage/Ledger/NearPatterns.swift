@@ -25,7 +25,7 @@ struct NearPatterns {
     private let hasVocabulary: Bool
 
     init(_ query: NearQuery, _ questions: SearchConnection) {
-        (self.query, connection, hasVocabulary) = (query, questions.connection, questions.version == .current)
+        (self.query, connection, hasVocabulary) = (query, questions.connection, questions.version.hasVocabulary)
         gaps = query.gaps
         if !hasVocabulary, !query.words.isEmpty { gaps.append("~ was ignored, because the index is being rebuilt") }
         distances = 0...(query.words.filter { !$0.isExcluded }.map { $0.editLimit + 1 }.max() ?? 0)

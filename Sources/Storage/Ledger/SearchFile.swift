@@ -15,13 +15,18 @@ final class SearchFile {
         /// Words of every script, also over the end of a line: of the past, too.
         case words = 3
         /// The same, with the table `vocabulary` for near matches.
-        case current = 4
+        case vocabulary = 4
+        /// The same, with historical letters folded.
+        case current = 5
+
+        /// Whether it can find near matches.
+        var hasVocabulary: Bool { rawValue >= Self.vocabulary.rawValue }
 
         /// For FTS5's `tokenize`.
         var tokenizer: String {
             switch self {
             case .spaced: "unicode61 remove_diacritics 2"
-            case .words, .current: WordTokenizer.name
+            case .words, .vocabulary, .current: WordTokenizer.name
             }
         }
     }
@@ -133,7 +138,7 @@ final class SearchFile {
 
     private func addNewWords() throws(LedgerError) {
         let words = recent.takeNewWords()
-        guard version == .current, !words.isEmpty else { return }
+        guard version.hasVocabulary, !words.isEmpty else { return }
         let insert = try connection.cached("INSERT OR IGNORE INTO vocabulary VALUES (?)")
         for word in words {
             insert.bind(1, word)

@@ -158,11 +158,13 @@ package final class SearchIndex: Sendable {
 
     /// About how many results the index lacks of those up to `newest`; 0 exactly when it has all of them.
     ///
-    /// - Parameter forNearMatches: an index of an earlier program cannot find these, so its replacement counts.
+    /// - Parameter forNearMatches: an index without a vocabulary cannot find these, so its replacement counts.
     package func missingCount(upTo newest: Int64, forNearMatches: Bool = false) throws(LedgerError) -> Int {
         if forNearMatches {
             let renewed = writing.withLock { files in
-                Result { () throws(LedgerError) in try files.next?.lastResult() }
+                Result { () throws(LedgerError) in
+                    try files.answering?.version.hasVocabulary == true ? nil : files.next?.lastResult()
+                }
             }
             if let last = try renewed.get() { return max(1, Int(newest - last)) }
         }

@@ -165,7 +165,9 @@ struct CharacterTable: Sendable {
     /// Letters that people write for each other, beside those that differ by an accent.
     private static let equivalents: [Unicode.Scalar: String] = [
         "ß": "ss", "æ": "ae", "œ": "oe", "ø": "o", "ł": "l", "đ": "d", "ð": "d", "þ": "th", "ħ": "h", "ı": "i",
-        "ſ": "s",
+        // Letter forms and ligatures of old print that Unicode does not decompose.
+        "ſ": "s", "ẜ": "s", "ẝ": "s", "ꝛ": "r", "ʒ": "z", "ꝺ": "d", "ꝼ": "f", "ᵹ": "g", "ꞃ": "r", "ꞅ": "s", "ꞇ": "t",
+        "ƿ": "w", "ꜳ": "aa", "ꝏ": "oo", "ꜩ": "tz",
         "ς": "σ",
         // Arabic and Persian keyboards and typesetters differ in these.
         "ى": "ي", "ی": "ي", "ة": "ه", "ک": "ك",
@@ -183,9 +185,13 @@ struct CharacterTable: Sendable {
         }
     }
 
+    /// Whether a byte of UTF-8 may begin an accent of `composed`.
+    static func beginsAccent(_ byte: UInt8) -> Bool { byte == 0xCC || byte == 0xCD }
+
     /// A letter and an accent as one character, where the two together are more than the letter.
     static func composed(_ value: UInt32, _ accent: UInt32) -> UInt32? {
-        switch (accent, value) {
+        // Old German print has a small e in place of the two dots.
+        switch (accent == 0x0364 ? 0x0308 : accent, value) {
         case (0x0308, 0x61): 0xE4
         case (0x0308, 0x41): 0xC4
         case (0x0308, 0x6F): 0xF6

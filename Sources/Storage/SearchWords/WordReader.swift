@@ -169,7 +169,7 @@ struct WordReader {
                 continue
             }
             var (value, count) = character(at: position)
-            if position + count < text.count, text[position + count] == 0xCC,
+            if position + count < text.count, CharacterTable.beginsAccent(text[position + count]),
                 let composed = CharacterTable.composed(value, character(at: position + count).value)
             {
                 value = composed
@@ -213,7 +213,7 @@ struct WordReader {
         var end = position
         while end < text.count, (text[end] | 0x20) &- 0x61 < 26 || text[end] &- 0x30 < 10 { end += 1 }
         // A combining mark may be composed with the last one.
-        if end < text.count, text[end] == 0xCC { end -= 1 }
+        if end < text.count, CharacterTable.beginsAccent(text[end]) { end -= 1 }
         guard end > position else { return nil }
         let start = form.count
         form.append(contentsOf: UnsafeBufferPointer(rebasing: text[position..<end]))
