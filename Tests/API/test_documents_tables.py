@@ -164,12 +164,21 @@ class Truth(DocumentTest):
     def setUpClass(cls) -> None:
         """`plan` needs no node."""
 
+    def install(self, **models: str) -> None:
+        """Gives `plan` these models by other names, and no others."""
+        sets = json.loads(command("models", "list", "--json", cwd=self.folder).stdout)["sets"]
+        (self.folder / "tessdata").mkdir()
+        for name, model in models.items():
+            (self.folder / f"tessdata/{name}.traineddata").symlink_to(f"{sets[0]['directory']}/{model}.traineddata")
+
     def plan(self, *arguments: str, status: int = 0) -> subprocess.CompletedProcess[str]:
-        ran = command("plan", "scans", "--truth", "truth", "--workers", "1", *arguments, cwd=self.folder)
+        ran = command("plan", "scans", "--truth", "truth", "--workers", "1", *arguments, cwd=self.folder,
+                      TESSDATA_PREFIX=str(self.folder / "tessdata"))
         self.assertEqual(ran.returncode, status, ran.stdout + ran.stderr)
         return ran
 
     def test_each_level_and_engine_is_compared_with_the_transcriptions(self) -> None:
+        self.install(eng="eng", osd="osd")
         self.write("cluster.conf", READER.encode())
         for name, word in ("1/a.png", "anchor"), ("2/a.png", "barrel"), ("alone.png", "cargo"):
             self.write(f"scans/{name}", image(word))
@@ -197,6 +206,16 @@ class Truth(DocumentTest):
         self.assertRegex(text, r"worst pages, better:\n  .*register.png: CER 100 %")
         self.assertIn("transcriptions without an image (1):\n  truth/lost.txt\n", text)
         self.assertNotIn("typist", text)
+        self.assertRegex(text, r"\nLANGUAGE .*\neng +3 .*\nrecommended: --language eng\n")
+
+    def test_the_models_of_the_transcriptions_script_are_compared(self) -> None:
+        self.install(heb="heb", ara="ara", own="eng")
+        self.write("scans/a.png", image("anchor"))
+        self.write("truth/a.txt", TRUTH.format("anchor").encode())
+        report = json.loads(self.plan("--json", "--language", "heb").stdout)
+        self.assertEqual([(row["language"], row["words_found"]) for row in report["languages"]],
+                         [("heb", 0), ("own", 1)])
+        self.assertEqual(report["recommended_language"], "own")
 
     def test_what_cannot_be_compared_is_an_error_that_names_the_file(self) -> None:
         self.write("scans/a.png", image("anchor"))

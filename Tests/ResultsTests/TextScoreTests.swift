@@ -19,6 +19,11 @@ import Testing
         return above[second.count]
     }
 
+    @Test func `historical letter forms are no errors`() {
+        #expect(TextScore(truth: "Schütze Christ-", text: "Schuͤtze Chꝛiſt⸗").characterErrorRate == 0)
+        #expect(TextScore(truth: "iſt", text: "ift").characterErrorRate > 0)
+    }
+
     @Test func `the edit distance is that of the whole matrix, also across blocks`() {
         var generator = SeededGenerator(seed: 7)
         func sequence() -> [Int] {

@@ -23,9 +23,10 @@ package struct TextScore: Hashable, Sendable {
     package let surnames: Recall
     package let numbers: Recall
 
-    /// Compares in NFC, with runs of white space as one space. Takes time in proportion to the product of the lengths.
+    /// Compares in NFC and modern letter forms, with runs of white space as one space.
+    /// Takes time in proportion to the product of the lengths.
     package init(truth: String, text: String) {
-        let (truth, text): (String, String) = (truth.normalised(.nfc), text.normalised(.nfc))
+        let (truth, text): (String, String) = (Self.modernised(truth), Self.modernised(text))
         let (wanted, read): ([Substring], [Substring]) = (Self.spaced(truth), Self.spaced(text))
         characterErrorRate = Self.errorRate(
             Array(wanted.joined(separator: " ").unicodeScalars), Array(read.joined(separator: " ").unicodeScalars))
@@ -60,6 +61,15 @@ package struct TextScore: Hashable, Sendable {
             ("unordered_word_error_rate", .double(unorderedErrorRate)), ("words_found", share(words)),
             ("surnames_found", share(surnames)), ("numbers_found", share(numbers)),
         ]
+    }
+
+    /// Models and transcribers differ in whether they keep these forms, and neither is wrong.
+    private static let modernForms: [Unicode.Scalar: Unicode.Scalar] = [
+        "ſ": "s", "ꝛ": "r", "\u{364}": "\u{308}", "⸗": "-",
+    ]
+
+    private static func modernised(_ text: String) -> String {
+        String(String.UnicodeScalarView(text.unicodeScalars.map { modernForms[$0] ?? $0 })).normalised(.nfc)
     }
 
     private static func spaced(_ text: String) -> [Substring] {

@@ -170,6 +170,7 @@ private struct PlanOperation {
         for reader in readers where pairs != nil {
             report.levels.append(trials.level(profile, in: ordinary, reader: reader, label: reader.name))
         }
+        report.comparison = trials.compareModels(profile, in: ordinary)
         return report
     }
 }
@@ -190,6 +191,34 @@ private struct PlanTrials {
     let context: OperationContext
     let stores: RemoteStores
     var known: [Way: PlanLevel] = [:]
+
+    /// Letters of each transcription that tell the script.
+    private static let scriptLetterCount: Int = 200
+
+    /// Tries the installed models that fit the script of the transcriptions; nil without those. Blocks.
+    mutating func compareModels(_ profile: Profile, in directory: String) -> ModelComparison? {
+        guard let truths else { return nil }
+        let languages = Set(images.map(\.language))
+        let requested = ModelComparison.Entry(
+            language: languages.count == 1 ? languages.first : nil,
+            level: level(profile, in: directory, reader: nil, label: profile.quality.rawValue))
+        let letters: [Unicode.Scalar] = truths.flatMap { truth in
+            Array(
+                truth.pages.joined().unicodeScalars.lazy.filter(\.properties.isAlphabetic).prefix(
+                    Self.scriptLetterCount))
+        }
+        let rivals = ModelDirectory.installed(in: directory).sorted().filter {
+            $0 != requested.language && NamedModel($0, in: directory).fits(letters)
+        }
+        return ModelComparison(requested: requested, rivals: rivals, imageCount: images.count) { model, positions in
+            var relabelled = positions.map { images[$0] }
+            for index in relabelled.indices { relabelled[index].language = model }
+            var trials = PlanTrials(
+                images: relabelled, truths: positions.map { truths[$0] }, report: report, settings: settings,
+                context: context, stores: stores)
+            return trials.level(profile, in: directory, reader: nil, label: model)
+        }
+    }
 
     /// Blocks.
     ///

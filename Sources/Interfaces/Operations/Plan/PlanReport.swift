@@ -27,6 +27,8 @@ package struct PlanReport: Sendable {
     package var levels: [PlanLevel] = []
     /// Nil without transcriptions.
     package var unmatched: (images: UnmatchedFiles, transcriptions: UnmatchedFiles)?
+    /// Nil without transcriptions.
+    package var comparison: ModelComparison?
     /// Nil unless some sources are in S3.
     package var s3: S3Forecast?
 
@@ -46,13 +48,24 @@ package struct PlanReport: Sendable {
                 ("sample", JSONValue(sampleCount)), ("machines", JSONValue(machines)), ("workers", JSONValue(slots)),
                 ("cost_per_hour", costPerHour.map { .double($0) } ?? .null),
                 ("profiles", .array(forecasts.map { Self.json($0.models, $0.forecast) })),
-                ("levels", .array(levels.map(Self.json))),
+                ("levels", .array(levels.map { .object(Self.members($0)) })),
             ] + optionalMembers)
     }
 
     private var optionalMembers: [(String, JSONValue)] {
         let bill: [(String, JSONValue)] = [("s3", s3?.json ?? JSONValue.null)]
-        return readerMembers + truthMembers + bill
+        return readerMembers + truthMembers + comparisonMembers + bill
+    }
+
+    private var comparisonMembers: [(String, JSONValue)] {
+        guard let comparison else { return [] }
+        let entries: [JSONValue] = comparison.entries.map {
+            .object([("language", JSONValue($0.language))] + Self.members($0.level))
+        }
+        return [
+            ("languages", .array(entries)), ("eliminated_languages", .array(comparison.eliminated.map(JSONValue.text))),
+            ("recommended_language", JSONValue(comparison.recommended?.language)),
+        ]
     }
 
     private var truthMembers: [(String, JSONValue)] {
@@ -84,7 +97,7 @@ package struct PlanReport: Sendable {
                 + members(forecast, reason: models.complaint))
     }
 
-    private static func json(_ level: PlanLevel) -> JSONValue {
+    private static func members(_ level: PlanLevel) -> [(String, JSONValue)] {
         var members: [(String, JSONValue)] = [("quality", .text(level.quality)), ("reader", JSONValue(level.reader))]
         members += Self.members(level.forecast, reason: level.complaint)
         if level.reader != nil, let all = level.forecast?.secondReadings {
@@ -94,7 +107,7 @@ package struct PlanReport: Sendable {
                 ("reader_dollars", .double(all.dollars)),
             ]
         }
-        return .object(members + (level.accuracy?.members ?? []))
+        return members + (level.accuracy?.members ?? [])
     }
 
     private static func members(_ forecast: PlanForecast?, reason: String?) -> [(String, JSONValue)] {

@@ -18,7 +18,7 @@ package struct PlanCommand: AsyncParsableCommand {
             this machine's cores, the time estimate will be too high. --reader runs on the \
             sample's low-confidence pages, and its usual charges apply.
 
-            --truth compares each level, and every configured fallback engine, with your transcriptions. Paid engines \
+            --truth compares levels, installed models and configured fallback engines with your transcriptions. Paid engines \
             charge for it: select one with --reader NAME, or none with --reader "".
 
             Example: node plan s3://scans/1914/ --language deu --cost-per-hour 0.17 --machines 50

@@ -36,6 +36,7 @@ extension PlanReport {
             lines += Self.listed(
                 "transcriptions without an image", unmatched.transcriptions.names, of: unmatched.transcriptions.count)
         }
+        if let comparison { lines += [""] + Self.lines(of: comparison) }
         return lines.joined(separator: "\n") + "\n"
     }
 
@@ -66,14 +67,13 @@ extension PlanReport {
     private static let worstPageCount: Int = 3
     private static let namedFileCount: Int = 20
 
-    /// The comparison with the transcriptions.
-    private var accuracyLines: [String] {
+    /// A row for each level that was scored.
+    private static func scores(_ title: String, _ rows: [(name: String, level: PlanLevel)]) -> [String] {
         var table = TextTable([
-            .text("QUALITY"), .number("PAGES"), .number("CER"), .number("WER"), .number("WORDS FOUND"),
+            .text(title), .number("PAGES"), .number("CER"), .number("WER"), .number("WORDS FOUND"),
             .number("SURNAMES"), .number("NUMBERS"), .number("CPU S/PAGE"),
         ])
-        var notes: [String] = []
-        for level in levels {
+        for (name, level) in rows {
             guard let accuracy = level.accuracy, let forecast = level.forecast else { continue }
             let total: TextScore? = accuracy.total
             let shares: [Double?] = [
@@ -81,8 +81,35 @@ extension PlanReport {
                 total?.numbers.share,
             ]
             table.add(
-                [level.name, "\(accuracy.pages.count)"] + shares.map(HumanText.percent)
+                [name, "\(accuracy.pages.count)"] + shares.map(HumanText.percent)
                     + [HumanText.amount(forecast.cpuSecondsPerPage)])
+        }
+        return table.lines
+    }
+
+    private static func lines(of comparison: ModelComparison) -> [String] {
+        let rows = comparison.entries.map { (name: HumanText.printable($0.language ?? "as given"), level: $0.level) }
+        var lines = scores("LANGUAGE", rows)
+        for (name, level) in rows {
+            if let complaint = level.complaint {
+                lines.append("\(name): \(ProgramName.spelled(HumanText.printable(complaint)))")
+            }
+        }
+        if !comparison.eliminated.isEmpty {
+            lines.append(
+                "eliminated after a few images: " + HumanText.printable(comparison.eliminated.joined(separator: " ")))
+        }
+        guard let best = comparison.recommended else { return lines + ["no recommendation: no model found any word"] }
+        return lines + [
+            "recommended: " + HumanText.printable(best.language.map { "--language \($0)" } ?? "the languages as given")
+        ]
+    }
+
+    /// The comparison with the transcriptions.
+    private var accuracyLines: [String] {
+        var notes: [String] = []
+        for level in levels {
+            guard let accuracy = level.accuracy, let forecast = level.forecast else { continue }
             if let reader = level.reader, case let all = forecast.secondReadings, all.pages > 0 {
                 notes.append(
                     "\(reader) adds \(HumanText.amount(all.seconds / all.pages)) s and "
@@ -99,7 +126,7 @@ extension PlanReport {
                 "not scored, \(level.name)", accuracy.unscored.map { "\($0.source): \($0.reason)" },
                 of: accuracy.unscored.count)
         }
-        return table.lines + notes
+        return Self.scores("QUALITY", levels.map { ($0.name, $0) }) + notes
     }
 
     /// A heading and the first names; nothing if the count is 0.
