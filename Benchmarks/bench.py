@@ -29,6 +29,7 @@ import engine_jobs
 import exact_pages
 import export_jobs
 import fleet_jobs
+import historical_print
 import mixed_fleet
 import output_jobs
 import page_jobs
@@ -237,6 +238,7 @@ PARTS: dict[str, Callable[[Settings, Report], None]] = {
     "outputs": output_jobs.add_rows,
     "quality": text_quality.add_rows,
     "tables": table_costs.add_rows,
+    "fraktur": historical_print.add_rows,
     "pdf": pdf_documents.add_rows,
     "documents": document_costs.add_rows,
     "delivery": pdf_delivery.add_rows,

@@ -101,6 +101,9 @@ def converted(content: bytes, conversion: str) -> bytes:
         case ["alto"]:
             lines = [" ".join(word.get("CONTENT", "") for word in line.iterfind("{*}String"))
                      for line in ElementTree.fromstring(content).iterfind(".//{*}TextLine")]
+        case ["page"]:
+            lines = [line.findtext("{*}TextEquiv/{*}Unicode", "")
+                     for line in ElementTree.fromstring(content).iterfind(".//{*}TextLine")]
         case ["funsd"]:
             lines = form_lines(content)
         case _:

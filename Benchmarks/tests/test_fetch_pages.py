@@ -63,6 +63,9 @@ class Fetching(unittest.TestCase):
         for conversion, content in {
             "bytes 2 7": "xxa b\nc?\nxx",
             "brackets": "[*a*] [b?]\nc?[?]",
+            "page": '<PcGts xmlns="x"><TextLine><Word><TextEquiv><Unicode>a</Unicode></TextEquiv></Word>'
+                    "<TextEquiv><Unicode>a b</Unicode></TextEquiv></TextLine>"
+                    "<TextLine><TextEquiv><Unicode>c?</Unicode></TextEquiv></TextLine></PcGts>",
             "alto": '<alto xmlns="x"><TextLine><String CONTENT="a"/><String CONTENT="b"/></TextLine>'
                     '<TextLine><String CONTENT="c?"/></TextLine></alto>',
             "funsd": json.dumps({"form": [{"text": text, "box": [x, y, x + 9, y + 14]} for text, x, y in fields]}),
