@@ -1,4 +1,4 @@
-// The true text of a scan, as a user has it: plain text or ALTO.
+// The true text of a scan, as a user has it: plain text, ALTO, PAGE XML or hOCR.
 
 internal import ClusterModel
 import SystemPackage
@@ -10,10 +10,14 @@ package struct Transcription: Hashable, Sendable {
     package let pages: [String]
     /// Whether the file is not Unicode, and was read as Windows-1252.
     package let isGuessed: Bool
+    /// Whether it is a .gt.txt file with one printed line, the usual form of training data.
+    package let isOfLine: Bool
 
     private static let fileByteLimit: Int = 64 << 20
     /// Comparing two texts takes time in proportion to the product of their lengths.
     private static let pageByteLimit: Int = 1 << 20
+    /// A longer line is a paragraph.
+    private static let lineLengthLimit: Int = 250
 
     /// Reads a file. Blocks.
     package init(path: [UInt8]) throws(SubmissionError) {
@@ -33,7 +37,7 @@ package struct Transcription: Hashable, Sendable {
         try self.init(bytes, name: name)
     }
 
-    /// - Parameter name: for messages. Unless it ends in ".txt", the bytes must be ALTO.
+    /// - Parameter name: for messages. Unless it ends in ".txt", the bytes must be ALTO, PAGE XML or hOCR.
     package init(_ bytes: [UInt8], name: String) throws(SubmissionError) {
         let source: ByteSource = try ByteSource(bytes: bytes).text()
         var decoded: [UInt8] = []
@@ -45,49 +49,24 @@ package struct Transcription: Hashable, Sendable {
             let text = unicode ?? LegacyText.reading(decoded)
         else { throw SubmissionError("\(name) is not plain text: save it as UTF-8") }
         isGuessed = unicode == nil
-        let start: Substring = text.drop(while: \.isWhitespace)
-        if name.lowercased().hasSuffix(".txt"), !start.hasPrefix("<?xml"), !start.hasPrefix("<alto") {
+        isOfLine =
+            name.lowercased().hasSuffix(".gt.txt") && text.count <= Self.lineLengthLimit
+            && text.split(whereSeparator: \.isNewline).count { !$0.allSatisfy(\.isWhitespace) } == 1
+        if let markup = TranscriptionMarkup(of: text) {
+            do throws(XMLReader.Malformed) { pages = try markup.pages(of: text) } catch {
+                throw SubmissionError("\(name) is not valid \(markup.rawValue): \(error.text)")
+            }
+        } else if name.lowercased().hasSuffix(".txt"), !text.drop(while: \.isWhitespace).hasPrefix("<?xml") {
             var parts: [String] = text.split(separator: "\u{0C}", omittingEmptySubsequences: false).map(String.init)
             // pdftotext ends every page with a form feed.
             if parts.count > 1, parts.last?.allSatisfy(\.isWhitespace) == true { parts.removeLast() }
             pages = parts
         } else {
-            do throws(XMLReader.Malformed) { pages = try Self.pages(ofALTO: Array(text.utf8)) } catch {
-                throw SubmissionError("\(name) is not valid ALTO: \(error.text)")
-            }
+            throw SubmissionError("\(name) is not ALTO, PAGE XML or hOCR: convert it, or name plain text *.txt")
         }
         guard pages.allSatisfy({ $0.utf8.count <= Self.pageByteLimit }) else {
             throw SubmissionError(
                 "\(name) has a page of more than \(Self.pageByteLimit >> 20) MiB: separate pages with form feeds")
         }
-    }
-
-    /// The words as they are printed, so a hyphenated one stays in two parts.
-    private static func pages(ofALTO document: [UInt8]) throws(XMLReader.Malformed) -> [String] {
-        var reader = XMLReader(document)
-        if case .start(let root) = try reader.next(), root != "alto" {
-            throw XMLReader.Malformed(text: "its root element is <\(root)>; convert it to ALTO or plain text")
-        }
-        var (pages, page): ([String], String) = ([], "")
-        while let event = try reader.next() {
-            switch event {
-            case .start("String"):
-                guard let word = try reader.attribute("CONTENT") else {
-                    throw XMLReader.Malformed(text: "a <String> has no CONTENT")
-                }
-                page += (page.isEmpty || page.last == "\n" ? "" : " ") + word
-            case .start("HYP"):
-                // Some programs write a soft hyphen, or its number.
-                let hyphen: String = try reader.attribute("CONTENT") ?? ""
-                page += hyphen.count == 1 && hyphen != "\u{AD}" ? hyphen : "-"
-            case .end("TextLine"): page += "\n"
-            case .end("Page"):
-                pages.append(page)
-                page = ""
-            default: break
-            }
-        }
-        guard !pages.isEmpty else { throw XMLReader.Malformed(text: "it has no <Page>") }
-        return pages
     }
 }

@@ -6,7 +6,7 @@ import Submission
 import SystemPackage
 import SystemSupport
 
-/// The files that `plan --truth` could not pair.
+/// The files that `--truth` could not pair.
 package struct UnmatchedFiles: Sendable {
     package private(set) var count: Int = 0
     /// The first of them.
@@ -40,20 +40,22 @@ struct TruthFolder {
     private(set) var loneTranscriptions = UnmatchedFiles()
 
     /// Where a page has several transcriptions, the first ending wins.
-    private static let endings: [String] = [".gt.txt", ".txt", ".alto.xml", ".xml", ".alto"]
+    private static let endings: [String] = [
+        ".gt.txt", ".txt", ".alto.xml", ".page.xml", ".gt.xml", ".xml", ".alto", ".hocr", ".hocr.html", ".html",
+    ]
     private static let entryLimit: Int = 1_000_000
     /// Also ends a cycle of links.
     private static let depthLimit: Int = 16
     private static let namedErrorCount: Int = 20
     private static let namingHint: String =
-        "name the transcription of scan.tif scan.txt, scan.tif.txt or scan.gt.txt, or scan.xml if it is ALTO"
+        "name the transcription of scan.tif scan.txt, scan.tif.txt or scan.gt.txt, or scan.xml or scan.hocr"
 
     /// Lists a folder. Blocks.
     init(_ path: String) throws {
         root = path.count > 1 && path.hasSuffix("/") ? String(path.dropLast()) : path
         try list([])
         guard !files.isEmpty else {
-            throw OperationError("\(HumanText.printable(root)) has no .txt or .xml files", hint: Self.namingHint)
+            throw OperationError("\(HumanText.printable(root)) has no .txt, .xml or .hocr files", hint: Self.namingHint)
         }
     }
 
@@ -98,11 +100,13 @@ struct TruthFolder {
     private func match(_ image: PlanImage) -> (index: Int, rank: Int)? {
         let parts: [Substring] = Self.key(image.source.text).split(separator: "/")
         guard let name = parts.last else { return nil }
-        let names: [Substring] = [name, name[..<(name.lastIndex(of: ".") ?? name.endIndex)]]
+        var names: [Substring] = [name, name[..<(name.lastIndex(of: ".") ?? name.endIndex)]]
+        // The line images of OCRopus and tesstrain: 0001.bin.png belongs to 0001.gt.txt.
+        if [".bin", ".nrm"].contains(where: names[1].hasSuffix) { names.append(names[1].dropLast(4)) }
         for depth in (0..<min(parts.count, Self.depthLimit + 1)).reversed() {
             for (nameIndex, name) in names.enumerated() {
                 let path: String = (parts.dropLast().suffix(depth) + [name]).joined(separator: "/")
-                if let index = byPath[path] { return (index, 2 * depth + 2 - nameIndex) }
+                if let index = byPath[path] { return (index, 3 * depth + 3 - nameIndex) }
             }
         }
         return names.compactMap { byName[String($0)] }.first { $0.count == 1 }.map { ($0[0], 0) }

@@ -37,7 +37,8 @@ package struct PlanCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "A folder of transcriptions (text or ALTO) named like the images, to measure error rates.", valueName: "dir"
+            "A folder of transcriptions (text, ALTO, PAGE or hOCR) named like the images, to measure error rates.",
+            valueName: "dir"
         ))
     package var truth: String?
 
