@@ -28,6 +28,9 @@ enum {
 #define ACCESS_WRITE_FILE (1ULL << 1)
 #define ACCESS_READ_FILE (1ULL << 2)
 #define ACCESS_READ_DIRECTORY (1ULL << 3)
+#define ACCESS_REMOVE_FILE (1ULL << 5)
+#define ACCESS_MAKE_FILE (1ULL << 8)
+#define ACCESS_TRUNCATE (1ULL << 14)
 
 struct ruleset_attributes {
     __u64 handled_access_fs;
@@ -71,15 +74,28 @@ int worker_landlock_negotiate(int32_t *abi, worker_landlock_creator create) {
     return ruleset;
 }
 
+static int allow_writing(int ruleset, int32_t version, const char *folder) {
+    struct path_beneath_attributes rule = {
+        .allowed_access = ACCESS_READ_FILE | ACCESS_WRITE_FILE | ACCESS_REMOVE_FILE | ACCESS_MAKE_FILE,
+        .parent_descriptor = open(folder, O_PATH | O_CLOEXEC),
+    };
+    if (rule.parent_descriptor < 0) return -errno;
+    if (version >= 3) rule.allowed_access |= ACCESS_TRUNCATE;
+    const int error = syscall(SYS_landlock_add_rule, ruleset, rule_path_beneath, &rule, 0) == 0 ? 0 : -errno;
+    close(rule.parent_descriptor);
+    return error;
+}
+
 // `file_access` is what may be done with a file beneath the paths.
-static int enter(const char *const readable[], size_t readable_count, __u64 file_access, int32_t *abi) {
+static int enter(
+    const char *const readable[], size_t readable_count, __u64 file_access, const char *writable, int32_t *abi) {
     *abi = 0;
     int32_t version = (int32_t)syscall(SYS_landlock_create_ruleset, NULL, 0, ruleset_version_flag);
     if (version < 0) return -errno;
     int ruleset = worker_landlock_negotiate(&version, create_ruleset);
     if (ruleset < 0) return ruleset;
 
-    int error = 0;
+    int error = writable != NULL ? allow_writing(ruleset, version, writable) : 0;
     for (size_t index = 0; index < readable_count && error == 0; index++) {
         int descriptor = open(readable[index], O_PATH | O_CLOEXEC);
         // What is not there needs no permission; the recogniser says by itself that a model is missing.
@@ -104,9 +120,10 @@ static int enter(const char *const readable[], size_t readable_count, __u64 file
 }
 
 int worker_landlock_enter(const char *const readable[], size_t readable_count, int32_t *abi) {
-    return enter(readable, readable_count, ACCESS_READ_FILE, abi);
+    return enter(readable, readable_count, ACCESS_READ_FILE, NULL, abi);
 }
 
-int worker_landlock_enter_program(const char *const readable[], size_t readable_count, int32_t *abi) {
-    return enter(readable, readable_count, ACCESS_READ_FILE | ACCESS_EXECUTE, abi);
+int worker_landlock_enter_program(
+    const char *const readable[], size_t readable_count, const char *writable, int32_t *abi) {
+    return enter(readable, readable_count, ACCESS_READ_FILE | ACCESS_EXECUTE, writable, abi);
 }

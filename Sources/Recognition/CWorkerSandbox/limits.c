@@ -41,12 +41,12 @@ void worker_raise_oom_score(void) {
 
 // RLIMIT_NPROC is left alone: it counts all processes and threads of the user, so that any value but 0 depends on what
 // else the user runs, and 0 would forbid a recogniser its threads; the filter refuses new processes instead.
-int worker_limit_resources(uint64_t address_space_bytes, uint64_t descriptor_count) {
+int worker_limit_resources(uint64_t address_space_bytes, uint64_t descriptor_count, uint64_t file_bytes) {
     worker_raise_oom_score();
     int first = 0;
     int error = limit(RLIMIT_CORE, 0);
     if (error != 0) first = error;
-    error = limit(RLIMIT_FSIZE, 0);
+    error = limit(RLIMIT_FSIZE, (rlim_t)file_bytes);
     if (error != 0 && first == 0) first = error;
     error = limit(RLIMIT_NOFILE, (rlim_t)descriptor_count);
     if (error != 0 && first == 0) first = error;

@@ -38,10 +38,10 @@ void worker_sandbox_enter(
 }
 
 void worker_sandbox_enter_program(
-    const char *const readable[], size_t readable_count, struct worker_sandbox_report *report) {
+    const char *const readable[], size_t readable_count, const char *writable, struct worker_sandbox_report *report) {
     give_up_privileges(report);
     int32_t abi = 0;
-    report->landlock_error = -worker_landlock_enter_program(readable, readable_count, &abi);
+    report->landlock_error = -worker_landlock_enter_program(readable, readable_count, writable, &abi);
     report->landlock_abi = abi;
     report->seccomp_error = -worker_seccomp_enter_program();
     report->seccomp = report->seccomp_error == 0;

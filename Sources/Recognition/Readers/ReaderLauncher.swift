@@ -39,7 +39,7 @@ package enum ReaderLauncher {
         _ = worker_set_niceness(launch.niceness)
         if launch.isConfined {
             // Of memory a program like Python reserves much more than it uses: the node watches what it uses.
-            _ = worker_limit_resources(0, descriptorCount)
+            _ = worker_limit_resources(0, descriptorCount, 0)
         } else {
             worker_raise_oom_score()
         }
@@ -63,7 +63,7 @@ package enum ReaderLauncher {
         let paths = (systemPaths + readable).map { strdup($0) }
         defer { for path in paths { free(path) } }
         let pointers = paths.map { UnsafePointer($0) }
-        worker_sandbox_enter_program(pointers, pointers.count, &report)
+        worker_sandbox_enter_program(pointers, pointers.count, nil, &report)
     }
 
     private static func fail(_ reason: String, status: CInt) -> Never {

@@ -42,7 +42,7 @@ package enum WorkerProcess {
         _ = worker_set_niceness(CInt(hello.niceness))
         // A mapped file takes address space but no memory: `ImageBytes` raises the soft limit by its size.
         let mappable: UInt64 = hello.memoryLimitBytes > 0 ? UInt64(hello.limits.bytes) : 0
-        if worker_limit_resources(hello.memoryLimitBytes + mappable, 64) != 0
+        if worker_limit_resources(hello.memoryLimitBytes + mappable, 64, 0) != 0
             || worker_change_address_space(-Int64(mappable)) != 0
         {
             complain("worker: a resource limit was refused")

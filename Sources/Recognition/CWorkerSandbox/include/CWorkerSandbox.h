@@ -74,7 +74,7 @@ int worker_set_niceness(int niceness);
 void worker_raise_oom_score(void);
 
 /// Limits that hold for the life of the worker; `address_space_bytes` 0 leaves memory unlimited.
-int worker_limit_resources(uint64_t address_space_bytes, uint64_t descriptor_count);
+int worker_limit_resources(uint64_t address_space_bytes, uint64_t descriptor_count, uint64_t file_bytes);
 
 /// Raises or lowers the soft limit of the address space, if there is one.
 int worker_change_address_space(int64_t byte_count);
@@ -92,9 +92,10 @@ void worker_sandbox_enter(
     const char *const readable[], size_t readable_count, struct worker_sandbox_report *report);
 
 /// The same for a process that is to become a program of somebody else's: it may also run what is beneath `readable`, and use
-/// all system calls but those that reach the network, other processes or the system itself.
+/// all system calls but those that reach the network, other processes or the system itself. Unless `writable` is null, it may
+/// also create, read, write and remove regular files in that folder.
 void worker_sandbox_enter_program(
-    const char *const readable[], size_t readable_count, struct worker_sandbox_report *report);
+    const char *const readable[], size_t readable_count, const char *writable, struct worker_sandbox_report *report);
 
 /// Makes a Landlock ruleset of the first `size` bytes of `attributes`. Returns its descriptor or a negative errno.
 typedef int (*worker_landlock_creator)(const uint64_t attributes[], size_t size);
@@ -105,7 +106,8 @@ int worker_landlock_negotiate(int32_t *abi, worker_landlock_creator create);
 // Parts of them.
 int worker_landlock_enter(const char *const readable[], size_t readable_count, int32_t *abi);
 int worker_seccomp_enter(void);
-int worker_landlock_enter_program(const char *const readable[], size_t readable_count, int32_t *abi);
+int worker_landlock_enter_program(
+    const char *const readable[], size_t readable_count, const char *writable, int32_t *abi);
 int worker_seccomp_enter_program(void);
 
 #endif
