@@ -235,7 +235,10 @@ let package = Package(
                 """),
         library(
             "Sources/Recognition/WorkerPool", uses: "CWorkerSandbox ClusterModel SystemPackage SystemSupport"),
-        library("Sources/Recognition/WorkerMain", uses: "ClusterModel OCR Readers Wire WorkerPool"),
+        library(
+            "Sources/Recognition/Adaptation", uses: "CFriBidi CWorkerSandbox ClusterModel SystemPackage SystemSupport",
+            settings: hot + optimised),
+        library("Sources/Recognition/WorkerMain", uses: "Adaptation ClusterModel OCR Readers Wire WorkerPool"),
         // Resources are inside the binary, which is all that a machine needs.
         library(
             "Sources/Recognition/Readers",
@@ -325,7 +328,7 @@ let package = Package(
             "Sources/Interfaces/Operations",
             uses:
                 """
-                CloudMetadata ClusterConfiguration ClusterModel Dashboard ImageSources NodeCluster NodeEngine
+                Adaptation CloudMetadata ClusterConfiguration ClusterModel Dashboard ImageSources NodeCluster NodeEngine
                 NodeServices NodeSupport OCR OCRClient ObjectStorage Readers Reports ResultDatabases Results
                 Submission SystemPackage SystemSupport Transport Wire WorkerPool
                 """),
@@ -348,9 +351,9 @@ let package = Package(
             "Sources/Interfaces/node",
             uses:
                 """
-                ArgumentParser Backups CloudMetadata ClusterConfiguration ClusterModel Dashboard Logging NodeRuntime
-                NodeServices NodeSupport NodeWeb OCR OCRClient Operations Readers Reports Results Submission
-                SystemPackage SystemSupport Terminal Wire WorkerMain WorkerPool
+                Adaptation ArgumentParser Backups CloudMetadata ClusterConfiguration ClusterModel Dashboard Logging
+                NodeRuntime NodeServices NodeSupport NodeWeb OCR OCRClient Operations Readers Reports Results
+                Submission SystemPackage SystemSupport Terminal Wire WorkerMain WorkerPool
                 """, linking: [skipValidation]),
 
         // Simulation and measurements
@@ -399,6 +402,7 @@ let package = Package(
             name: "WireDecoders", dependencies: dependencies("ClusterModel SwiftProtobuf Wire"), path: "Fuzz/Decoders",
             swiftSettings: strict),
 
+        tests("Tests/AdaptationTests", uses: "Adaptation OCR"),
         tests("Tests/CloudMetadataTests", uses: "CloudMetadata ClusterModel MetadataFixture"),
         tests("Tests/ClusterConfigurationTests", uses: "ClusterConfiguration ClusterModel"),
         tests("Tests/ClusterModelTests", uses: "ClusterModel"),

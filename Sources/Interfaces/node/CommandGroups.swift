@@ -30,7 +30,8 @@ extension RootCommand {
         CommandGroup(
             name: "Setup",
             subcommands: [
-                KeygenCommand.self, KeysCommand.self, HTTPTokenCommand.self, ModelsCommand.self, ReadersCommand.self,
+                KeygenCommand.self, KeysCommand.self, HTTPTokenCommand.self, ModelsCommand.self, AdaptCommand.self,
+                ReadersCommand.self,
             ]),
     ]
 }

@@ -1,5 +1,6 @@
 // The one binary: a worker when the node starts it as one, otherwise the commands of docs/reference/commands.md.
 
+import Adaptation
 import ArgumentParser
 import ClusterModel
 import ClusterConfiguration
@@ -21,6 +22,7 @@ struct NodeEntry {
             runWorker(nodeID: arguments[2], Array(arguments.dropFirst(3)))
         }
         if arguments.count == 3, arguments[1] == ReaderLauncher.command { ReaderLauncher.run(arguments[2]) }
+        if arguments.count == 3, arguments[1] == TrainerLaunch.command { TrainerLaunch.run(arguments[2]) }
         if arguments.count == 3, arguments[1] == DownloadProcess.command {
             exit(await DownloadProcess.serve(arguments[2]))
         }
@@ -29,7 +31,7 @@ struct NodeEntry {
         await RootCommand.runNamed()
     }
 
-    /// `node worker NODE-ID [pictures]` and `node worker pdf`: not for people.
+    /// `node worker NODE-ID [pictures|lines]` and `node worker pdf`: not for people.
     private static func runWorker(nodeID: String, _ rest: [String]) -> Never {
         if nodeID == AssemblyProcess.argument {
             WorkerProcess.run(prepare: { _ in PictureWorker.prepare() }) { _ in AssemblyWorker() }
@@ -37,11 +39,18 @@ struct NodeEntry {
         if rest == [PictureWorker.argument] {
             WorkerProcess.run(prepare: { _ in PictureWorker.prepare() }) { _ in PictureWorker() }
         }
-        guard rest.isEmpty, let bits = Bits128(hex: nodeID) else {
+        guard rest.isEmpty || rest == [LineWorker.argument], let bits = Bits128(hex: nodeID) else {
             StartCommand.complain("`node worker` is started by a node, not by hand", hint: "see `node --help`")
             exit(64)
         }
         var fastEngineOff: String?
+        if !rest.isEmpty {
+            WorkerProcess.run(
+                prepare: { fastEngineOff = RecognitionWorker.prepare($0) }, readable: RecognitionWorker.linkedModels
+            ) {
+                LineWorker(RecognitionWorker($0, node: NodeID(bits), fastEngineOff: fastEngineOff))
+            }
+        }
         WorkerProcess.run(
             prepare: { fastEngineOff = RecognitionWorker.prepare($0) }, readable: RecognitionWorker.linkedModels
         ) {

@@ -49,6 +49,23 @@ package enum PagePicture {
         }
         return bytes
     }
+
+    /// The first of `pages` in 8-bit grey, row by row, with the size and orientation that the boxes of its result refer to.
+    package static func greySamples(
+        of image: UnsafeRawBufferPointer, pages: PageRange, as result: PageResult, resolution: Int?,
+        limits: RecognitionLimits
+    ) throws(Failure) -> [UInt8] {
+        let file = try ImageDecoder(image, pages: pages, resolution: resolution, limits: limits)
+        let (decoder, number) = try file.source(ofPage: file.pageNumbers.lowerBound)
+        var page: DecodedPage = try decoder.decode(page: number)
+        // One turn at a time, because a mirrored page counts them backwards.
+        for _ in 0..<3 where page.rotationDegrees != result.rotationDegrees { try page.turn(quarterTurns: 1) }
+        var samples = [UInt8](repeating: 0, count: result.width * result.height)
+        guard ocr_image_grey_samples(page.image, Int32(result.width), Int32(result.height), &samples) else {
+            throw Failure(.outOfMemory, "no memory for a picture of the page")
+        }
+        return samples
+    }
 }
 
 extension ImageFormat {

@@ -22,7 +22,15 @@ package final class SampleWorkers: Sendable {
 
     /// What is made of an image.
     package enum Product: Hashable, Sendable {
-        case texts, pictures
+        case texts, pictures, lines
+
+        fileprivate var arguments: [String] {
+            switch self {
+            case .texts: []
+            case .pictures: [PictureWorker.argument]
+            case .lines: [LineWorker.argument]
+            }
+        }
     }
 
     private struct Request {
@@ -62,8 +70,7 @@ package final class SampleWorkers: Sendable {
     ) {
         self.fallbackEngines = fallbackEngines
         var configuration = configuration
-        configuration.arguments =
-            ["worker", node.description] + (product == .pictures ? [PictureWorker.argument] : [])
+        configuration.arguments = ["worker", node.description] + product.arguments
         self.configuration = configuration
         self.product = product
         prefetcher = SourcePrefetcher(resolver, budgetBytes: prefetchBytes)
@@ -85,7 +92,8 @@ package final class SampleWorkers: Sendable {
                 prefetcher.open(assignment).map { OpenedSource(descriptor: $0.descriptor, of: $0) }
             },
             validate: { [product] stored in
-                guard product == .texts else { return PictureWorker.isPicture(stored) }
+                // Lines are checked when they are decoded.
+                guard product == .texts else { return product == .lines || PictureWorker.isPicture(stored) }
                 return (try? ResultCodec.decode(stored.body)).map { ResultCodec.digest(of: $0) == stored.digest }
                     ?? false
             },

@@ -1,0 +1,91 @@
+// Decides which pages are trained on, held out or of no use. It does no I/O.
+
+import Adaptation
+import ClusterModel
+
+/// Pages by their use. Each page has exactly one.
+struct AdaptMaterial: Sendable {
+    private enum Defect: Hashable {
+        case unreadable(String)
+        case blank, illegible, otherText, duplicate
+
+        var text: String {
+            switch self {
+            case .unreadable(let problem): problem
+            case .blank: "it has almost no text"
+            case .illegible: "almost nothing on it is legible; it may be handwriting"
+            case .otherText: "the text given for it seems to be of another page"
+            case .duplicate: "it repeats another page"
+            }
+        }
+    }
+
+    /// Characters to train on.
+    private static let leastCharacterCount: Int = 400
+    /// A page of whose text less is confident, or in its reference, would teach mostly errors.
+    private static let leastMatchedShare: Double = 0.25
+    /// Fewer characters tell nothing about a page.
+    private static let leastPageLength: Int = 10
+
+    private(set) var heldOut: [AdaptPage] = []
+    private var training: [(page: AdaptPage, labels: LabelledPage)] = []
+    private var unused: [(page: String, defect: Defect)] = []
+
+    var runs: [LabelledRun] { training.flatMap(\.labels.runs) }
+
+    init(_ pages: [AdaptPage], labels source: AdaptReport.Labels, alphabet: Alphabet) {
+        var usable: [(page: AdaptPage, labels: LabelledPage)] = []
+        var seen: Set<[ScannedLine]> = []
+        for page in pages {
+            let labels: LabelledPage =
+                page.reference.map {
+                    LabelledPage(page.lines, text: $0, isTrusted: source == .transcriptions, alphabet: alphabet)
+                }
+                ?? LabelledPage(page.lines, alphabet: alphabet)
+            // A copy of a held-out page must not be trained on.
+            if let defect = Self.defect(of: page, labels) ?? (seen.insert(page.lines.lines).inserted ? nil : .duplicate)
+            {
+                unused.append((page.name, defect))
+            } else {
+                usable.append((page, labels))
+            }
+        }
+        let chosen = Set(usable.count == 1 ? [0] : PageChoice.heldOut(sizes: usable.map(\.labels.characterCount)))
+        for (index, entry) in usable.enumerated() {
+            if chosen.contains(index) { heldOut.append(entry.page) } else { training.append(entry) }
+        }
+    }
+
+    private static func defect(of page: AdaptPage, _ labels: LabelledPage) -> Defect? {
+        if let problem = page.problem { return .unreadable(problem) }
+        guard labels.matchedShare < leastMatchedShare else { return nil }
+        let words: [LineWord] = page.lines.words
+        if max(words.characterCount, page.reference?.count ?? 0) < leastPageLength, !page.lines.hasUnreadInk {
+            return .blank
+        }
+        let isLegible: Bool = words.confidence >= PageChoice.legibleConfidence && !page.lines.hasUnreadInk
+        // Of a handwritten letter, only the printed letterhead is read.
+        return isLegible && 4 * words.characterCount >= page.reference?.count ?? .max ? .otherText : .illegible
+    }
+
+    /// Fills in what was found. Throws `OperationError` with the main cause if that is not enough to train on.
+    func check(_ report: inout AdaptReport) throws {
+        (report.trainingPages, report.heldOutPages) = (training.map(\.page.name), heldOut.map(\.name))
+        report.unusedPages = unused.map { ($0.page, $0.defect.text) } + report.unusedPages
+        report.unknownCharacters = Set(training.flatMap(\.labels.unknownCharacters)).sorted()
+        for (page, labels) in training {
+            report.lineCount += page.lines.lines.count
+            report.characterCount += labels.characterCount
+            report.unusedLines += labels.omissions.map { (page.name, $0) }
+        }
+        guard report.characterCount < Self.leastCharacterCount else { return }
+        let usableCount: Int = training.count + heldOut.count
+        let (illegible, others) = (unused.count { $0.defect == .illegible }, unused.count { $0.defect == .otherText })
+        if illegible + others > usableCount {
+            throw illegible >= others
+                ? AdaptProblem.illegible(with: report.base) : AdaptProblem.otherPages(report.labels)
+        }
+        if usableCount == 0, unused.contains(where: { $0.defect != .blank }) { throw AdaptProblem.unreadable }
+        throw AdaptProblem.tooLittleText(characterCount: report.characterCount, needed: Self.leastCharacterCount)
+    }
+}

@@ -1,0 +1,157 @@
+import ArgumentParser
+import ClusterModel
+import Glibc
+import NodeSupport
+import Operations
+import Results
+import Submission
+import Synchronization
+
+/// `adapt` has flags only for what decides how lines are found.
+package enum AdaptFlags: FlagScope {
+    package static let omitted = Set<String>(Profile.options.map(\.name)).subtracting([
+        "psm", "dpi", "rotate_pages", "quality",
+    ])
+}
+
+/// `node adapt`.
+package struct AdaptCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "adapt", abstract: "Train a model on your own print or typescript.",
+        discussion: """
+            Fine-tunes the model of --language on this machine, and installs the result only if held-out pages improve; \
+            otherwise it exits with status 1. Without --truth or --reader, it learns from the pages' confident words. \
+            --quality defaults to better.
+
+            Example: node adapt scans/ --truth corrected/ --language deu --name letters
+            """)
+
+    @Argument(help: ArgumentHelp("Files, directories or URLs, as for `node submit`.", valueName: "source"))
+    package var sources: [String] = []
+
+    @OptionGroup package var client: ClientOptions
+
+    @Option(help: "Name of the new model, for use as a --language.")
+    package var name: String?
+
+    @Option(name: OptionNames.all("--language"), help: "The model to start from, such as deu.")
+    package var language: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "A folder of transcriptions (text, ALTO, PAGE, hOCR or .gt.txt lines) named like the images.",
+            valueName: "dir"))
+    package var truth: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Instead of training, write the text of a few varied pages here, for you to correct.", valueName: "dir"))
+    package var draft: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Learn from a fallback engine, which reads every sampled page at its usual price.", valueName: "name"))
+    package var reader: String?
+
+    @Option(
+        help: ArgumentHelp("The most pages to use (default: 50 with --truth, 5 with --draft, else 20).", valueName: "n")
+    )
+    package var pages: Int?
+
+    @Flag(help: "Replace an installed model of this name.")
+    package var overwrite: Bool = false
+
+    @OptionGroup package var profile: ProfileFlags<AdaptFlags>
+
+    @Option(
+        name: OptionNames.all("--workers"),
+        help: ArgumentHelp("Number of worker processes (default: one per available core).", valueName: "n"))
+    package var workers: Int?
+
+    @Flag(help: "Print the result as JSON, with every unused line.")
+    package var json: Bool = false
+
+    package init() {}
+
+    package func validate() throws {
+        if sources.isEmpty { throw ValidationError("Specify a SOURCE.") }
+        let modes: [String] = [truth, draft, reader].compactMap(\.self)
+        if modes.count > 1 { throw ValidationError("Use only one of --truth, --draft and --reader.") }
+        if modes.contains("") { throw ValidationError("--truth, --draft and --reader need a value.") }
+        if draft == nil, name == nil { throw ValidationError("Specify --name for the new model, or --draft.") }
+        if let name, LanguageSpecification.names(in: name)?.count != 1 || name.contains("/") {
+            throw ValidationError("--name must consist of letters, digits, _ and -, such as letters_1914.")
+        }
+        if let pages, !(1...AdaptRequest.pageLimit).contains(pages) {
+            throw ValidationError("--pages must be 1 to \(AdaptRequest.pageLimit).")
+        }
+        if let workers, !(1...Limits.workerCount).contains(workers) {
+            throw ValidationError("--workers must be 1 to \(Limits.workerCount).")
+        }
+        try LanguageOption.check(language)
+        do { _ = try Profile.standard.applying(profile.asked) } catch { throw ValidationError("\(error).") }
+    }
+
+    package func run() async throws {
+        try await runCommand {
+            let context = client.context { Output.show($0, showsProgress: !json) }
+            let list = SourceList(RawArguments.process.bytes(of: sources), rules: try LanguageRules([[UInt8]]()))
+            var request = AdaptRequest(
+                try await context.findingManifest(in: list),
+                RecognitionRequest(language: language, options: profile.asked))
+            (request.truth, request.reader, request.pageCount) = (truth, reader, pages)
+            (request.workers, request.overwrites) = (workers, overwrite)
+            if !json { request.progress = StepDisplay().show }
+            if let draft {
+                show(try await context.draft(request, in: draft), in: draft)
+            } else if let name {
+                try await train(request, as: name, context)
+            }
+            return 0
+        }
+    }
+
+    private func show(_ drafts: [(page: String, path: String)], in folder: String) {
+        guard !json else {
+            let entries: [JSONValue] = drafts.map { .object([("page", .text($0.page)), ("path", .text($0.path))]) }
+            return Output.resultLine(JSONValue.object([("drafts", .array(entries))]).line)
+        }
+        for draft in drafts { Output.resultLine(HumanText.printable("\(draft.path): \(draft.page)")) }
+        Output.message(
+            "Correct these files letter for letter, and keep any form feeds. Then replace --draft with "
+                + "--truth \(HumanText.printable(folder)) --name \(name ?? "NAME").")
+    }
+
+    private func train(_ request: AdaptRequest, as name: String, _ context: OperationContext) async throws {
+        // The children end with this process, and a model is installed by one rename, so only temporary files are left.
+        let signals = await SignalWatch { _, _ in
+            ScratchFolder.removeAll()
+            Output.message("interrupted")
+            _exit(128 + SIGINT)
+        }
+        defer { signals.cancel() }
+        let report: AdaptReport = try await context.adapt(request, as: name)
+        Output.endProgress()
+        Output.result(json ? report.json.line + "\n" : report.text)
+        if let problem = report.problem { throw problem }
+    }
+}
+
+/// Shows the progress of steps: a bar in a terminal, and elsewhere a line for each quarter.
+private final class StepDisplay: Sendable {
+    private let lastShown = Mutex<(step: String, quarter: Int)>(("", 0))
+
+    func show(_ step: String, done: Int, total: Int) {
+        let text: String = "\(step): \(done) of \(total)"
+        if Terminal.isInteractive(STDERR_FILENO) {
+            Output.draw(Output.bar(UInt64(done), of: UInt64(total), text))
+            if done == total { Output.endProgress() }
+            return
+        }
+        lastShown.withLock { last in
+            let current: (String, Int) = (step, 4 * done / max(1, total))
+            if current != last { Output.message(text) }
+            last = current
+        }
+    }
+}
