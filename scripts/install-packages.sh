@@ -12,7 +12,7 @@ build=(libtesseract-dev libleptonica-dev libsqlite3-dev libtiff-dev libjpeg-dev 
     tesseract-ocr-osd fonts-dejavu-core)
 # What the portable archive is made with and carries. libjxl's own package has its version in its name.
 portable=(binutils ca-certificates fontconfig-config fonts-dejavu-core fonts-urw-base35 gcc libc6-dev libdjvulibre21 libheif1
-    libjxl-tools poppler-data)
+    libjxl-tools poppler-data tesseract-ocr)
 case "${1:-}" in
 build) wanted=("${build[@]}") ;;
 # One version of LLVM everywhere, because versions format differently. scripts/check-c.py calls it by its number.
@@ -31,7 +31,7 @@ test | test-system)
     done
     ;;
 bench) wanted=("${build[@]}" chromium img2pdf ocrmypdf parallel poppler-utils tesseract-ocr postgresql python3
-    python3-tesserocr zstd) ;;
+    python3-tesserocr tesseract-ocr-dan zstd) ;;
 package) wanted=("${build[@]}" "${portable[@]}" dpkg-dev python3 zstd) ;;
 test-package)
     wanted=(djvulibre-bin dpkg-dev fonts-urw-base35 iproute2 libavif-bin libheif-examples libjxl-tools lintian mmdebstrap openssl

@@ -99,6 +99,11 @@ apt install tesseract-ocr-deu tesseract-ocr-fra
 again=$(cd "$share/scans" && ocr-node run --manifest manifest.csv --to /root/text --json)
 [ "$(value written <<<"$again")" -eq 0 ] || fail "the second run wrote again: $again"
 
+step "A model is adapted with what the package recommends"
+ocr-node adapt "$share"/scans/eng_* --name own --json >adapted.json || true
+grep -q '"after":{' adapted.json || fail "no model was trained and tested: $(cat adapted.json)"
+rm -f /usr/share/tesseract-ocr/5/tessdata/own.traineddata
+
 step "The tesseract command gets the fast engine, also for a user without a home"
 apt install tesseract-ocr
 exits 0 "accelerate     active" ocr-node doctor

@@ -27,6 +27,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "Tests/API"))
 from api_nodes import LIMIT_SECONDS, NOTICE, NOTICE_WORD, ROOT, until
 from documents import archive, image, pdf, scanned, tool, typeset, words_in
 from line_models import TINY
+from unusual_typeface import write_pages
 
 USER = 4242
 HOME = "/home/user"
@@ -240,6 +241,10 @@ class PortableTests(unittest.TestCase):
         shutil.copytree(TINY, outside("lines"))
         self.assertIn("with ONNX Runtime", self.ocr("models", "install", "lines", "--from", "lines"))
         self.assertIn(NOTICE_WORD, self.ocr("run", write("notice.webp", NOTICE), "--quality", "best", "--rotate-pages"))
+
+    def test_a_model_is_adapted_with_the_carried_trainer(self) -> None:
+        write_pages(outside("unusual"), outside("corrected"))
+        self.assertIn(f"Installed {PREFIX}/", self.ocr("adapt", "unusual", "--truth", "corrected", "--name", "own"))
 
     def test_languages_are_downloaded_with_the_certificates_of_any_system(self) -> None:
         page = write("language.png", image("dinghy"))

@@ -16,6 +16,7 @@ runtime=$prefix/lib/ocr-cluster/runtime
 data=$prefix/share/ocr-cluster
 licences=$prefix/share/doc/ocr-cluster/licences
 program=$runtime/ocr-node
+trainer=$runtime/lstmtraining
 
 fail() {
     echo "package: $*" >&2
@@ -51,7 +52,12 @@ carry_libraries() {
     # From version 1.16 on, the decoders of libheif are plug-ins.
     plugins=("$system"/libheif/plugins/libheif-{libde265,dav1d,aomdec}*.so)
     if [ ${#plugins[@]} -gt 0 ]; then carry "$runtime/libheif" "${plugins[@]}"; fi
-    mapfile -t libraries < <({ needed_by "$program" "${opened[@]}" "${plugins[@]}" && printf '%s\n' "${opened[@]}"; } | sort -u)
+    # `adapt` starts the trainer through the carried loader.
+    carry "$runtime" /usr/bin/lstmtraining
+    chmod 755 "$trainer"
+    mapfile -t libraries < <({
+        needed_by "$program" "$trainer" "${opened[@]}" "${plugins[@]}" && printf '%s\n' "${opened[@]}"
+    } | sort -u)
     carry "$runtime" "${libraries[@]}"
     install -m 755 "$loader" "$runtime/ld.so"
     mkdir "$runtime/loader"
@@ -63,7 +69,7 @@ carry_libraries() {
         'UTF-16BE// INTERNAL' 'INTERNAL UTF-16BE//' >"$runtime/gconv/gconv-modules"
     carry "$runtime/locale/C.utf8" /usr/lib/locale/C.utf8/LC_CTYPE
 
-    for name in "$program" "$runtime"/lib*.so* "$runtime"/libheif/*; do
+    for name in "$program" "$trainer" "$runtime"/lib*.so* "$runtime"/libheif/*; do
         found=$("$runtime/ld.so" --library-path "$runtime" --list "$name") || fail "$name cannot be loaded"
         if grep ' => ' <<<"$found" | grep -vF " => $runtime/"; then fail "$name uses these libraries of the system"; fi
     done
