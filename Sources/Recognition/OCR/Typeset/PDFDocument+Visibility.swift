@@ -50,7 +50,7 @@ extension PDFDocument {
             ? try self.pieces(.painted, without: .actualText, ofPage: number, rendering, limits: limits) : []
         let actual = ActualText(pieces, drawn: drawn)
         pieces = actual.pieces
-        var sorter = GlyphSorter(languages: [])
+        var sorter = GlyphSorter(models: [])
         for index in pieces.indices {
             pieces[index].noteInk(hasInk)
             guard !drawn.isEmpty, pieces[index].glyphs.contains(where: { !$0.isSeen && $0.scalar.isAlphanumeric })
