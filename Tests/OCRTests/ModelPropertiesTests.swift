@@ -68,6 +68,7 @@ import Testing
         try copy("deu", as: "copy")
         try copy("deu", as: "letters", declaring: "\nocr-cluster: adapted=1")
         #expect(LanguageCandidates.names("auto", in: directory) == ["eng", "copy", "deu"])
+        #expect(LanguageCandidates.models("auto+deu+copy", in: directory).map(\.name) == ["deu", "copy"])
         let recogniser = Recogniser(tessdata: directory)
         let image = try Samples.fixture("../corpus/images/deu_library.png")
         for (language, expected) in [("auto", "deu"), ("auto+eng+deu+letters", "letters")] {

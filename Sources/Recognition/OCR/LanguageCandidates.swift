@@ -24,7 +24,8 @@ package enum LanguageCandidates {
     }
 
     /// The candidates with their properties, one for each language in each script: a few lines cannot tell two models of a
-    /// language apart. An adapted model comes before its base, and that before its other descendants.
+    /// language apart. An adapted model comes before its base, and that before its other descendants. A named model
+    /// gives way only to an adapted one.
     static func models(_ specification: String, in directory: String) -> [NamedModel] {
         func rank(_ model: NamedModel) -> Int {
             model.properties.isAdapted ? 0 : model.name == model.properties.base ? 1 : 2
@@ -33,6 +34,8 @@ package enum LanguageCandidates {
         for model in names(specification, in: directory).map({ NamedModel($0, in: directory) }) {
             let rival = models.firstIndex {
                 $0.properties.base == model.properties.base && $0.properties.script == model.properties.script
+                    && (specification == LanguageSpecification.automatic
+                        || $0.properties.isAdapted != model.properties.isAdapted)
             }
             if let rival {
                 if rank(model) < rank(models[rival]) { models[rival] = model }
