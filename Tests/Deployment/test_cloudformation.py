@@ -193,7 +193,7 @@ class TemplateTests(unittest.TestCase):
         for options in ("--reader qwen", "--deskew --reader=paddle2", "--reader paddle --reader qwen",
                         "--user-words words", "--user-patterns=patterns", "--manifest list.csv"):
             self.assertFalse(accepts("SubmitOptions", options), options)
-        for languages in "eng", "auto", "auto+deu+frk", "frak2021+deu", "chi_sim+chi_sim_vert+srp_latn":
+        for languages in "eng", "auto", "auto+deu+frk", "frak2021+deu", "chi_sim+chi_sim_vert+srp_latn", "a@" + "0f" * 8:
             self.assertTrue(accepts("Languages", languages), languages)
         for languages in "", "ger", "german", "eng+fre", "eng+", "+eng", "engdeu", "all":
             self.assertFalse(accepts("Languages", languages), languages)
@@ -505,6 +505,7 @@ class StackTests(unittest.TestCase):
         for options, packages, expected in (
             ("--quality better --model fast --include best", "chi-sim osd", []),
             ("--quality best", "chi-sim osd", ["ocr-node models install lines"]),
+            ("-l own@0123456789abcdef", "chi-sim osd", []),
             ("-l frak2021+deu", "chi-sim deu osd", ["ocr-node models install fast frak2021"]),
             ("--deskew  --model=best", "chi-sim osd", ["ocr-node models install best chi_sim osd"]),
             ("--model best -l fra --language-for=a.tif=deu --lang German", "chi-sim fra deu osd",

@@ -20,14 +20,14 @@ Parameters:
     Type: String
     Description: Tesseract language codes, such as eng, deu+fra or frak2021. Instances install their models.
     Default: eng
-    # The languages that Debian packages, and frak2021. Any other would fail only after the whole fleet has booted.
+    # The languages that Debian packages, frak2021 and adapted models. Any other would fail only after the fleet has booted.
     AllowedPattern: "^((\
       auto|afr|amh|ara|asm|aze|aze_cyrl|bel|ben|bod|bos|bre|bul|cat|ceb|ces|chi_sim|chi_sim_vert|chi_tra|\
       chi_tra_vert|chr|cos|cym|dan|deu|div|dzo|ell|eng|enm|epo|est|eus|fao|fas|fil|fin|fra|frk|frm|fry|gla|gle|\
       glg|grc|guj|hat|heb|hin|hrv|hun|hye|iku|ind|isl|ita|ita_old|jav|jpn|jpn_vert|kan|kat|kat_old|kaz|khm|kir|\
       kmr|kor|kor_vert|lao|lat|lav|lit|ltz|mal|mar|mkd|mlt|mon|mri|msa|mya|nep|nld|nor|oci|ori|osd|pan|pol|por|\
       pus|que|ron|rus|san|sin|slk|slv|snd|spa|spa_old|sqi|srp|srp_latn|sun|swa|swe|syr|tam|tat|tel|tgk|tha|tir|\
-      ton|tur|uig|ukr|urd|uzb|uzb_cyrl|vie|yid|yor|frak2021\
+      ton|tur|uig|ukr|urd|uzb|uzb_cyrl|vie|yid|yor|frak2021|[A-Za-z0-9_][A-Za-z0-9_.-]*@[0-9a-f]{16}\
       )([+](?!$)|$))+$"
     ConstraintDescription: must be Tesseract codes joined by +, such as deu+fra; `apt-cache search tesseract-ocr-` lists them
   Size:
