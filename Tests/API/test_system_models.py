@@ -9,6 +9,7 @@ from pathlib import Path
 from adapted_models import adapted, install
 from api_nodes import Node, command, scratch, until
 from inboxes import InboxTest
+from unusual_typeface import missed_words, model_folder, write_pages
 
 
 class Models(InboxTest):
@@ -18,7 +19,7 @@ class Models(InboxTest):
         self.model = install(self.own, adapted())
 
     def with_model(self, *arguments: str | Path, status: int = 0) -> str:
-        target = () if "--server" in arguments else ("--data-dir", self.node.data)
+        target = () if {"--server", "adapt"} & set(arguments) else ("--data-dir", self.node.data)
         ran = command(*arguments, *target, cwd=self.folder, TESSDATA_PREFIX=str(self.own))
         self.assertEqual(ran.returncode, status, ran.stdout + ran.stderr)
         return ran.stdout + ran.stderr
@@ -41,6 +42,31 @@ class Models(InboxTest):
     def replace_fleet(self) -> None:
         self.node.kill()
         self.node = self.start("next")
+
+    def test_a_trained_model_reaches_a_node_that_joins_late(self) -> None:
+        self.own, self.inbox = model_folder(self.folder / "laptop"), self.folder / "archive"
+        write_pages(self.folder / "scans", self.folder / "corrected")
+        write_pages(self.inbox, seeds=range(9, 11))
+        self.with_model("adapt", "scans", "--truth", "corrected", "--language", "eng", "--name", "letters")
+        for node in self.node, self.start("second", seed=self.node):
+            node.run("pause")
+        self.send("--language", "letters", "--quality", "better")
+        Node(self.folder / "late", self.addCleanup, seed=self.node)
+        self.assertEqual([name.partition("@")[0] for name in self.used()], ["letters"] * 2)
+        self.send("--language", "eng", "--quality", "better", batch="base")
+        self.ocr("wait")
+
+        def missed(batch: str) -> int:
+            rows = map(json.loads, self.node.run("export", "--batch", batch).splitlines())
+            return sum(missed_words(row["text"], int(Path(row["source"]).stem)) for row in rows)
+
+        self.assertLess(missed("b"), missed("base") / 2)
+
+    def test_a_model_can_be_uploaded_to_a_new_sink(self) -> None:
+        sink = scratch(self.addCleanup)
+        install(sink / "b/models", adapted(), self.model)
+        self.submit("--language", self.model, "--sink", sink)
+        self.assertEqual(self.used(), [self.model])
 
     def test_a_drain_keeps_the_last_copy_until_another_node_has_it(self) -> None:
         self.ocr("pause")
