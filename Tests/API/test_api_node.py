@@ -281,7 +281,9 @@ class OneNode(APITest):
         empty = self.folder / "shared" / "unmounted"
         empty.mkdir(parents=True)
         self.addCleanup(empty.rmdir)
-        self.assert_problem(self.node.call("POST", "/v1/batches", json={"sources": [str(empty)]}), 422, "no file")
+        request = {"batch": "unmounted", "sources": [str(empty)]}
+        self.assert_problem(self.node.call("POST", "/v1/batches", json=request), 422, "no file")
+        self.assert_problem(self.node.call("GET", "/v1/batches/unmounted"), 404)
 
     def test_an_aborted_download_leaves_no_temporary_files(self) -> None:
         temporary = scratch(self.addCleanup)

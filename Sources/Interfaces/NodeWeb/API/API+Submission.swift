@@ -18,6 +18,9 @@ import SystemSupport
 import Wire
 
 extension API {
+    private static let noFile: OperationError = .refused(
+        "unprocessable", "the sources contain no file to recognise", hint: "check that they are mounted and hold scans")
+
     /// `POST /v1/batches`.
     func submitSources(_ call: Call) async throws -> Response {
         guard case .array(let items) = call["sources"] else { throw OperationError.badUsage("`sources` is required") }
@@ -28,11 +31,7 @@ extension API {
         let hold: OpenStreams.Hold? = call.text("batch").map(host.incomingUploads.hold)
         defer { withExtendedLifetime(hold) {} }
         try await submitByKind(sources, call, receipt)
-        guard receipt.hasJobs else {
-            throw OperationError.refused(
-                "unprocessable", "the sources contain no file to recognise",
-                hint: "check that they are mounted and hold scans")
-        }
+        guard receipt.hasJobs else { throw Self.noFile }
         if let webhook, let batch = receipt.batch { try await host.webhooks.register(webhook, for: batch) }
         return receipt.response(to: call, warnings: webhook.map { WebhookSecret($0.secret).warnings } ?? [])
     }
@@ -40,8 +39,11 @@ extension API {
     /// Paths are read by this node, URLs by any, and prefixes are listed by the cluster, so each kind is a submission.
     private func submitByKind(_ sources: [SourceReference], _ call: Call, _ receipt: Receipt) async throws {
         // A malformed source must be refused before another kind has become jobs.
-        _ = try SourceFeed(
+        let feed = try SourceFeed(
             sources: sources.map(\.bytes), manifest: nil, isNullSeparated: false, rules: LanguageRules([[UInt8]]()))
+        if let sink = call.text("sink") { try await rules.check(sink: sink) }
+        // Before the batch is created, since one without jobs counts as succeeded.
+        if sources.allSatisfy(\.isPath), try await Self.isEmpty(feed) { throw Self.noFile }
         // Prefixes come last, because their jobs do not pass the filter that opens the record.
         let urls: [SourceReference] = sources.filter { !$0.isPath && !$0.isInBucket }
         let groups = [sources.filter(\.isPath), urls, sources.filter(\.isInBucket)].filter { !$0.isEmpty }
@@ -54,6 +56,18 @@ extension API {
                     compound: groups.count > 1 ? compound : nil)
                 try await submit(group, call, filter, receipt)
             }
+        }
+    }
+
+    /// Reads no further than the first input.
+    private static func isEmpty(_ feed: SourceFeed) async throws -> Bool {
+        try await BlockingQueue("sources").run {
+            var isEmpty: Bool = true
+            try feed.read { item in
+                if item.source != nil { isEmpty = false }
+                return isEmpty
+            }
+            return isEmpty
         }
     }
 
