@@ -61,7 +61,7 @@ package struct StatusCommand: AsyncParsableCommand {
                 while true {
                     var report = try await admin.within(timeout.duration).status(of: node)
                     if why { return try await explain(admin) }
-                    if let batch { report = try report.restricted(toBatch: batch) }
+                    report = try await restricted(report, admin)
                     show(report, isRedrawn: isRedrawn)
                     guard watch else { return node == nil && report.work.completeness.isIncomplete ? 2 : 0 }
                     try await Task.sleep(for: .seconds(1))
@@ -70,13 +70,24 @@ package struct StatusCommand: AsyncParsableCommand {
         }
     }
 
+    /// Applies `--batch`.
+    private func restricted(_ report: StatusReport, _ admin: AdminClient) async throws -> StatusReport {
+        guard let batch else { return report }
+        guard let mark = batch.lastIndex(of: "#"),
+            !report.batches.contains(where: { $0.name == batch || $0.label == batch })
+        else { return try report.restricted(toBatch: batch) }
+        // A status omits the generation of a unique name. The node checks it in any question about the batch.
+        _ = try await admin.within(timeout.duration).watches(of: batch)
+        return try report.restricted(toBatch: String(batch[..<mark]))
+    }
+
     /// Prints the verdicts. Without a time limit: the node has just answered, and a large sink takes minutes to index.
     private func explain(_ admin: AdminClient) async throws -> Int32 {
         var report = try await admin.status(withVerdicts: true)
         guard !report.verdicts.isEmpty else {
             throw OperationError("the node runs a version without --why", hint: "upgrade it", kind: .incomplete)
         }
-        if let batch { report = try report.restricted(toBatch: batch) }
+        report = try await restricted(report, admin)
         Output.resultLine(json ? report.json.line : ProgramName.spelled(report.verdictText))
         let isComplete: Bool = report.verdicts.allSatisfy { $0.proved || $0.batch == nil }
         return isComplete && report.work.complete ? 0 : 2
