@@ -109,6 +109,17 @@ class Verdicts(DocumentTest, APITest):
         self.assertIn("superseded", self.ocr("show", last["job"], "--batch", f"{self.batch[1]}#0").stdout)
         self.assertEqual(self.node.call("GET", "/api/page", params={"job": last["job"]}).status_code, 404)
 
+    def test_verify_leaves_out_an_earlier_version(self) -> None:
+        self.rows(self.write("in.zip", archive({f"{number}.pdf": typeset("beacon") for number in range(9)})))
+        self.rows(self.write("in.zip", b"no archive"), self.write("other.pdf", typeset("verified")), status=1)
+        self.assertIn("1 equal", self.ocr("verify", "--sample", "100%", *self.batch).stdout)
+
+    def test_status_checks_the_generation_of_a_unique_name(self) -> None:
+        self.rows(self.write("in.pdf", typeset("anchor")))
+        self.ocr("status", "--batch", f"{self.batch[1]}#0")
+        self.ocr("status", "--why", "--batch", f"{self.batch[1]}#0")
+        self.ocr("status", "--batch", f"{self.batch[1]}#1", status=1)
+
     def test_cancelling_a_file_cancels_all_its_parts(self) -> None:
         self.rows(self.write("in.zip", archive({f"{number}.pdf": typeset("anchor") for number in range(9)})))
         self.ocr("pause")

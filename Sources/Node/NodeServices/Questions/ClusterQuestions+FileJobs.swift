@@ -29,6 +29,13 @@ extension JobLine: JobReference {
     var pageRange: PageRange { part.pages }
 }
 
+extension SampledJob: JobReference {
+    var job: String { key.description }
+    var sourceBytes: [UInt8] { specification.source.bytes }
+    var batch: String { specification.batch.name }
+    var pageRange: PageRange { specification.pages }
+}
+
 extension Ocr_V1_JobLine: JobReference {
     var sourceBytes: [UInt8] { Array(source) }
 }

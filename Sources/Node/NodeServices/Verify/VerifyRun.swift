@@ -81,14 +81,10 @@ struct VerifyRun: Sendable {
             var isAtEnd = false
             while true {
                 while !isAtEnd, taken < wanted, underWay < limit {
+                    var next: SampledJob?
                     do {
-                        guard let job = try await feed.next() else {
-                            isAtEnd = true
-                            break
-                        }
-                        taken += 1
-                        underWay += 1
-                        group.addTask { [taken] in try await verify(job, position: taken) }
+                        next = try await feed.next()
+                        isAtEnd = next == nil
                     } catch {
                         try Task.checkCancellation()
                         attempts -= 1
@@ -98,6 +94,10 @@ struct VerifyRun: Sendable {
                         unknown = max(unknown, survey.choice.unknown.count)
                         feed.takeUp(fetches(survey))
                     }
+                    guard let job = next, try await !questions.current([job]).isEmpty else { continue }
+                    taken += 1
+                    underWay += 1
+                    group.addTask { [taken] in try await verify(job, position: taken) }
                 }
                 guard let job = try await group.next() else { break }
                 underWay -= 1
