@@ -52,10 +52,31 @@ extension RootCommand {
         }
     }
 
+    /// ArgumentParser reads `-batch` as five flags, so its `h` would print the help and exit with status 0.
+    private static func parseCommandLine() async throws -> any ParsableCommand {
+        var arguments: [String] = Array(CommandLine.arguments.dropFirst())
+        let isSearch: Bool = arguments.first == SearchCommand.configuration.commandName
+        // A query of several words is no option, even if it starts with an exclusion.
+        if isSearch { arguments = arguments.map { hasOneDash($0) && $0.contains(" ") ? " " + $0 : $0 } }
+        let words: ArraySlice<String> = arguments.prefix { $0 != "--" }
+        let wantsHelp: Bool = words.contains(where: ["-h", "-help", "--help"].contains)
+        let dashed: [String] = wantsHelp ? [] : words.filter(hasOneDash)
+        if isSearch, let word = dashed.first {
+            throw ValidationError("Unknown option '\(word)'. To exclude a word, quote the whole query.")
+        }
+        let command = try await asyncParseAsRoot(arguments)
+        if type(of: command).configuration.commandName == "help", let word = dashed.first(where: { $0.contains("h") }) {
+            throw ValidationError("Unknown option '\(word)'. Long options start with two dashes.")
+        }
+        return command
+    }
+
+    private static func hasOneDash(_ word: String) -> Bool { word.count > 1 && word.prefix { $0 == "-" }.count == 1 }
+
     /// Runs what the command line asks for; help and errors have the program's present name.
     static func runNamed() async {
         do {
-            var command = try await asyncParseAsRoot()
+            var command = try await parseCommandLine()
             try await checkRepeatedOptions(of: type(of: command))
             if var command = command as? any AsyncParsableCommand {
                 try await command.run()
