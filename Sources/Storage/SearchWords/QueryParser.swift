@@ -121,6 +121,11 @@ private struct QueryLexer {
     private static let curlyQuote: UInt8 = 1
     /// The first byte of every Hebrew letter. Hebrew abbreviations contain a quote.
     private static let hebrewLead: UInt8 = 0xD7
+    /// What keyboards and word processors make of a `-`. An em dash stands for `--`, which is punctuation.
+    private static let minusSigns: [String] = "-‐‑‒–−﹣－".map(String.init)
+    /// Operators as East Asian keyboards type them.
+    private static let fullWidth: [Unicode.Scalar: Unicode.Scalar] = ["～": "~", "＊": "*", "（": "(", "）": ")"]
+    private static let singleQuoteByteCount: Int = 3
 
     private(set) var tokens: [Token] = []
     private(set) var warnings: [String] = []
@@ -134,8 +139,9 @@ private struct QueryLexer {
     init(_ query: String) {
         bytes = query.unicodeScalars.flatMap { scalar -> [UInt8] in
             if scalar.value < 0x20 || scalar.properties.isWhitespace { return [.space] }
+            if scalar.properties.isBidiControl { return [] }
             if "“”„‟«»「」＂".unicodeScalars.contains(scalar) { return [Self.curlyQuote] }
-            return scalar == "～" ? [.tilde] : Array(scalar.utf8)
+            return Array((Self.fullWidth[scalar] ?? scalar).utf8)
         }
         rest = bytes[...]
         while !rest.isEmpty { readToken() }
@@ -152,7 +158,9 @@ private struct QueryLexer {
         // `text` is the only column of the index.
         if take(" ") || take("text:") { return }
         if take(")") { return closeGroup() }
-        if take("+") { return continuesPhrase = true }
+        let startsWord: Bool = bytes[..<rest.startIndex].last.map(" (".utf8.contains) ?? true
+        // `+word` is the counterpart of `-word`, and words are required anyway.
+        if take("+") { return continuesPhrase = !startsWord || rest.first == .space }
         if let (count, end) = distance(at: rest.startIndex) {
             rest = rest[end...]
             return tokens.append(.distance(count))
@@ -161,8 +169,9 @@ private struct QueryLexer {
             rest = rest[mark.range.upperBound...]
             return warnings.append("a ~ was ignored, because it does not directly follow a word or a phrase")
         }
-        let startsWord: Bool = bytes[..<rest.startIndex].last.map(" (".utf8.contains) ?? true
-        let minus: [Token] = startsWord && !rest.starts(with: "--".utf8) && take("-") ? [.minus] : []
+        let excludes: Bool = startsWord && Self.minusSigns.contains { !rest.starts(with: ($0 + $0).utf8) && take($0) }
+        let minus: [Token] = excludes ? [.minus] : []
+        _ = take("text:")
         if let group: Token = take("(") ? .open : take("NEAR(") || take("NEAR (") ? .near : nil {
             groups.append(group)
             tokens += minus + [group]
@@ -198,6 +207,16 @@ private struct QueryLexer {
         return bytes[(index + 1)...].firstIndex { $0 == .quote || $0 == Self.curlyQuote }
     }
 
+    /// Where a phrase in single quotes ends, if one is next. They are also apostrophes, so they must enclose whole words.
+    private func closingSingleQuote() -> Int? {
+        guard "‘‚‹›『".contains(where: { rest.starts(with: $0.utf8) }) else { return nil }
+        return rest.indices.dropFirst().first { index in
+            let end: Int = index + Self.singleQuoteByteCount
+            return "’‘›‹』".contains { bytes[index...].starts(with: $0.utf8) }
+                && (end == bytes.count || !QueryText.isBare(bytes[end]))
+        }
+    }
+
     private func endsWord(_ index: Int) -> Bool {
         index == bytes.count || " ()*".utf8.contains(bytes[index]) || distance(at: index) != nil
             || closingQuote(from: index) != nil
@@ -205,14 +224,16 @@ private struct QueryLexer {
 
     private mutating func readTerm(after minus: [Token]) {
         let anchor: String = take("^") ? "^" : ""
-        let closing: Int? = closingQuote(from: rest.startIndex)
+        let single: Int? = closingSingleQuote()
+        let closing: Int? = single ?? closingQuote(from: rest.startIndex)
+        let quoteByteCount: Int = single != nil ? Self.singleQuoteByteCount : closing != nil ? 1 : 0
         let end: Int? =
             closing
             ?? rest.indices.first { endsWord($0) || endsWord(NearMark(at: $0, in: bytes)?.range.upperBound ?? $0) }
-        var body: [UInt8] = rest[..<(end ?? bytes.count)].dropFirst(closing == nil ? 0 : 1).map {
+        var body: [UInt8] = rest[..<(end ?? bytes.count)].dropFirst(quoteByteCount).map {
             $0 == .quote || $0 == Self.curlyQuote ? .space : $0
         }
-        rest = rest.dropFirst(body.count + (closing == nil ? 0 : 2))
+        rest = rest.dropFirst(body.count + 2 * quoteByteCount)
         var isPrefix: Bool = take("*")
         let mark: NearMark? = rest.isEmpty ? nil : NearMark(at: rest.startIndex, in: bytes)
         rest = rest.dropFirst(mark?.range.count ?? 0)

@@ -1,0 +1,31 @@
+"""Queries and options mean what was typed, on any keyboard."""
+
+from __future__ import annotations
+
+from documents import DocumentTest, typeset
+
+
+class Queries(DocumentTest):
+    def test_operators_have_several_spellings(self) -> None:
+        self.rows(*(self.write(f"{word}.pdf", typeset(word)) for word in ("anchor", "beacon")))
+        queries = [f"lists {minus}beacon" for minus in ("\u2013", "\u2212", "\uff0d", "\u200f-", "-text:")]
+        queries += [
+            "lists \u2014anchor",
+            "+anchor +lists",
+            "anchor OR beacon + lists",
+            "anch\uff0a",
+            "\uff08beacon OR lists\uff09 anchor",
+            "\u2018anchor today\u2019 OR \u2018today beacon\u2019",
+            "\u201864 OR anchor OR \u201865",
+            "“the \u2018anchor\u2019 today”",
+        ]
+        for query in queries:
+            with self.subTest(query):
+                hits = self.node.json("GET", "/v1/search", params={"q": query, "batch": self.batch[1]})["items"]
+                self.assertEqual([hit["source"] for hit in hits], [str(self.folder / "anchor.pdf")])
+        self.assertIn("anchor.pdf", self.ocr("search", "-beacon the", *self.batch).stdout)
+
+    def test_a_word_with_one_dash_does_not_ask_for_help(self) -> None:
+        self.assertIn("two dashes", self.ocr("wait", "-batch", "letters", status=64).stderr)
+        self.assertIn("quote", self.ocr("search", "lists", "-anchor", status=64).stderr)
+        self.assertIn("USAGE", self.ocr("search", "-h").stdout)
