@@ -31,10 +31,11 @@ extension NodeAnswers {
         let batch =
             request.hasBatch
             ? try await batchID(request.batch, request.hasGeneration ? request.generation : nil) : nil
-        // That node would ignore the `~` for its own shards, and present the rest as the whole answer.
-        guard request.hasNearQuery || !NearQuery(request.query).hasMarks else {
+        // That node would ignore the `~` or `-` for its own shards, and present the rest as the whole answer.
+        let typed = NearQuery(request.query)
+        guard request.hasNearQuery || !typed.hasMarks, !typed.hasMinus else {
             throw OperationError(
-                "the node that was asked runs an older version, which cannot search with ~",
+                "the node that was asked runs an older version, which cannot search with \(typed.hasMinus ? "-word" : "~")",
                 hint: "search through an upgraded node", kind: .incomplete, code: "incomplete")
         }
         if !request.forSuggestions { try await completeIndex(forNearMatches: request.hasNearQuery, write) }
