@@ -1,4 +1,4 @@
-"""An adapted model reaches every node that needs it, and outlasts them. Only the submitting command has it installed."""
+"""An adapted model reaches every node that needs it, and outlasts them. Only the submitting command has it."""
 
 from __future__ import annotations
 
