@@ -124,6 +124,7 @@ class Models(InboxTest):
         self.ocr("pause")
         self.send()
         self.with_model("relabel", "--batch", "b", "--match", "*", "--language", "letters")
+        self.ocr("batch", "rm", f"b.model-{self.model}", "--yes", status=3)
         self.ocr("backup", "saved")
         self.stored(self.node).unlink()
         self.assertIn(self.model, self.ocr("backup", "saved", status=2))

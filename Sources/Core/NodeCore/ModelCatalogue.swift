@@ -1,6 +1,6 @@
 // Decides which adapted models a cluster needs, what their names mean in a batch, and whether they outlast a node.
 //
-// A batch names a model in its language. It names each further one, from a rule, a manifest or a relabel, in the language of
+// A batch names a model in its language. It names each further one, from a rule, a manifest or a command, in the language of
 // an empty second pass, which every release replicates, backs up and removes with the batch.
 //
 // Invariants:
@@ -25,7 +25,7 @@ package struct ModelCatalogue: Sendable {
         Self.models(of: batches.filter { $0.id == id || $0.improves == id })
     }
 
-    /// The models of a batch's own jobs, which it keeps when a `redo` is removed.
+    /// The models that a batch names itself, and so keeps when a `redo` is removed.
     package func declared(by id: BatchID) -> [AdaptedModel] {
         Self.models(of: batches.filter { $0.id == id || $0.improves == id && Self.isDeclaration($0) })
     }
@@ -50,7 +50,7 @@ package struct ModelCatalogue: Sendable {
     }
 
     /// Whether a batch exists only to name a model.
-    private static func isDeclaration(_ batch: Batch) -> Bool {
+    package static func isDeclaration(_ batch: Batch) -> Bool {
         batch.improves.map { batch.id.name == declarationName(batch.language, $0) } == true
     }
 

@@ -6,6 +6,7 @@ import FoundationEssentials
 import GRPCCore
 import Ledger
 import NodeEngine
+import NodeCore
 import NodeSupport
 import Wire
 
@@ -170,6 +171,13 @@ extension AdminService {
         request: Ocr_V1_RemoveBatchRequest, context: GRPCCore.ServerContext
     ) async throws -> Ocr_V1_CountResponse {
         let batch = try await own.batch(named: request.name)
+        if let first = batch.improves, ModelCatalogue.isDeclaration(batch),
+            try await own.batches(named: nil).contains(where: { $0.id == first })
+        {
+            throw OperationError.refused(
+                "model-in-use", "this records a model that batch \(first.name) uses",
+                hint: "it is removed with that batch")
+        }
         let removed = try await [batch] + own.secondPasses(of: [batch.id])
         let survey = try await questions.survey()
         var response = Ocr_V1_CountResponse()

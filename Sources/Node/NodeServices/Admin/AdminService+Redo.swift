@@ -254,8 +254,7 @@ struct SecondPass {
         let draft = BatchDraft(
             name: parameters.name(of: first), profile: profile, language: parameters.language ?? first.language,
             createdSeconds: Int64(Date().timeIntervalSince1970), improves: first.id)
-        let added = AdaptedModel.all(in: parameters.language ?? "")
-        try await service.admissions.secure(added, for: first.id.name, sink: first.sink)
+        try await service.admissions.declareModels(of: [draft.language], in: first)
         switch try await service.changes.reply({ .openBatch($0, draft) }) {
         case .batch(.opened(let batch, _)): return batch.id
         case .batch(.invalidName(let complaint)):

@@ -140,6 +140,9 @@ extension AdminService {
             if let pass = live.last(where: { $0.id.name == draft.name && $0.improves == draft.improves }) {
                 return pass
             }
+            for owner in live where owner.id == draft.improves {
+                try await sinks.models.requireUnique(saved.language, in: owner)
+            }
         }
         guard case .batch(.opened(let batch, _)) = try await changes.reply({ [draft] in .openBatch($0, draft) }) else {
             throw OperationError("the node did not accept the batch", code: "internal")
