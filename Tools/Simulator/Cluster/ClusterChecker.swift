@@ -7,7 +7,7 @@ internal import MemoryLedger
 
 package struct ClusterViolation: Hashable, Sendable {
     package enum Checker: String, Hashable, CaseIterable, Sendable {
-        /// An accepted job, or a result that was safe, is on no disk any more.
+        /// An accepted job, or a result that was safe, is on no disk, although fewer were lost than it had replicas.
         case lost
         /// A reply named more copies than there are.
         case copies
@@ -35,13 +35,15 @@ package struct ClusterViolation: Hashable, Sendable {
         case pause
         /// Work did not finish while a node was degraded.
         case progress
-        /// A degraded node stayed primary for too long.
+        /// A degraded node stayed primary for more than 30 s.
         case detection
-        /// A healthy node was passed over.
+        /// A healthy node, or both ends of a link, were passed over.
         case eviction
         /// A node was passed over and taken back repeatedly, or was not taken back after it recovered.
         case recovery
+        /// A removed batch has returned.
         case tombstone
+        /// More jobs were repeated than faults and speculative execution explain.
         case duplicates
         /// The core's own invariants.
         case invariant
@@ -51,6 +53,7 @@ package struct ClusterViolation: Hashable, Sendable {
         case rest
         case reply
         case message
+        /// A worker waited for a remote file, or got a missing language.
         case slot
         case ledger
         case membership
