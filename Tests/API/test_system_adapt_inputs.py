@@ -13,7 +13,7 @@ from typing import Any
 
 from api_nodes import BINARY, ENVIRONMENT, LIMIT_SECONDS, command, scratch, until
 from documents import archive, pdf, png
-from unusual_typeface import model_folder, scan, text
+from unusual_typeface import document, model_folder, scan, text
 
 TEXTS = [text(seed, 7 + seed) for seed in range(3)]
 # Tells the pages apart by the height in their PNG header.
@@ -90,6 +90,25 @@ class AdaptInputTests(unittest.TestCase):
         self.refusal("of other pages", "scans", "--truth", "truth")
         self.write("hand/0.png", scribble(0))
         self.refusal("handwriting", "hand", "--truth", "truth")
+
+    def test_a_model_may_begin_with_the_name_of_a_language_but_not_take_it(self) -> None:
+        for name, status in ("deu", 64), ("french", 64), ("deu_letters", 1):
+            ran = command("adapt", "scans/0.png", "--name", name, cwd=self.folder, **self.variables)
+            self.assertEqual(ran.returncode, status, ran.stderr)
+
+    def test_another_scan_of_a_page_cannot_test_what_was_learnt_from_it(self) -> None:
+        for dpi in 200, 240:
+            self.write(f"copies/{dpi}.png", png(document(TEXTS[0], is_unusual=False), dpi))
+            self.write(f"truth/{dpi}.txt", TEXTS[0])
+        for options in ("--truth", "truth"), ():
+            report = self.refusal("too little text", "copies", *options)
+            self.assertEqual([row["reason"] for row in report["unused_pages"]], ["it repeats another page"])
+
+    def test_a_draft_hides_no_transcription_and_is_named_until_it_is_corrected(self) -> None:
+        self.transcribe([TEXTS[0]])
+        drafts = json.loads(self.adapt("scans", "--draft", "truth", "--json").stdout)["drafts"]
+        self.assertCountEqual([Path(row["path"]).name for row in drafts], ["1.png.txt", "2.png.txt"])
+        self.assertIn("2.png may be an uncorrected draft", self.adapt("scans", "--truth", "truth").stderr)
 
     def test_drafts_are_paired_with_their_pages_and_never_replaced(self) -> None:
         pages = {f"{seed}.png": scan(text(seed), is_unusual=False) for seed in (3, 4)}

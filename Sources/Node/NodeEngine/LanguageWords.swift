@@ -22,6 +22,13 @@ package enum LanguageWords {
         return specification == text || LanguageSpecification.names(in: specification) == nil ? nil : specification
     }
 
+    /// Whether a name is that of a published model, or one word for a language. No adapted model may have it.
+    package static func isReserved(_ name: String) -> Bool {
+        // "deu_letters" is a good name, although `isModel` takes it for a variant of "deu".
+        guard !name.contains(where: "_-".contains) else { return special.values.contains { $0.contains(name) } }
+        return isModel(name) || specification(name, installed: []) != nil
+    }
+
     /// The models that a word may mean, whether they are installed or not; none for a word that is not known.
     package static func models(for word: String, installed: [String]) -> [String] {
         let plain = word.folded

@@ -24,6 +24,8 @@ struct AdaptMaterial: Sendable {
     private static let leastCharacterCount: Int = 400
     /// A page of whose text less is confident, or in its reference, would teach mostly errors.
     private static let leastMatchedShare: Double = 0.25
+    /// A transcription that is shorter than this share of the recognised text gets a warning.
+    private static let leastTranscribedShare: Double = 0.8
     /// Fewer characters tell nothing about a page.
     private static let leastPageLength: Int = 10
 
@@ -35,7 +37,7 @@ struct AdaptMaterial: Sendable {
 
     init(_ pages: [AdaptPage], labels source: AdaptReport.Labels, alphabet: Alphabet) {
         var usable: [(page: AdaptPage, labels: LabelledPage)] = []
-        var seen: Set<[ScannedLine]> = []
+        var seen = RepeatedTexts()
         for page in pages {
             let labels: LabelledPage =
                 page.reference.map {
@@ -43,7 +45,9 @@ struct AdaptMaterial: Sendable {
                 }
                 ?? LabelledPage(page.lines, alphabet: alphabet)
             // A copy of a held-out page must not be trained on.
-            if let defect = Self.defect(of: page, labels) ?? (seen.insert(page.lines.lines).inserted ? nil : .duplicate)
+            if let defect = Self.defect(of: page, labels)
+                ?? (seen.insert(page.reference ?? page.lines.text, isRecognised: source != .transcriptions)
+                    ? nil : .duplicate)
             {
                 unused.append((page.name, defect))
             } else {
@@ -66,6 +70,17 @@ struct AdaptMaterial: Sendable {
         let isLegible: Bool = words.confidence >= PageChoice.legibleConfidence && !page.lines.hasUnreadInk
         // Of a handwritten letter, only the printed letterhead is read.
         return isLegible && 4 * words.characterCount >= page.reference?.count ?? .max ? .otherText : .illegible
+    }
+
+    /// Says which transcriptions look unfinished. They may be right, so they are used.
+    var doubts: [String] {
+        (heldOut + training.map(\.page)).filter { !$0.isSingleLine }.compactMap { page in
+            let given = (page.reference ?? "").filter { !$0.isWhitespace }
+            let read = page.lines.text.filter { !$0.isWhitespace }
+            if given == read { return "the transcription of \(page.name) may be an uncorrected draft" }
+            guard Double(given.count) < Self.leastTranscribedShare * Double(read.count) else { return nil }
+            return "the transcription of \(page.name) seems to cover only part of it; the rest counts as errors"
+        }
     }
 
     /// Fills in what was found. Throws `OperationError` with the main cause if that is not enough to train on.

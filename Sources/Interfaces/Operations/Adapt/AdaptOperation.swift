@@ -81,14 +81,15 @@ private struct AdaptOperation: Sendable {
                 memoryLimitBytes: UInt64(session.settings.worker.memoryByteCount))
         else { throw AdaptProblem.noTrainer }
         (self.launch, declaration, reader) = (launch, properties.adaptedDeclaration, try session.reader())
-        try ModelStaging(in: destination()).clean(keeping: LineModelFiles.name)
+        try ModelStaging(in: destination(), waits: true).clean(keeping: LineModelFiles.name)
     }
 
     /// The directory that gets the model. Throws if its name is taken. Blocks.
     private func destination() throws -> String {
-        guard !LanguageWords.isModel(name), ![LanguageSpecification.automatic, "osd", "equ"].contains(name) else {
+        guard !LanguageWords.isReserved(name), ![LanguageSpecification.automatic, "osd", "equ"].contains(name) else {
             throw OperationError.badUsage(
-                "'\(name)' is reserved for a published model", hint: "choose another --name, such as \(name)_letters")
+                "'\(name)' is reserved for a language or a published model",
+                hint: "choose another --name, such as \(name)_letters")
         }
         let target = try TessdataTarget(.fast, session.settings)
         guard session.request.overwrites || !target.has(name) else {
@@ -106,6 +107,9 @@ private struct AdaptOperation: Sendable {
             AdaptMaterial(pages, labels: labels, alphabet: model.alphabet)
         }
         try material.check(&report)
+        for doubt in report.labels == .transcriptions ? material.doubts : [] {
+            session.context.report(.warning(HumanText.printable(doubt)))
+        }
         let before: HeldOutScore = await score(material.heldOut)
         report.before = before
         guard before.errors?.characterErrorRate != 0 else {
@@ -125,9 +129,24 @@ private struct AdaptOperation: Sendable {
         report.after = after
         guard after.isBetter(than: before) else { throw AdaptProblem.notImproved(report.labels) }
 
-        let directory: String = try await session.queue.run { try destination() }
-        _ = try await session.context.installModels([name], of: .fast, from: folder)
-        report.path = ModelDirectory.path(of: name, in: directory)
+        report.path = ModelDirectory.path(of: name, in: try await install())
+    }
+
+    /// Returns the model's directory. Waits for other installations, so that the training is not lost.
+    private func install() async throws -> String {
+        while true {
+            let directory: String = try await session.queue.run {
+                try ModelStaging(in: destination(), waits: true).clean(keeping: LineModelFiles.name)
+                // The other installation may have taken the name.
+                return try destination()
+            }
+            do {
+                _ = try await session.context.installModels([name], of: .fast, from: folder)
+                return directory
+            } catch let error as OperationError where error.code == "busy" {
+                continue
+            }
+        }
     }
 
     private func pages(_ report: inout AdaptReport) async throws -> [AdaptPage] {

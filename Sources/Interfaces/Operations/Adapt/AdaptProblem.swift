@@ -23,7 +23,8 @@ enum AdaptProblem {
             ? ("the fallback engine's answers do not match the pages", "check it with `node readers test`")
             : (
                 "the transcriptions seem to be of other pages",
-                "check that each file is named like its image, and that page numbers are not shifted"
+                "check that each file is named like its image, that page numbers are not shifted, and that drafts "
+                    + "have kept their form feeds"
             )
         return OperationError(message, hint: hint, code: "other_pages")
     }

@@ -22,11 +22,13 @@ extension OperationContext {
             func path(_ page: AdaptPage) -> String {
                 FilePath(folder).appending(sources.draftName(of: page.image)).string
             }
-            let pages: [AdaptPage] = sampled.filter { FileStatus(path($0)) == nil }
+            // A draft would hide a finished transcription that has another of the accepted names.
+            let existing = try? TruthFolder(folder)
+            let pages: [AdaptPage] = sampled.filter { FileStatus(path($0)) == nil && existing?.has($0.image) != true }
             guard !pages.isEmpty else {
                 throw OperationError(
                     "\(HumanText.printable(folder)) already has drafts of these files",
-                    hint: "raise --pages, or choose another folder")
+                    hint: "each file gets one draft: raise --pages to sample more files, or choose another folder")
             }
             let chosen: [AdaptPage] = PageChoice.varied(pages.map(\.lines), count: count).map { pages[$0] }
             guard !chosen.isEmpty else {

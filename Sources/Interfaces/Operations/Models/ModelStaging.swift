@@ -14,13 +14,14 @@ final class ModelStaging: Sendable {
     private let destination: String
     private let lock: CInt
 
-    init(in destination: String) throws {
+    /// - Parameter waits: whether to block, instead of failing, while another installation runs.
+    init(in destination: String, waits: Bool = false) throws {
         self.destination = destination
         directory = "\(destination)/\(Self.prefix)\(String(UInt64.random(in: 0 ... .max), radix: 36))"
         try Self.writing(to: destination) { try Files.makeFolder(destination, permissions: 0o755) }
         lock = open(destination, O_RDONLY | O_CLOEXEC)
         // A file system without locks is no reason to refuse.
-        guard flock(lock, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK else {
+        guard flock(lock, waits ? LOCK_EX : LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK else {
             throw OperationError.refused(
                 "busy", "another installation is writing to \(destination)", hint: "wait for it to finish")
         }

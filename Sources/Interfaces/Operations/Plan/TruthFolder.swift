@@ -112,6 +112,9 @@ struct TruthFolder {
         return names.compactMap { byName[String($0)] }.first { $0.count == 1 }.map { ($0[0], 0) }
     }
 
+    /// Whether some file fits an image.
+    func has(_ image: PlanImage) -> Bool { match(image) != nil }
+
     mutating func offer(_ image: PlanImage) {
         guard let (index, rank) = match(image) else { return loneImages.add(image.source.text) }
         guard let earlier = files[index].image else { return files[index].image = (image, rank) }

@@ -75,11 +75,12 @@ package struct AdaptCommand: AsyncParsableCommand {
 
     package func validate() throws {
         if sources.isEmpty { throw ValidationError("Specify a SOURCE.") }
+        if client.server != nil { throw ValidationError("adapt trains on this machine; use --server with submit.") }
         let modes: [String] = [truth, draft, reader].compactMap(\.self)
         if modes.count > 1 { throw ValidationError("Use only one of --truth, --draft and --reader.") }
         if modes.contains("") { throw ValidationError("--truth, --draft and --reader need a value.") }
         if draft == nil, name == nil { throw ValidationError("Specify --name for the new model, or --draft.") }
-        if let name, LanguageSpecification.names(in: name)?.count != 1 || name.contains("/") {
+        if let name, LanguageSpecification.names(in: name)?.count != 1 || name.contains(where: "/@".contains) {
             throw ValidationError("--name must consist of letters, digits, _ and -, such as letters_1914.")
         }
         if let pages, !(1...AdaptRequest.pageLimit).contains(pages) {

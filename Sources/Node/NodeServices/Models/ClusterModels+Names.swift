@@ -72,7 +72,7 @@ extension ClusterModels {
         if let model = labelled.first(where: { $0.name == name }) { return model }
         if let model = try Self.only(name, among: (try? await scope.sink?.models()) ?? []) { return model }
         // Another user's model must not change what the name of a language means.
-        guard !LanguageWords.isModel(name), LanguageWords.specification(name, installed: []) == nil else { return nil }
+        guard !LanguageWords.isReserved(name) else { return nil }
         if let installed = try await installedOnPeers(name) { return try Self.only(name, among: installed) }
         return try Self.only(name, among: try await catalogue().needed)
     }
