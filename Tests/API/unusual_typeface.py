@@ -10,10 +10,12 @@ import random
 from collections import Counter
 from pathlib import Path
 
-from documents import WORDS, pdf, png
 from reportlab.pdfbase.pdfmetrics import stringWidth
 
-VOCABULARY = WORDS + "the and with from north pier boats night light wind tide mill stone copper market".split()
+from documents import WORDS, pdf, png
+
+VOCABULARY = [*WORDS, "the", "and", "with", "from", "north", "pier", "boats", "night", "light", "wind", "tide", "mill",
+              "stone", "copper", "market"]
 SIZE, LEADING, MARGIN, WIDTH = 12, 18, 14, 280
 # Horizontal and vertical scale.
 TURNED = {"r": (-1, 1), "k": (-1, 1), "a": (1, -1)}
@@ -63,7 +65,7 @@ def missed_words(recognised: str, seed: int) -> int:
 
 
 def model_folder(path: Path) -> Path:
-    """Creates a directory with `eng` and `osd` for TESSDATA_PREFIX, so that `adapt` does not install to the system's."""
+    """Creates a directory with `eng` and `osd` for TESSDATA_PREFIX, so that `adapt` leaves the system's alone."""
     path.mkdir(parents=True)
     for name in "eng.traineddata", "osd.traineddata":
         (path / name).symlink_to(next(Path("/usr/share").glob(f"tesseract-ocr/*/tessdata/{name}")))

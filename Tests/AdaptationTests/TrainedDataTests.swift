@@ -13,7 +13,11 @@ import Testing
     }
 
     @Test func `an adapted model has one declaration and loads no other model`() throws {
-        var model = try TrainedData(Self.installed("jpn"))
+        let settings = Array("tessedit_load_sublangs jpn_vert\n".utf8)
+        // The other 23 components have one byte each.
+        let offsets: [Int64] = [196] + (0..<23).map { Int64(196 + settings.count + $0) }
+        let table: [UInt8] = [24, 0, 0, 0] + offsets.withUnsafeBytes(Array.init)
+        var model = try TrainedData(table + settings + repeatElement(0x78, count: 23))
         func has(_ text: String) -> Bool { Data(model.bytes).range(of: Data(text.utf8)) != nil }
         #expect(has("tessedit_load_sublangs"))
         for base in ["first", "second"] {

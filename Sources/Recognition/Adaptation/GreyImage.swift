@@ -20,6 +20,19 @@ package struct GreyImage: Codable, Hashable, Sendable {
 
     var inverted: GreyImage { GreyImage(width: width, height: height, samples: [UInt8](samples).map { ~$0 }) }
 
+    /// Black print on white as if it had less ink: blurred and then lightened, so that hairlines vanish first.
+    ///
+    /// - Parameter gain: 1 only blurs.
+    func faded(gain: Double) -> GreyImage {
+        let shifted: [[UInt8]] = [(0, 0), (0, 1), (1, 0), (1, 1)].map { x, y in
+            [UInt8](cropped(columns: x..<width + x, rows: y..<height + y).samples)
+        }
+        let blurred: [Int] = (0..<samples.count).map { index in shifted.reduce(0) { $0 + Int($1[index]) } / 4 }
+        let darkest: Int = blurred.min() ?? 0
+        return GreyImage(
+            width: width, height: height, samples: blurred.map { UInt8(min(255, Double($0 - darkest) * gain)) })
+    }
+
     var meanSample: Int { samples.withUnsafeBytes { $0.reduce(0) { $0 + Int($1) } } / samples.count }
 
     /// Whether the text is lighter than its background, which has most of the pixels.

@@ -8,8 +8,6 @@ package struct Trainer: Sendable {
     /// The share of the samples after which each stage ends, and its learning rate. lstmtraining has no decay of its own, and
     /// at a constant rate the last few samples would weigh too much.
     private static let stages: [(end: Double, rate: Double)] = [(0.7, 0.001), (1, 0.0006)]
-    /// The share of each weight's change that is kept. The last part gains little, and costs accuracy on other print.
-    private static let keptChange: Double = 0.8
     /// lstmtraining skips a sample that it cannot use with a message, and would do so forever if it can use none.
     private static let logByteLimit: Int = 4 << 20
 
@@ -37,7 +35,7 @@ package struct Trainer: Sendable {
             ]) { progress(done + min(max($0, 0), range.count)) }
             (network, done) = ("stage\(index)_checkpoint", range.upperBound)
         }
-        try write(base.network(movedBy: Self.keptChange, towards: model(of: network)), as: "mixed.lstm")
+        try write(base.network(movedBy: set.recipe.keptChange, towards: model(of: network)), as: "mixed.lstm")
         return try model(of: "mixed.lstm")
     }
 

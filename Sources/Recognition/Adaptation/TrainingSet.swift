@@ -10,6 +10,22 @@ struct TrainingSample {
     let text: String
 }
 
+/// How far a model follows its training pages, at the cost of accuracy on other print.
+struct TrainingRecipe {
+    /// Less text is repeated so often that the model forgets whatever it lacks, and so gets the cautious recipe.
+    static let scarceCharacterCount: Int = 4_000
+    static let standard = TrainingRecipe(epochLimit: 6, rehearsalInterval: 4, fading: nil, keptChange: 0.8)
+    static let cautious = TrainingRecipe(epochLimit: 4, rehearsalInterval: 2, fading: 1...2.5, keptChange: 0.7)
+
+    let epochLimit: Int
+    /// One sample in so many is of ordinary print.
+    let rehearsalInterval: Int
+    /// The gains of `GreyImage.faded` for those. After heavily inked pages, a faint t or c would be taken for l or e.
+    let fading: ClosedRange<Double>?
+    /// The share of each weight's change that is kept.
+    let keptChange: Double
+}
+
 /// Shuffled samples of labelled lines. The same lines give the same samples.
 package struct TrainingSet {
     private enum Rules {
@@ -17,15 +33,13 @@ package struct TrainingSet {
         static let sampleLength: Int = 14
         /// The probability that an epoch has a sample without a hard word.
         static let easyShare: Double = 0.15
-        /// One sample in so many is of ordinary print.
-        static let rehearsalInterval: Int = 4
-        static let epochLimit: Int = 6
         /// Characters to train on: so many, and a share of those that are labelled.
         static let budget: (base: Int, share: Double, limit: Int) = (10_000, 0.15, 60_000)
         /// Tesseract pads a line by 4 pixels, or by 2 of the scan's if the page was enlarged.
         static let padding: Int = 3
     }
 
+    let recipe: TrainingRecipe
     private(set) var samples: [TrainingSample] = []
     private var generator = SeededGenerator(seed: 1)
 
@@ -33,17 +47,20 @@ package struct TrainingSet {
     package init(_ runs: [LabelledRun], rehearsal: [LabelledRun]) {
         var ordinary: [LabelledRun] = []
         let labelled: Int = runs.reduce(0) { $0 + $1.characterCount }
+        recipe = labelled < TrainingRecipe.scarceCharacterCount ? .cautious : .standard
         var remaining: Int = min(Rules.budget.limit, Rules.budget.base + Int(Rules.budget.share * Double(labelled)))
-        for _ in 0..<Rules.epochLimit where remaining > 0 {
+        for _ in 0..<recipe.epochLimit where remaining > 0 {
             let epoch: [LabelledRun] = runs.flatMap { pieces(of: $0) }.filter {
                 $0.segments.contains(where: \.isHard) || Double.random(in: 0..<1, using: &generator) < Rules.easyShare
             }
             for piece in epoch.shuffled(using: &generator) where remaining > 0 {
                 samples.append(sample(of: piece))
                 remaining -= piece.characterCount
-                guard (samples.count + 1).isMultiple(of: Rules.rehearsalInterval) else { continue }
+                guard (samples.count + 1).isMultiple(of: recipe.rehearsalInterval) else { continue }
                 if ordinary.isEmpty { ordinary = rehearsal.flatMap { pieces(of: $0) }.shuffled(using: &generator) }
-                if let next = ordinary.popLast() { samples.append(sample(of: next)) }
+                guard let next = ordinary.popLast().map({ sample(of: $0) }) else { continue }
+                let gain: Double? = recipe.fading.map { Double.random(in: $0, using: &generator) }
+                samples.append(TrainingSample(image: gain.map(next.image.faded) ?? next.image, text: next.text))
             }
         }
     }
