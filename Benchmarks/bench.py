@@ -21,6 +21,7 @@ from functools import partial
 from pathlib import Path
 
 import accelerated_commands
+import adapted_models
 import api_requests
 import cluster_jobs
 import cold_start
@@ -237,6 +238,7 @@ PARTS: dict[str, Callable[[Settings, Report], None]] = {
     "reuse": reuse_jobs.add_rows,
     "outputs": output_jobs.add_rows,
     "quality": text_quality.add_rows,
+    "adapt": adapted_models.add_rows,
     "tables": table_costs.add_rows,
     "fraktur": historical_print.add_rows,
     "pdf": pdf_documents.add_rows,

@@ -102,8 +102,9 @@ def converted(content: bytes, conversion: str) -> bytes:
             lines = [" ".join(word.get("CONTENT", "") for word in line.iterfind("{*}String"))
                      for line in ElementTree.fromstring(content).iterfind(".//{*}TextLine")]
         case ["page"]:
-            lines = [line.findtext("{*}TextEquiv/{*}Unicode", "")
-                     for line in ElementTree.fromstring(content).iterfind(".//{*}TextLine")]
+            # Of a line's alternatives, the one with the lowest index is the main text.
+            lines = [min(line.findall("{*}TextEquiv"), key=lambda text: int(text.get("index", "0")), default=line)
+                     .findtext("{*}Unicode", "") for line in ElementTree.fromstring(content).iterfind(".//{*}TextLine")]
         case ["funsd"]:
             lines = form_lines(content)
         case _:
