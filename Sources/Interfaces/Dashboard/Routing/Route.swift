@@ -85,6 +85,7 @@ package struct Call: Sendable {
 
     /// Above 1,000 sources of ordinary length.
     private static let jsonByteLimit: Int = 1 << 20
+    private static let emptyBodyByteLimit: Int = 64
 
     init(
         _ request: Request, _ route: Route, path: [(String, [UInt8])], role: Role, connection: any Channel,
@@ -101,6 +102,7 @@ package struct Call: Sendable {
             )
         }
         try add(path + (Audience(of: route.path) == .dashboard ? known(query) : query))
+        if case .none = route.body, route.name != nil { try await refuseBody() }
         guard case .json(let fields) = route.body else { return }
         let body: JSONValue = try await json()
         try Schema.object(fields).check(body)
@@ -132,6 +134,14 @@ package struct Call: Sendable {
             }
         }
         try Schema.object(route.parameters).check(.object(arguments))
+    }
+
+    /// Arguments in a body would be ignored, and `cancel` would then do something else. Some clients always send `{}`.
+    private func refuseBody() async throws {
+        guard bodyByteCount ?? 0 > 0 || request.headers.contains(.transferEncoding) else { return }
+        let body = try? await request.body.collect(upTo: Self.emptyBodyByteLimit)
+        if let body, ["", "{}", "null"].contains(String(buffer: body).filter { !$0.isWhitespace }) { return }
+        throw OperationError.badUsage("this request takes no body", hint: "put its parameters in the query string")
     }
 
     private func json() async throws -> JSONValue {
