@@ -143,6 +143,20 @@ class OneNode(APITest):
             self.assertFalse(self.node.json("GET", "/v1/batches/arriving", params={"wait": 1})["final"])
         self.assertEqual(self.node.final("/v1/batches/arriving")["state"], "succeeded")
 
+    def test_a_route_without_a_body_ignores_no_arguments_in_one(self) -> None:
+        for path, methods in self.node.json("GET", "/openapi.json")["paths"].items():
+            target = path.format(batch="absent", id="0" * 32)
+            if "post" in methods and "requestBody" not in methods["post"]:
+                self.assert_problem(self.node.call("POST", target, json={"failed": True}), 400, "no body")
+                self.assert_problem(self.node.call("POST", target, json={}), 404)
+
+    def test_uploads_keep_the_folders_that_tell_them_apart(self) -> None:
+        self.node.json("POST", "/v1/jobs?batch=volumes", files=[("file", (f"v{n}/1.gif", SCAN)) for n in (1, 2)])
+        self.node.upload("volumes", "../v3/1.gif", SCAN, folders="true")
+        self.node.final("/v1/batches/volumes")
+        names = [job["source"].split(".")[0] for job in self.node.json("GET", "/v1/jobs?batch=volumes")["items"]]
+        self.assertCountEqual(names, [f"/uploads/v{n}_1" for n in (1, 2, 3)])
+
     def test_uploads_are_idempotent_and_never_replace_each_other(self) -> None:
         files = [("file", ("0001.png", SCAN)), ("file", ("0001.png", NOTICE))]
         first, again = (self.node.json("POST", "/v1/jobs", files=files) for _ in range(2))

@@ -113,7 +113,8 @@ function uploader(wanted, options) {
     tell();
   };
   const add = (/** @type {Item[]} */ items) => {
-    const chosen = { batch: batch.value.trim(), language: language(), quality: quality.value };
+    // Folders are often volumes whose pages have the same names, even if they are dropped one at a time.
+    const chosen = { batch: batch.value.trim(), language: language(), quality: quality.value, folders: "true" };
     // The outputs of an existing batch cannot change.
     const settings = ask("batch", { name: chosen.batch }).catch(() => options).then(({ outputs }) => ({ ...chosen, outputs: outputs.join(",") }));
     for (const item of items) queue.push({ item, settings });
@@ -190,7 +191,7 @@ async function send(item, settings) {
   const file = await item.read();
   for (let tries = 1; ; tries += 1) {
     try {
-      // The node keeps only the name, but skips files in folders such as @eaDir.
+      // The node skips files in folders such as @eaDir.
       return await upload(address("./v1/jobs", { ...settings, name: [...item.name].slice(-NAME_LIMIT).join("") }), file);
     } catch (error) {
       const seconds = error instanceof Complaint ? error.retrySeconds : null;

@@ -31,6 +31,8 @@ private enum Parameter {
     static let failed: Schema.Field = .optional("failed", .flag, "Dismiss the failed jobs instead.")
     static let fileName: Schema.Field = .optional(
         "name", .text(1...IncomingFile.nameLength), "The name of a file that is sent as the body.")
+    static let folders: Schema.Field = .optional(
+        "folders", .flag, "Store v1/a.png as v1_a.png, not a.png. Implied if a form has one name in several folders.")
     static let paging: [Schema.Field] = [
         .optional("limit", .integer(1...pageLimit), "Items per page. The default is 100."),
         .optional("cursor", .hex(nil), "The `next` of the previous page."),
@@ -173,7 +175,7 @@ extension API {
             Route(
                 method: .post, path: "/v1/jobs", name: "upload",
                 summary: "Upload files to a batch. Repeating the request adds nothing twice.", role: .operating,
-                parameters: [Parameter.fileName] + Parameter.submission, body: .files,
+                parameters: [Parameter.fileName, Parameter.folders] + Parameter.submission, body: .files,
                 reply: .json(.submission, status: 202),
                 handle: { try await upload($0) }),
             Route(

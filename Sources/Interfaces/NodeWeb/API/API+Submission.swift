@@ -82,11 +82,14 @@ extension API {
         let files: [IncomingFile] = all.filter { $0.skipReason == nil }
         let skipped: [String] = all.compactMap { file in file.skipReason.map { "skipped \(file.name): \($0)" } }
         guard !files.isEmpty else { throw OperationError.refused("skipped", skipped.joined(separator: "; ")) }
+        // Otherwise the pages of two volumes would be shuffled.
+        let keepsFolders = call.flag("folders") || Set(files.map(\.name)).count < Set(files.map(\.longName)).count
         let named: [UploadFilter.Named] = try await BlockingQueue("upload").run {
             try files.map { file in
                 let fingerprint: SourceFingerprint = try self.open(file).uploadFingerprint(name: file.path)
                 return UploadFilter.Named(
-                    file: file, source: Self.source(for: file.name, fingerprint), fingerprint: fingerprint)
+                    file: file, source: Self.source(for: keepsFolders ? file.longName : file.name, fingerprint),
+                    fingerprint: fingerprint)
             }
         }
         let receipt = Receipt()

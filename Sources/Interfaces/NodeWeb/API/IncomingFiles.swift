@@ -22,6 +22,8 @@ final class IncomingFile: Sendable {
     let path: SourceReference
     /// What the caller calls it, without folders and control characters.
     let name: String
+    /// The same after the names of its folders: "v1_0001.png".
+    let longName: String
     /// The name as it was sent, with its folders.
     private let givenName: [UInt8]
     private let start = Mutex<[UInt8]>([])
@@ -30,11 +32,15 @@ final class IncomingFile: Sendable {
     fileprivate init(path: String, name: String?) throws(Errno) {
         self.path = SourceReference(path: path)
         givenName = Array((name ?? "").utf8)
-        let last = name?.unicodeScalars.split { $0 == "/" || $0 == "\\" }.last?.filter {
-            $0.value >= 0x20 && $0.value != 0x7F
+        let parts: [String] = (name ?? "").unicodeScalars.split { $0 == "/" || $0 == "\\" }.map { part in
+            String(
+                String.UnicodeScalarView(
+                    Array(part.filter { $0.value >= 0x20 && $0.value != 0x7F }).suffix(Self.nameLength)))
         }
-        let plain = String(String.UnicodeScalarView((last.map(Array.init) ?? []).suffix(Self.nameLength)))
-        self.name = plain.allSatisfy { $0 == "." } ? "upload" : plain
+        func isNamed(_ part: String) -> Bool { part.contains { $0 != "." } }
+        self.name = parts.last.flatMap { isNamed($0) ? $0 : nil } ?? "upload"
+        let joined = (parts.dropLast().filter(isNamed) + [self.name]).joined(separator: "_")
+        longName = String(String.UnicodeScalarView(joined.unicodeScalars.suffix(Self.nameLength)))
         let descriptor = try SystemPackage.FileDescriptor.open(
             bytes: self.path.bytes, .writeOnly, options: [.create, .exclusiveCreate], permissions: 0o600)
         state = Mutex((descriptor, []))
