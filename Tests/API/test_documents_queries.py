@@ -16,6 +16,8 @@ class Queries(DocumentTest):
             "anch\uff0a",
             "\uff08beacon OR lists\uff09 anchor",
             "\u2018anchor today\u2019 OR \u2018today beacon\u2019",
+            "anchor -'today anchor'",
+            "anchor -\u2019today anchor\u2019\u3002",
             "\u201864 OR anchor OR \u201865",
             "“the \u2018anchor\u2019 today”",
         ]

@@ -127,7 +127,6 @@ private struct QueryLexer {
     private static let minusSigns: [String] = "-‐‑‒–−﹣－".map(String.init)
     /// Operators as East Asian keyboards type them.
     private static let fullWidth: [Unicode.Scalar: Unicode.Scalar] = ["～": "~", "＊": "*", "（": "(", "）": ")"]
-    private static let singleQuoteByteCount: Int = 3
 
     private(set) var tokens: [Token] = []
     private(set) var warnings: [String] = []
@@ -142,7 +141,7 @@ private struct QueryLexer {
         bytes = query.unicodeScalars.flatMap { scalar -> [UInt8] in
             if scalar.value < 0x20 || scalar.properties.isWhitespace { return [.space] }
             if scalar.properties.isBidiControl { return [] }
-            if "“”„‟«»「」＂".unicodeScalars.contains(scalar) { return [Self.curlyQuote] }
+            if "“”„‟«»「」《》＂".unicodeScalars.contains(scalar) { return [Self.curlyQuote] }
             return Array((Self.fullWidth[scalar] ?? scalar).utf8)
         }
         rest = bytes[...]
@@ -209,14 +208,17 @@ private struct QueryLexer {
         return bytes[(index + 1)...].firstIndex { $0 == .quote || $0 == Self.curlyQuote }
     }
 
-    /// Where a phrase in single quotes ends, if one is next. They are also apostrophes, so they must enclose whole words.
-    private func closingSingleQuote() -> Int? {
-        guard "‘‚‹›『".contains(where: { rest.starts(with: $0.utf8) }) else { return nil }
-        return rest.indices.dropFirst().first { index in
-            let end: Int = index + Self.singleQuoteByteCount
-            return "’‘›‹』".contains { bytes[index...].starts(with: $0.utf8) }
-                && (end == bytes.count || !QueryText.isBare(bytes[end]))
+    /// The phrase in single quotes that is next, if any. They are also apostrophes, so they must enclose whole words.
+    private func singleQuotes() -> (body: Range<Int>, end: Int)? {
+        guard let opening = "'‘’‚‹›『".first(where: { rest.starts(with: $0.utf8) }) else { return nil }
+        let start: Int = rest.startIndex + opening.utf8.count
+        for index in start..<bytes.count where bytes[index - 1] != .space {
+            guard let closing = "'’‘›‹』".first(where: { bytes[index...].starts(with: $0.utf8) }) else { continue }
+            let end: Int = index + closing.utf8.count
+            let next = String(decoding: bytes[end...].prefix(4), as: UTF8.self).first
+            if next?.isLetter != true, next?.isNumber != true { return (start..<index, end) }
         }
+        return nil
     }
 
     private func endsWord(_ index: Int) -> Bool {
@@ -226,16 +228,16 @@ private struct QueryLexer {
 
     private mutating func readTerm(after minus: [Token]) {
         let anchor: String = take("^") ? "^" : ""
-        let single: Int? = closingSingleQuote()
-        let closing: Int? = single ?? closingQuote(from: rest.startIndex)
-        let quoteByteCount: Int = single != nil ? Self.singleQuoteByteCount : closing != nil ? 1 : 0
+        let single = singleQuotes()
+        let closing: Int? = single?.body.upperBound ?? closingQuote(from: rest.startIndex)
+        let quoteByteCount: Int = single.map { $0.body.lowerBound - rest.startIndex } ?? (closing != nil ? 1 : 0)
         let end: Int? =
             closing
             ?? rest.indices.first { endsWord($0) || endsWord(NearMark(at: $0, in: bytes)?.range.upperBound ?? $0) }
         var body: [UInt8] = rest[..<(end ?? bytes.count)].dropFirst(quoteByteCount).map {
             $0 == .quote || $0 == Self.curlyQuote ? .space : $0
         }
-        rest = rest.dropFirst(body.count + 2 * quoteByteCount)
+        rest = single.map { rest[$0.end...] } ?? rest.dropFirst(body.count + 2 * quoteByteCount)
         var isPrefix: Bool = take("*")
         let mark: NearMark? = rest.isEmpty ? nil : NearMark(at: rest.startIndex, in: bytes)
         rest = rest.dropFirst(mark?.range.count ?? 0)
@@ -249,6 +251,9 @@ private struct QueryLexer {
             warnings.append("a * was ignored, because it applies only at the end of a word or after a closing quote")
         }
         guard !words.isEmpty else { return }
+        if isPrefix, closing == nil, rest.first.map(QueryText.isBare) == true {
+            warnings.append("a * inside a word splits it, because it applies only at the end of one")
+        }
         if let mark { insert(bytes[mark.range], after: words, in: &body, isPhrase: closing != nil) }
         let term: String = "\"\(String(decoding: body, as: UTF8.self))\"" + (isPrefix ? "*" : "")
         if continuesPhrase, minus.isEmpty, case .term(let start) = tokens.last {
