@@ -47,6 +47,11 @@ import Testing
         #expect(properties.base == "own" && !properties.needsLigatureRepair)
     }
 
+    @Test func `a declaration may be appended without a line feed, and name its script in any case`() {
+        let properties = ModelProperties(name: "own", version: "4:danocr-cluster: script=fraktur\n", unicharset: "")
+        #expect(properties.script == "Fraktur" && properties.base == "dan")
+    }
+
     @Test func `the last valid declaration counts, and carries every property over`() throws {
         let base = try #require(ModelProperties(of: "frk", in: installed))
         let version = "5\nocr-cluster: script=Greek" + base.adaptedDeclaration + " new=1 base=../x script= ="

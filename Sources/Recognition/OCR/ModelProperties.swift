@@ -36,10 +36,11 @@ package struct ModelProperties: Hashable, Sendable {
         func flag(_ key: Substring) -> Bool? { declared[key].flatMap { ["0": false, "1": true][$0] } }
         let alphabet = ModelAlphabet(unicharset: unicharset)
         // Tesseract's own models begin with "4.00.00alpha:deu:synth20170629".
-        let fields = version.prefix { !$0.isWhitespace }.split(separator: ":").map(String.init)
+        let published = version[..<(version.firstRange(of: Self.declarationPrefix)?.lowerBound ?? version.endIndex)]
+        let fields = published.prefix { !$0.isWhitespace }.split(separator: ":").map(String.init)
         isAdapted = flag("adapted") ?? false
         base = declared["base"] ?? fields.dropFirst().prefix(1).first(where: Self.isName) ?? name
-        script = declared["script"] ?? (Self.isName(alphabet.script) ? alphabet.script : "Latin")
+        script = declared["script"].map(Self.capitalised) ?? (Self.isName(alphabet.script) ? alphabet.script : "Latin")
         suitsLineModel = flag("lines") ?? (script == "Latin" && alphabet.isModernLatin)
         needsLigatureRepair = flag("ligatures") ?? (script == "Fraktur" && alphabet.hasAngleBrackets)
         keepsAccents = flag("accents") ?? !alphabet.hasOnlyBorrowedAccents
@@ -53,13 +54,20 @@ package struct ModelProperties: Hashable, Sendable {
 
     private static func declarations(in version: String) -> [Substring: String] {
         var values: [Substring: String] = [:]
-        for line in version.split(whereSeparator: \.isNewline) where line.hasPrefix(declarationPrefix) {
-            for pair in line.dropFirst(declarationPrefix.count).split(whereSeparator: \.isWhitespace) {
+        // Published models end without a line feed, so what a user appends continues their last line.
+        for rest in version.split(separator: declarationPrefix, omittingEmptySubsequences: false).dropFirst() {
+            for pair in rest.prefix(while: { !$0.isNewline }).split(whereSeparator: \.isWhitespace) {
                 let parts = pair.split(separator: "=", maxSplits: 1)
                 if parts.count == 2, isName(String(parts[1])) { values[parts[0]] = String(parts[1]) }
             }
         }
         return values
+    }
+
+    /// As Unicode writes the names of scripts: "Canadian_Aboriginal".
+    private static func capitalised(_ name: String) -> String {
+        name.split(separator: "_").map { $0.prefix(1).uppercased() + $0.dropFirst().lowercased() }.joined(
+            separator: "_")
     }
 
     /// Values are printed and declared again, so they are as restricted as the names of models.
