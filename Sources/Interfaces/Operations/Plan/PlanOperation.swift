@@ -134,6 +134,10 @@ private struct PlanOperation {
         var profile = try settings.profile.applying(request.recognition.options)
         // Each set of models is tried as the ordinary one.
         profile.models = .fast
+        if pairs?.contains(where: \.truth.isOfLine) == true, request.recognition.options["psm"] == nil {
+            context.report(
+                .warning("images of single lines are read as pages, which adds errors; use --psm 7 for them"))
+        }
         var report = PlanReport(
             imageCount: found.count, byteCount: byteCount, skippedCount: skipped, sampleCount: images.count,
             slots: slots, machines: machines, costPerHour: price, forecasts: [])
@@ -209,6 +213,10 @@ private struct PlanTrials {
         }
         let rivals = ModelDirectory.installed(in: directory).sorted().filter {
             $0 != requested.language && NamedModel($0, in: directory).fits(letters)
+        }
+        for name in Set(rivals + languages.compactMap(LanguageSpecification.names).joined()).sorted()
+        where NamedModel(name, in: directory).properties.isAdapted {
+            context.report(.warning("the scores of \(name) are too good if it was adapted on these pages"))
         }
         return ModelComparison(requested: requested, rivals: rivals, imageCount: images.count) { model, positions in
             var relabelled = positions.map { images[$0] }

@@ -126,7 +126,7 @@ struct TruthFolder {
 
     /// A sample of the images that have a transcription. Throws for a file that cannot be read or fits several. Blocks.
     ///
-    /// - Parameter warn: is told of files whose encoding was guessed.
+    /// - Parameter warn: is told of files whose encoding was guessed, or that have characters without a standard meaning.
     mutating func pairs(limit: Int, warn: (String) -> Void) throws -> [(image: PlanImage, truth: Transcription)] {
         var sample = PlanSample<(image: PlanImage, path: String)>(limit: limit)
         for file in files {
@@ -153,6 +153,14 @@ struct TruthFolder {
             do throws(SubmissionError) {
                 let truth = try Transcription(path: Array(path.utf8))
                 if truth.isGuessed { warn("\(HumanText.printable(path)) is not UTF-8, and was read as Windows-1252") }
+                if let scalar = truth.pages.joined().unicodeScalars.first(where: {
+                    $0.properties.generalCategory == .privateUse
+                }) {
+                    warn(
+                        "\(HumanText.printable(path)) has private-use characters, such as "
+                            + "U+\(String(scalar.value, radix: 16, uppercase: true)), which count as errors: spell them out"
+                    )
+                }
                 pairs.append((image, truth))
             } catch {
                 problems.append(HumanText.printable(error.message))
