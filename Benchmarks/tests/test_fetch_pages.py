@@ -68,8 +68,6 @@ class Fetching(unittest.TestCase):
                     "<TextLine><TextEquiv><Unicode>c?</Unicode></TextEquiv></TextLine></PcGts>",
             "alto": '<alto xmlns="x"><TextLine><String CONTENT="a"/><String CONTENT="b"/></TextLine>'
                     '<TextLine><String CONTENT="c?"/></TextLine></alto>',
-            "page": "<PcGts><TextLine><TextEquiv><Unicode>a b</Unicode></TextEquiv></TextLine>"
-                    "<TextLine><TextEquiv><Unicode>c?</Unicode></TextEquiv></TextLine></PcGts>",
             "funsd": json.dumps({"form": [{"text": text, "box": [x, y, x + 9, y + 14]} for text, x, y in fields]}),
         }.items():
             with self.subTest(conversion):

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from api_nodes import BINARY, ENVIRONMENT, LIMIT_SECONDS, command, scratch, until
+from declared_models import adapted, install
 from documents import archive, pdf, png
 from unusual_typeface import document, model_folder, scan, text
 
@@ -95,6 +96,14 @@ class AdaptInputTests(unittest.TestCase):
         for name, status in ("deu", 64), ("french", 64), ("deu_letters", 1):
             ran = command("adapt", "scans/0.png", "--name", name, cwd=self.folder, **self.variables)
             self.assertEqual(ran.returncode, status, ran.stderr)
+
+    def test_plan_says_when_its_scores_mislead(self) -> None:
+        install(self.models, adapted())
+        self.write("pairs/1.png", scan("stone pier", is_unusual=False))
+        self.write("pairs/1.gt.txt", "\ueadaone pier")
+        ran = command("plan", "pairs", "--truth", "pairs", "-j", "1", cwd=self.folder, **self.variables)
+        for warning in "U+EADA", "--psm 7", "letters are too good":
+            self.assertIn(warning, ran.stderr)
 
     def test_another_scan_of_a_page_cannot_test_what_was_learnt_from_it(self) -> None:
         for dpi in 200, 240:

@@ -6,8 +6,8 @@ import json
 import shutil
 from pathlib import Path
 
-from adapted_models import adapted, install
 from api_nodes import Node, command, scratch, until
+from declared_models import adapted, install
 from inboxes import InboxTest
 from unusual_typeface import missed_words, model_folder, write_pages
 

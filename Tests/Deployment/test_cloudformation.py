@@ -193,7 +193,7 @@ class TemplateTests(unittest.TestCase):
         for options in ("--reader qwen", "--deskew --reader=paddle2", "--reader paddle --reader qwen",
                         "--user-words words", "--user-patterns=patterns", "--manifest list.csv"):
             self.assertFalse(accepts("SubmitOptions", options), options)
-        for languages in "eng", "auto", "auto+deu+frk", "frak2021+deu", "chi_sim+chi_sim_vert+srp_latn", "a@" + "0f" * 8:
+        for languages in "eng", "auto", "auto+deu+frk", "frak2021", "chi_sim+chi_sim_vert+srp_latn", "a@" + "f" * 16:
             self.assertTrue(accepts("Languages", languages), languages)
         for languages in "", "ger", "german", "eng+fre", "eng+", "+eng", "engdeu", "all":
             self.assertFalse(accepts("Languages", languages), languages)

@@ -21,7 +21,7 @@ from pathlib import Path
 
 import requests
 
-from adapted_models import adapted, install
+from declared_models import adapted, install
 from fleet import scans
 from fleet.cases import Case, Damage, RequestFault
 from fleet.checks import POLL_SECONDS, STOPPING, CheckFailed, check, until

@@ -73,7 +73,7 @@ struct AdaptMaterial: Sendable {
     }
 
     /// Says which transcriptions look unfinished. They may be right, so they are used.
-    var doubts: [String] {
+    var warnings: [String] {
         (heldOut + training.map(\.page)).filter { !$0.isSingleLine }.compactMap { page in
             let given = (page.reference ?? "").filter { !$0.isWhitespace }
             let read = page.lines.text.filter { !$0.isWhitespace }

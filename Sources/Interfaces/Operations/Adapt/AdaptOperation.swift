@@ -107,8 +107,8 @@ private struct AdaptOperation: Sendable {
             AdaptMaterial(pages, labels: labels, alphabet: model.alphabet)
         }
         try material.check(&report)
-        for doubt in report.labels == .transcriptions ? material.doubts : [] {
-            session.context.report(.warning(HumanText.printable(doubt)))
+        for warning in report.labels == .transcriptions ? material.warnings : [] {
+            session.context.report(.warning(HumanText.printable(warning)))
         }
         let before: HeldOutScore = await score(material.heldOut)
         report.before = before
