@@ -150,8 +150,11 @@ class OneNode(APITest):
                 self.assert_problem(self.node.call("POST", target, json={"failed": True}), 400, "no body")
                 self.assert_problem(self.node.call("POST", target, json={}), 404)
 
-    def test_uploads_keep_the_folders_that_tell_them_apart(self) -> None:
-        self.node.json("POST", "/v1/jobs?batch=volumes", files=[("file", (f"v{n}/1.gif", SCAN)) for n in (1, 2)])
+    def test_uploads_keep_their_folders_or_say_that_they_do_not(self) -> None:
+        files = [("file", (f"v{n}/1.gif", SCAN)) for n in (1, 2)]
+        self.assertIn("folders=true", self.node.json("POST", "/v1/jobs?batch=flat", files=files)["warnings"][0])
+        self.node.final("/v1/batches/flat")
+        self.node.json("POST", "/v1/jobs?batch=volumes&folders=true", files=files)
         self.node.upload("volumes", "../v3/1.gif", SCAN, folders="true")
         self.node.final("/v1/batches/volumes")
         names = [job["source"].split(".")[0] for job in self.node.json("GET", "/v1/jobs?batch=volumes")["items"]]

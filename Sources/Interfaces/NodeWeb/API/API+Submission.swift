@@ -82,8 +82,9 @@ extension API {
         let files: [IncomingFile] = all.filter { $0.skipReason == nil }
         let skipped: [String] = all.compactMap { file in file.skipReason.map { "skipped \(file.name): \($0)" } }
         guard !files.isEmpty else { throw OperationError.refused("skipped", skipped.joined(separator: "; ")) }
-        // Otherwise the pages of two volumes would be shuffled.
-        let keepsFolders = call.flag("folders") || Set(files.map(\.name)).count < Set(files.map(\.longName)).count
+        let keepsFolders = call.flag("folders")
+        let isRenamed = call["folders"] == nil && files.contains { $0.name != $0.longName }
+        let renamed: [String] = isRenamed ? ["folder names were dropped; folders=true keeps volumes apart"] : []
         let named: [UploadFilter.Named] = try await BlockingQueue("upload").run {
             try files.map { file in
                 let fingerprint: SourceFingerprint = try self.open(file).uploadFingerprint(name: file.path)
@@ -94,7 +95,7 @@ extension API {
         }
         let receipt = Receipt()
         try await submit(files.map(\.path), call, UploadFilter(api: self, receipt: receipt, files: named), receipt)
-        return receipt.response(to: call, warnings: skipped, skippedCount: skipped.count)
+        return receipt.response(to: call, warnings: renamed + skipped, skippedCount: skipped.count)
     }
 
     /// "/uploads/scan.3fa9c1d07b2e4411.png". The digits come from the content, so that no file replaces another of its name.
