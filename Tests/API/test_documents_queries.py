@@ -18,6 +18,7 @@ class Queries(DocumentTest):
             "\u2018anchor today\u2019 OR \u2018today beacon\u2019",
             "anchor -'today anchor'",
             "anchor -\u2019today anchor\u2019\u3002",
+            "'tis OR anchor OR Jones'",
             "\u201864 OR anchor OR \u201865",
             "“the \u2018anchor\u2019 today”",
         ]

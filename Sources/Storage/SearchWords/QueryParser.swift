@@ -213,6 +213,9 @@ private struct QueryLexer {
         guard let opening = "'‘’‚‹›『".first(where: { rest.starts(with: $0.utf8) }) else { return nil }
         let start: Int = rest.startIndex + opening.utf8.count
         for index in start..<bytes.count where bytes[index - 1] != .space {
+            // Two apostrophes, as in `'tis OR Jones'`, must not disable what is between them.
+            let operators = [" OR ", " AND ", " NOT ", "(", ")", "*", "\""] + Self.minusSigns.map { " " + $0 }
+            if operators.contains(where: { bytes[index...].starts(with: $0.utf8) }) { return nil }
             guard let closing = "'’‘›‹』".first(where: { bytes[index...].starts(with: $0.utf8) }) else { continue }
             let end: Int = index + closing.utf8.count
             let next = String(decoding: bytes[end...].prefix(4), as: UTF8.self).first
