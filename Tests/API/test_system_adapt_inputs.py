@@ -112,6 +112,8 @@ class AdaptInputTests(unittest.TestCase):
         for options in ("--truth", "truth"), ():
             report = self.refusal("too little text", "copies", *options)
             self.assertEqual([row["reason"] for row in report["unused_pages"]], ["it repeats another page"])
+        self.write("truth/240.txt", TEXTS[0].replace("e", "c"))
+        self.assertEqual(len(self.refusal("too little text", "copies", "--truth", "truth")["unused_pages"]), 1)
 
     def test_a_draft_hides_no_transcription_and_is_named_until_it_is_corrected(self) -> None:
         self.transcribe([TEXTS[0]])

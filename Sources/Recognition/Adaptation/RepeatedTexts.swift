@@ -5,7 +5,7 @@ package struct RepeatedTexts {
     /// Texts are compared by their substrings of this length.
     private static let shingleLength: Int = 8
     /// The share of them that a copy has. Two readings of one page have different errors.
-    private static let copyShare: (exact: Double, recognised: Double) = (0.9, 0.6)
+    private static let copyShare: (usual: Double, alone: Double) = (0.8, 0.6)
     /// An earlier text with fewer is too short to make a whole page its copy.
     private static let leastCount: Int = 100
 
@@ -15,12 +15,14 @@ package struct RepeatedTexts {
     package init() {}
 
     /// Adds a text and returns true, unless it mostly repeats or contains an earlier one.
-    package mutating func insert(_ text: String, isRecognised: Bool) -> Bool {
+    ///
+    /// - Parameter isOnlyEvidence: whether it is a reading of a page that has no transcription.
+    package mutating func insert(_ text: String, isOnlyEvidence: Bool) -> Bool {
         let symbols = ReferenceText.symbols(of: text)
         let starts = 0...max(0, symbols.count - Self.shingleLength)
         let shingles = Set(starts.map { symbols[$0...].prefix(Self.shingleLength) })
         let shared = Dictionary(shingles.flatMap { owners[$0] ?? [] }.map { ($0, 1) }, uniquingKeysWith: +)
-        let share = isRecognised ? Self.copyShare.recognised : Self.copyShare.exact
+        let share = isOnlyEvidence ? Self.copyShare.alone : Self.copyShare.usual
         for (other, count) in shared
         where Double(count) >= share * Double(min(shingles.count, max(counts[other], Self.leastCount))) {
             return false

@@ -37,7 +37,12 @@ struct AdaptMaterial: Sendable {
 
     init(_ pages: [AdaptPage], labels source: AdaptReport.Labels, alphabet: Alphabet) {
         var usable: [(page: AdaptPage, labels: LabelledPage)] = []
-        var seen = RepeatedTexts()
+        var (readings, references) = (RepeatedTexts(), RepeatedTexts())
+        func isNew(_ page: AdaptPage) -> Bool {
+            // Two copies may differ in their transcriptions or in their readings.
+            readings.insert(page.lines.text, isOnlyEvidence: source != .transcriptions)
+                && page.reference.map { references.insert($0, isOnlyEvidence: false) } != false
+        }
         for page in pages {
             let labels: LabelledPage =
                 page.reference.map {
@@ -46,7 +51,7 @@ struct AdaptMaterial: Sendable {
                 ?? LabelledPage(page.lines, alphabet: alphabet)
             // A copy of a held-out page must not be trained on.
             if let defect = Self.defect(of: page, labels)
-                ?? (seen.insert(page.reference ?? page.lines.text, isRecognised: source != .transcriptions)
+                ?? (isNew(page)
                     ? nil : .duplicate)
             {
                 unused.append((page.name, defect))
