@@ -112,6 +112,8 @@ class Models(InboxTest):
         self.ocr("wait")
         self.assertTrue(kept.read_bytes() == adapted(), "the damaged copy was not replaced")
         self.replace_fleet()
+        self.submit("--sink", sink)
+        kept.unlink()
         self.add("barrel")
         install(self.own, adapted(2))
         self.assertIn(self.model, self.send(*options, status=3))

@@ -195,6 +195,7 @@ extension AdminService {
         try await sinks.beginSink(draft, existing: existing)
         if existing == nil, BatchName.complaint(about: name) == nil {
             try await admissions.secure(models, for: name, sink: sink)
+            languages += try await admissions.inheritedModels(in: scope).map(\.description)
         }
         switch try await changes.reply({ .openBatch($0, draft) }) {
         case .batch(.opened(var batch, _)):

@@ -4,6 +4,7 @@ import ClusterModel
 import Coordination
 import FoundationEssentials
 import NodeCore
+import Results
 import Wire
 
 extension Admissions {
@@ -23,6 +24,22 @@ extension Admissions {
         guard let sink, !added.isEmpty else { return }
         try await sinks.using(sink) { _ in
             try await SinkShell.run(sinks, BatchID(name: batch), in: sink) { $0.keep(added) }
+        }
+    }
+
+    /// Fetches the models that an earlier fleet has left with its jobs, which a resumed batch must name too.
+    func inheritedModels(in scope: ModelScope) async throws -> [AdaptedModel] {
+        guard let storage = scope.sink else { return [] }
+        return try await sinks.using(storage.text) { _ in
+            guard try await !sinks.indexes.contents(of: storage, isFresh: false).listing.files.isEmpty else {
+                return []
+            }
+            var found: [AdaptedModel] = []
+            // The jobs of a damaged one wait, and `status` names it.
+            for model in try await storage.models() where try await models.acquire(model, or: storage) {
+                found.append(model)
+            }
+            return found
         }
     }
 
