@@ -158,7 +158,9 @@ class OneNode(APITest):
         self.node.upload("volumes", "../v3/1.gif", SCAN, folders="true")
         self.node.final("/v1/batches/volumes")
         names = [job["source"].split(".")[0] for job in self.node.json("GET", "/v1/jobs?batch=volumes")["items"]]
-        self.assertCountEqual(names, [f"/uploads/v{n}_1" for n in (1, 2, 3)])
+        self.assertCountEqual(names, [f"/uploads/v{n}/1" for n in (1, 2, 3)])
+        self.node.run("export", "--batch", "volumes", "--join", "folder", "--to", self.folder / "volumes")
+        self.assertCountEqual([path.stem for path in (self.folder / "volumes").rglob("*.txt")], ["v1", "v2", "v3"])
 
     def test_uploads_are_idempotent_and_never_replace_each_other(self) -> None:
         files = [("file", ("0001.png", SCAN)), ("file", ("0001.png", NOTICE))]

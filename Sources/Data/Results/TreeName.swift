@@ -98,7 +98,7 @@ extension SourceReference {
     /// An upload without the digest that the node has added to its name; any other source as it is.
     package var asUploaded: SourceReference {
         guard bytes.starts(with: "/uploads/".utf8),
-            let match = text.wholeMatch(of: #/(/uploads/[^/]+)\.[89ab][0-9a-f]{15}(\.[^./]*|)/#)
+            let match = text.wholeMatch(of: #/(/uploads/.+)\.[89ab][0-9a-f]{15}(\.[^./]*|)/#)
         else { return self }
         return SourceReference(path: String(match.1 + match.2))
     }

@@ -95,7 +95,7 @@ export function name(text) {
  * A source as its user knows it: an upload lacks the folder and the digest that the node has added.
  * @param {string} source
  */
-export const sourceName = (source) => source.replace(/^\/uploads\/([^/]+)\.[89ab][0-9a-f]{15}(\.[^./]*|)$/, "$1$2");
+export const sourceName = (source) => source.replace(/^\/uploads\/(.+)\.[89ab][0-9a-f]{15}(\.[^./]*|)$/, "$1$2");
 
 /** @param {string} text */
 export function printable(text) {

@@ -32,7 +32,7 @@ private enum Parameter {
     static let fileName: Schema.Field = .optional(
         "name", .text(1...IncomingFile.nameLength), "The name of a file that is sent as the body.")
     static let folders: Schema.Field = .optional(
-        "folders", .flag, "Store v1/a.png as v1_a.png, not a.png.")
+        "folders", .flag, "Keep the folders in the names of the files.")
     static let paging: [Schema.Field] = [
         .optional("limit", .integer(1...pageLimit), "Items per page. The default is 100."),
         .optional("cursor", .hex(nil), "The `next` of the previous page."),

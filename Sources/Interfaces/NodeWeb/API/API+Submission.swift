@@ -83,13 +83,14 @@ extension API {
         let skipped: [String] = all.compactMap { file in file.skipReason.map { "skipped \(file.name): \($0)" } }
         guard !files.isEmpty else { throw OperationError.refused("skipped", skipped.joined(separator: "; ")) }
         let keepsFolders = call.flag("folders")
-        let isRenamed = call["folders"] == nil && files.contains { $0.name != $0.longName }
-        let renamed: [String] = isRenamed ? ["folder names were dropped; folders=true keeps volumes apart"] : []
+        let isRenamed = call["folders"] == nil && files.contains { !$0.folders.isEmpty }
+        let renamed: [String] =
+            isRenamed ? ["folder names were dropped; to keep volumes apart, use a new batch and folders=true"] : []
         let named: [UploadFilter.Named] = try await BlockingQueue("upload").run {
             try files.map { file in
                 let fingerprint: SourceFingerprint = try self.open(file).uploadFingerprint(name: file.path)
                 return UploadFilter.Named(
-                    file: file, source: Self.source(for: keepsFolders ? file.longName : file.name, fingerprint),
+                    file: file, source: Self.source(for: file, fingerprint, keepsFolders: keepsFolders),
                     fingerprint: fingerprint)
             }
         }
@@ -99,10 +100,15 @@ extension API {
     }
 
     /// "/uploads/scan.3fa9c1d07b2e4411.png". The digits come from the content, so that no file replaces another of its name.
-    private static func source(for name: String, _ fingerprint: SourceFingerprint) -> SourceReference {
+    private static func source(for file: IncomingFile, _ fingerprint: SourceFingerprint, keepsFolders: Bool)
+        -> SourceReference
+    {
+        let (name, folders) = (file.name, keepsFolders ? file.folders : "")
         let digits = String(UInt64(bitPattern: fingerprint.modifiedNanoseconds), radix: 16)
-        let dot: String.Index = name.dropFirst().lastIndex(of: ".") ?? name.endIndex
-        return SourceReference(path: "\(Uploads.folder)\(name[..<dot]).\(digits)\(name[dot...])")
+        var dot: String.Index = name.dropFirst().lastIndex(of: ".") ?? name.endIndex
+        // The number of "scan.001" must come first, because it orders the pages.
+        if keepsFolders, name[dot...].dropFirst().allSatisfy(\.isNumber) { dot = name.endIndex }
+        return SourceReference(path: "\(Uploads.folder)\(folders)\(name[..<dot]).\(digits)\(name[dot...])")
     }
 
     /// Blocks.

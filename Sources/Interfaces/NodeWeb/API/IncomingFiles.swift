@@ -22,8 +22,8 @@ final class IncomingFile: Sendable {
     let path: SourceReference
     /// What the caller calls it, without folders and control characters.
     let name: String
-    /// The same after the names of its folders: "v1_0001.png".
-    let longName: String
+    /// Its folders, such as "box/v1/", without "." and "..".
+    let folders: String
     /// The name as it was sent, with its folders.
     private let givenName: [UInt8]
     private let start = Mutex<[UInt8]>([])
@@ -39,8 +39,7 @@ final class IncomingFile: Sendable {
         }
         func isNamed(_ part: String) -> Bool { part.contains { $0 != "." } }
         self.name = parts.last.flatMap { isNamed($0) ? $0 : nil } ?? "upload"
-        let joined = (parts.dropLast().filter(isNamed) + [self.name]).joined(separator: "_")
-        longName = String(String.UnicodeScalarView(joined.unicodeScalars.suffix(Self.nameLength)))
+        folders = parts.dropLast().filter(isNamed).map { $0 + "/" }.joined()
         let descriptor = try SystemPackage.FileDescriptor.open(
             bytes: self.path.bytes, .writeOnly, options: [.create, .exclusiveCreate], permissions: 0o600)
         state = Mutex((descriptor, []))
