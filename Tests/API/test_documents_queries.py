@@ -19,6 +19,8 @@ class Queries(DocumentTest):
             "anchor -'today anchor'",
             "anchor -\u2019today anchor\u2019\u3002",
             "'tis OR anchor OR Jones'",
+            "'tis  OR  anchor  OR  Jones'",
+            '5½" OR anchor OR 6½"',
             "\u201864 OR anchor OR \u201865",
             "“the \u2018anchor\u2019 today”",
         ]
@@ -26,6 +28,7 @@ class Queries(DocumentTest):
             with self.subTest(query):
                 hits = self.node.json("GET", "/v1/search", params={"q": query, "batch": self.batch[1]})["items"]
                 self.assertEqual([hit["source"] for hit in hits], [str(self.folder / "anchor.pdf")])
+        self.assertIn("apostrophes", self.ocr("search", "'anchor NOT beacon'", *self.batch).stderr)
         self.assertIn("anchor.pdf", self.ocr("search", "-beacon the", *self.batch).stdout)
 
     def test_a_word_with_one_dash_does_not_ask_for_help(self) -> None:

@@ -199,7 +199,9 @@ private struct QueryLexer {
     private func closingQuote(from index: Int) -> Int? {
         guard let opening = bytes[index...].first, opening == .quote || opening == Self.curlyQuote else { return nil }
         let before: ArraySlice<UInt8> = bytes[rest.startIndex..<index]
-        guard before.last?.isDigit != true, before.dropLast().last != Self.hebrewLead else { return nil }
+        guard String(decoding: before.suffix(4), as: UTF8.self).last?.isNumber != true,
+            before.dropLast().last != Self.hebrewLead
+        else { return nil }
         var after: ArraySlice<UInt8> = bytes[(index + 1)...]
         while let end = after.firstIndex(of: opening) {
             guard after[end...].starts(with: [.quote, .quote]) else { return end }
@@ -209,17 +211,22 @@ private struct QueryLexer {
     }
 
     /// The phrase in single quotes that is next, if any. They are also apostrophes, so they must enclose whole words.
-    private func singleQuotes() -> (body: Range<Int>, end: Int)? {
+    private mutating func singleQuotes() -> (body: Range<Int>, end: Int)? {
         guard let opening = "'‘’‚‹›『".first(where: { rest.starts(with: $0.utf8) }) else { return nil }
         let start: Int = rest.startIndex + opening.utf8.count
         for index in start..<bytes.count where bytes[index - 1] != .space {
-            // Two apostrophes, as in `'tis OR Jones'`, must not disable what is between them.
-            let operators = [" OR ", " AND ", " NOT ", "(", ")", "*", "\""] + Self.minusSigns.map { " " + $0 }
-            if operators.contains(where: { bytes[index...].starts(with: $0.utf8) }) { return nil }
             guard let closing = "'’‘›‹』".first(where: { bytes[index...].starts(with: $0.utf8) }) else { continue }
             let end: Int = index + closing.utf8.count
             let next = String(decoding: bytes[end...].prefix(4), as: UTF8.self).first
-            if next?.isLetter != true, next?.isNumber != true { return (start..<index, end) }
+            guard next?.isLetter != true, next?.isNumber != true else { continue }
+            // Nothing tells `'tis OR Jones'` from `'DO NOT COPY'`.
+            let operators = [" OR ", " AND ", " NOT ", "(", ")", "*", "\""] + Self.minusSigns.map { " " + $0 }
+            guard "'‘’".contains(opening), operators.contains(where: { bytes[start..<index].contains(Array($0.utf8)) })
+            else {
+                return (start..<index, end)
+            }
+            warnings.append("single quotes around an operator were read as apostrophes; use double quotes for a phrase")
+            break
         }
         return nil
     }
