@@ -115,6 +115,13 @@ class AdaptInputTests(unittest.TestCase):
         self.write("truth/240.txt", TEXTS[0].replace("e", "c"))
         self.assertEqual(len(self.refusal("too little text", "copies", "--truth", "truth")["unused_pages"]), 1)
 
+    def test_a_cover_sheet_does_not_displace_the_page_that_repeats_it(self) -> None:
+        self.transcribe(TEXTS)
+        self.write("scans/-.png", scan(text(0, 4), is_unusual=False))
+        self.write("truth/-.txt", text(0, 4))
+        report = self.refusal("without errors", "scans", "--truth", "truth")
+        self.assertEqual([Path(row["page"]).name for row in report["unused_pages"]], ["-.png"])
+
     def test_a_draft_hides_no_transcription_and_is_named_until_it_is_corrected(self) -> None:
         self.transcribe([TEXTS[0]])
         drafts = json.loads(self.adapt("scans", "--draft", "truth", "--json").stdout)["drafts"]

@@ -6,15 +6,13 @@ package struct RepeatedTexts {
     private static let shingleLength: Int = 8
     /// The share of them that a copy has. Two readings of one page have different errors.
     private static let copyShare: (usual: Double, alone: Double) = (0.8, 0.6)
-    /// An earlier text with fewer is too short to make a whole page its copy.
-    private static let leastCount: Int = 100
 
     private var owners: [ArraySlice<UInt32>: [Int]] = [:]
-    private var counts: [Int] = []
+    private var count: Int = 0
 
     package init() {}
 
-    /// Adds a text and returns true, unless it mostly repeats or contains an earlier one.
+    /// Adds a text and returns true, unless it is mostly contained in an earlier one.
     ///
     /// - Parameter isOnlyEvidence: whether it is a reading of a page that has no transcription.
     package mutating func insert(_ text: String, isOnlyEvidence: Bool) -> Bool {
@@ -23,12 +21,9 @@ package struct RepeatedTexts {
         let shingles = Set(starts.map { symbols[$0...].prefix(Self.shingleLength) })
         let shared = Dictionary(shingles.flatMap { owners[$0] ?? [] }.map { ($0, 1) }, uniquingKeysWith: +)
         let share = isOnlyEvidence ? Self.copyShare.alone : Self.copyShare.usual
-        for (other, count) in shared
-        where Double(count) >= share * Double(min(shingles.count, max(counts[other], Self.leastCount))) {
-            return false
-        }
-        for shingle in shingles { owners[shingle, default: []].append(counts.count) }
-        counts.append(shingles.count)
+        guard Double(shared.values.max() ?? 0) < share * Double(shingles.count) else { return false }
+        for shingle in shingles { owners[shingle, default: []].append(count) }
+        count += 1
         return true
     }
 }

@@ -49,16 +49,16 @@ struct AdaptMaterial: Sendable {
                     LabelledPage(page.lines, text: $0, isTrusted: source == .transcriptions, alphabet: alphabet)
                 }
                 ?? LabelledPage(page.lines, alphabet: alphabet)
-            // A copy of a held-out page must not be trained on.
-            if let defect = Self.defect(of: page, labels)
-                ?? (isNew(page)
-                    ? nil : .duplicate)
-            {
+            if let defect = Self.defect(of: page, labels) {
                 unused.append((page.name, defect))
             } else {
                 usable.append((page, labels))
             }
         }
+        // A copy of a held-out page must not be trained on. Long pages go first, or a letterhead would displace its letters.
+        let lengths = usable.map(\.page.lines.words.characterCount)
+        let copies = usable.indices.sorted { lengths[$0] > lengths[$1] }.filter { !isNew(usable[$0].page) }
+        for index in copies.sorted(by: >) { unused.append((usable.remove(at: index).page.name, .duplicate)) }
         let chosen = Set(usable.count == 1 ? [0] : PageChoice.heldOut(sizes: usable.map(\.labels.characterCount)))
         for (index, entry) in usable.enumerated() {
             if chosen.contains(index) { heldOut.append(entry.page) } else { training.append(entry) }
