@@ -122,6 +122,21 @@ class Models(InboxTest):
         self.stored(self.node).write_bytes(adapted(2))
         until("the node has repaired its copy", lambda: self.stored(self.node).read_bytes() == adapted())
 
+    def test_the_jobs_in_a_sink_decide_what_a_name_means(self) -> None:
+        sink = scratch(self.addCleanup)
+        options = ("--language-for", "*=letters", "--sink", sink)
+        self.send(*options)
+        self.ocr("wait")
+        self.replace_fleet()
+        shutil.rmtree(sink / "b/models")
+        install(sink / "b/models", adapted(2), install(self.own, adapted(2)))
+        self.submit("--sink", sink)
+        self.add("barrel")
+        self.assertIn(self.model, self.send(*options, status=3))
+        install(self.own, adapted())
+        self.send(*options)
+        self.assertEqual(self.used(), [self.model] * 2)
+
     def test_a_backup_keeps_the_model_for_the_next_fleet(self) -> None:
         self.ocr("pause")
         self.send()

@@ -35,6 +35,7 @@ package final class SinkIndex: Sendable {
                 CREATE TABLE earlier(
                   source BLOB NOT NULL, first_page INTEGER NOT NULL, last_page INTEGER NOT NULL,
                   rank BLOB NOT NULL, file TEXT NOT NULL, entry BLOB NOT NULL, UNIQUE(source, first_page, last_page));
+                CREATE TABLE models(name TEXT PRIMARY KEY) WITHOUT ROWID;
                 CREATE TABLE profiles(language TEXT, digest TEXT, PRIMARY KEY(language, digest)) WITHOUT ROWID;
                 """)
         }
@@ -120,7 +121,21 @@ package final class SinkIndex: Sendable {
         }
     }
 
+    /// The adapted models that its jobs name.
+    package func models() throws -> [AdaptedModel] {
+        try use { database in
+            let row = try database.prepare("SELECT name FROM models")
+            var names: [String] = []
+            while try row.step() { names.append(row.text(0)) }
+            return names.compactMap { AdaptedModel($0) }
+        }
+    }
+
     private static func insert(_ job: SinkEntry, _ entry: [UInt8], of file: String, _ database: SQLConnection) throws {
+        // The results of a second pass keep the language of the first, so only its model's file records it.
+        for model in AdaptedModel.all(in: job.record.specification.language) {
+            try database.query("INSERT OR IGNORE INTO models VALUES (?)", [model.description]).run()
+        }
         let (first, last) = columns(of: job.record.specification.pages)
         let (source, rank): ([UInt8], [UInt8]) = (job.record.specification.source.bytes, job.rank)
         func keep(_ rows: String, _ values: [any SQLValue]) throws {

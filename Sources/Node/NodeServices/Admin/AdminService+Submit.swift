@@ -195,8 +195,8 @@ extension AdminService {
         try await sinks.beginSink(draft, existing: existing)
         if existing == nil, BatchName.complaint(about: name) == nil {
             try await admissions.secure(models, for: name, sink: sink)
-            languages += try await admissions.inheritedModels(in: scope).map(\.description)
         }
+        languages += try await admissions.inheritedModels(in: scope, isNew: existing == nil).map(\.description)
         switch try await changes.reply({ .openBatch($0, draft) }) {
         case .batch(.opened(var batch, _)):
             try await admissions.declareModels(of: languages, in: batch)

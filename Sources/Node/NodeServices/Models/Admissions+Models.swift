@@ -3,8 +3,8 @@
 import ClusterModel
 import Coordination
 import FoundationEssentials
+import Logging
 import NodeCore
-import Results
 import Wire
 
 extension Admissions {
@@ -28,16 +28,18 @@ extension Admissions {
     }
 
     /// Fetches the models that an earlier fleet has left with its jobs, which a resumed batch must name too.
-    func inheritedModels(in scope: ModelScope) async throws -> [AdaptedModel] {
+    func inheritedModels(in scope: ModelScope, isNew: Bool) async throws -> [AdaptedModel] {
         guard let storage = scope.sink else { return [] }
         return try await sinks.using(storage.text) { _ in
-            guard try await !sinks.indexes.contents(of: storage, isFresh: false).listing.files.isEmpty else {
-                return []
-            }
             var found: [AdaptedModel] = []
-            // The jobs of a damaged one wait, and `status` names it.
-            for model in try await storage.models() where try await models.acquire(model, or: storage) {
-                found.append(model)
+            for model in try await models.used(in: scope, listsFiles: isNew) where !scope.declared.contains(model) {
+                if try await models.acquire(model, or: storage) {
+                    found.append(model)
+                } else {
+                    // Finished jobs do not need it. The others wait, and `status` names it.
+                    sinks.indexes.logger.warning(
+                        "\(storage.text) has lost the model \(model); install it and submit again")
+                }
             }
             return found
         }

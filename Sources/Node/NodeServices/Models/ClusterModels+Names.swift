@@ -5,6 +5,8 @@ import Membership
 import NodeCore
 import NodeEngine
 import NodeSupport
+import ResultDatabases
+import Results
 import SystemSupport
 import Wire
 
@@ -44,12 +46,24 @@ extension ClusterModels {
         return names.joined(separator: "+")
     }
 
+    /// The models that have been used in a batch's sink. Its jobs decide: a model's file may have been lost or added.
+    func used(in scope: ModelScope, listsFiles: Bool = true) async throws -> [AdaptedModel] {
+        guard let storage = scope.sink else { return [] }
+        let contents = try await indexes.contents(of: storage, isFresh: false)
+        let named = try await indexes.queue.run { try contents.index.models() }
+        guard listsFiles, !contents.listing.files.isEmpty else { return named }
+        let others = Dictionary(grouping: try await storage.models(), by: \.name).filter { name, files in
+            files.count == 1 && !named.contains { $0.name == name }
+        }
+        return named + others.values.joined()
+    }
+
     /// Refuses a specification that would give a batch a second model of one name, also after another fleet.
     func requireUnique(_ specification: String, in scope: ModelScope) async throws {
         let added = AdaptedModel.all(in: specification).filter { !scope.declared.contains($0) }
         guard !added.isEmpty else { return }
         let stored: [AdaptedModel]
-        do { stored = try await scope.sink?.models() ?? [] } catch {
+        do { stored = try await used(in: scope) } catch {
             throw OperationError("the models in the sink are unknown: \(error)", hint: "fix the sink, and try again")
         }
         guard let other = ModelCatalogue.conflict(of: added, with: scope.declared + stored) else { return }
@@ -70,9 +84,10 @@ extension ClusterModels {
         // A sink that cannot be read refuses the submission later, with a better message.
         let labelled = AdaptedModel.all(in: (try? await scope.sink?.label()?.language) ?? "")
         if let model = labelled.first(where: { $0.name == name }) { return model }
-        if let model = try Self.only(name, among: (try? await scope.sink?.models()) ?? []) { return model }
         // Another user's model must not change what the name of a language means.
         guard !LanguageWords.isReserved(name) else { return nil }
+        if let model = try Self.only(name, among: (try? await used(in: scope)) ?? []) { return model }
+        if let model = try Self.only(name, among: (try? await scope.sink?.models()) ?? []) { return model }
         if let installed = try await installedOnPeers(name) { return try Self.only(name, among: installed) }
         return try Self.only(name, among: try await catalogue().needed)
     }

@@ -23,11 +23,14 @@ package final class ClusterModels: ClusterUser {
 
     let questions: ClusterQuestions
     let stores: RemoteStores
+    let indexes: SinkIndexes
     let disk: BlockingQueue = BlockingQueue("models")
     private let fetches: SharedRuns<AdaptedModel, [String], Bool> = SharedRuns()
     private let tested: Mutex<Set<AdaptedModel>> = Mutex([])
 
-    init(questions: ClusterQuestions, stores: RemoteStores) { (self.questions, self.stores) = (questions, stores) }
+    init(questions: ClusterQuestions, stores: RemoteStores, indexes: SinkIndexes) {
+        (self.questions, self.stores, self.indexes) = (questions, stores, indexes)
+    }
 
     var store: ModelStore { own.workers.note.faults.store }
 

@@ -32,7 +32,7 @@ package struct BatchSinks: ClusterUser {
         mayRead: @escaping @Sendable (_ language: String, _ reader: String) -> Bool
     ) {
         (self.questions, self.stores, self.indexes, self.mayRead) = (questions, stores, indexes, mayRead)
-        models = ClusterModels(questions: questions, stores: stores)
+        models = ClusterModels(questions: questions, stores: stores, indexes: indexes)
     }
 
     /// The sink that a submission goes with: that which it names, or that of the batch.
