@@ -162,6 +162,14 @@ class OneNode(APITest):
         self.node.run("export", "--batch", "volumes", "--join", "folder", "--to", self.folder / "volumes")
         self.assertCountEqual([path.stem for path in (self.folder / "volumes").rglob("*.txt")], ["v1", "v2", "v3"])
 
+    def test_joined_uploads_are_ordered_by_their_own_names(self) -> None:
+        for name, content in ("Scan.png", NOTICE), ("Scan 1.png", SCAN), ("Scan 1.png", SCAN + b" "):
+            self.node.upload("ordered", name, content)
+        self.node.final("/v1/batches/ordered")
+        export = ("export", "--batch", "ordered", "--join", "folder", "--to", "ordered", "--data-dir", self.node.data)
+        self.assertIn("several uploads are named", command(*export, cwd=self.folder).stderr)
+        self.assertIn(NOTICE_WORD, (self.folder / "ordered/uploads.txt").read_text().split("\f")[0])
+
     def test_uploads_are_idempotent_and_never_replace_each_other(self) -> None:
         files = [("file", ("0001.png", SCAN)), ("file", ("0001.png", NOTICE))]
         first, again = (self.node.json("POST", "/v1/jobs", files=files) for _ in range(2))

@@ -162,8 +162,14 @@ final class DocumentStage: @unchecked Sendable {
             .sorted { $0.position < $1.position }.map(\.source)
             if sources.isEmpty { return }
         } else if isJoined {
-            sources = sources.map { (key: SourceOrder.pageKey(of: $0.source.bytes), source: $0) }
+            sources = sources.map { (key: SourceOrder.pageKey(of: $0.source.asUploaded.bytes), source: $0) }
                 .sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.source)
+            let names = sources.map(\.source.asUploaded)
+            if let repeated = zip(names, names.dropFirst()).first(where: ==)?.0 {
+                let text =
+                    "several uploads are named \(repeated.text), so the pages of \(name.text) may be out of order"
+                context.report(.warning(HumanText.printable(text)))
+            }
         }
         let (pdf, failures) = makesPDFs ? try await assemble(name, rows, sources) : (nil, [:])
         if let missingPDF, let (source, failure) = failures.min(by: { $0.key < $1.key }) {
