@@ -141,7 +141,7 @@ private struct QueryLexer {
         bytes = query.unicodeScalars.flatMap { scalar -> [UInt8] in
             if scalar.value < 0x20 || scalar.properties.isWhitespace { return [.space] }
             if scalar.properties.isBidiControl { return [] }
-            if "“”„‟«»「」《》＂".unicodeScalars.contains(scalar) { return [Self.curlyQuote] }
+            if "“”„‟«»「」｢｣《》〝〞〟＂".unicodeScalars.contains(scalar) { return [Self.curlyQuote] }
             return Array((Self.fullWidth[scalar] ?? scalar).utf8)
         }
         rest = bytes[...]
@@ -214,7 +214,7 @@ private struct QueryLexer {
     private mutating func singleQuotes() -> (body: Range<Int>, end: Int)? {
         guard let opening = "'‘’‚‹›『".first(where: { rest.starts(with: $0.utf8) }) else { return nil }
         let start: Int = rest.startIndex + opening.utf8.count
-        for index in start..<bytes.count where bytes[index - 1] != .space {
+        for index in start..<bytes.count where bytes[index - 1] != .space || bytes[start] == .space {
             guard let closing = "'’‘›‹』".first(where: { bytes[index...].starts(with: $0.utf8) }) else { continue }
             let end: Int = index + closing.utf8.count
             let next = String(decoding: bytes[end...].prefix(4), as: UTF8.self).first
