@@ -56,7 +56,7 @@ struct AdaptMaterial: Sendable {
             }
         }
         // A copy of a held-out page must not be trained on. Long pages go first, or a letterhead would displace its letters.
-        let lengths = usable.map(\.page.lines.words.characterCount)
+        let lengths = usable.map(\.labels.characterCount)
         let copies = usable.indices.sorted { lengths[$0] > lengths[$1] }.filter { !isNew(usable[$0].page) }
         for index in copies.sorted(by: >) { unused.append((usable.remove(at: index).page.name, .duplicate)) }
         let chosen = Set(usable.count == 1 ? [0] : PageChoice.heldOut(sizes: usable.map(\.labels.characterCount)))
