@@ -113,7 +113,8 @@ class AdaptInputTests(unittest.TestCase):
             report = self.refusal("too little text", "copies", *options)
             self.assertEqual([row["reason"] for row in report["unused_pages"]], ["it repeats another page"])
         self.write("truth/240.txt", TEXTS[0].replace("e", "c"))
-        self.assertEqual(len(self.refusal("too little text", "copies", "--truth", "truth")["unused_pages"]), 1)
+        unused = self.refusal("too little text", "copies", "--truth", "truth")["unused_pages"]
+        self.assertEqual([Path(row["page"]).name for row in unused], ["200.png"], "the edited copy is kept")
 
     def test_a_cover_sheet_does_not_displace_the_page_that_repeats_it(self) -> None:
         self.transcribe(TEXTS)

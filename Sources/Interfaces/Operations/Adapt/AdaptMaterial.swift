@@ -26,6 +26,8 @@ struct AdaptMaterial: Sendable {
     private static let leastMatchedShare: Double = 0.25
     /// A transcription that is shorter than this share of the recognised text gets a warning.
     private static let leastTranscribedShare: Double = 0.8
+    /// A draft matches all its own lines, so its length is divided by this when copies are compared.
+    private static let draftPenalty: Int = 4
     /// Fewer characters tell nothing about a page.
     private static let leastPageLength: Int = 10
 
@@ -56,7 +58,7 @@ struct AdaptMaterial: Sendable {
             }
         }
         // A copy of a held-out page must not be trained on. Long pages go first, or a letterhead would displace its letters.
-        let lengths = usable.map(\.labels.characterCount)
+        let lengths = usable.map { $0.labels.characterCount / ($0.page.isUncorrected ? Self.draftPenalty : 1) }
         let copies = usable.indices.sorted { lengths[$0] > lengths[$1] }.filter { !isNew(usable[$0].page) }
         for index in copies.sorted(by: >) { unused.append((usable.remove(at: index).page.name, .duplicate)) }
         let chosen = Set(usable.count == 1 ? [0] : PageChoice.heldOut(sizes: usable.map(\.labels.characterCount)))
@@ -82,7 +84,7 @@ struct AdaptMaterial: Sendable {
         (heldOut + training.map(\.page)).filter { !$0.isSingleLine }.compactMap { page in
             let given = (page.reference ?? "").filter { !$0.isWhitespace }
             let read = page.lines.text.filter { !$0.isWhitespace }
-            if given == read { return "the transcription of \(page.name) may be an uncorrected draft" }
+            if page.isUncorrected { return "the transcription of \(page.name) may be an uncorrected draft" }
             guard Double(given.count) < Self.leastTranscribedShare * Double(read.count) else { return nil }
             return "the transcription of \(page.name) seems to cover only part of it; the rest counts as errors"
         }

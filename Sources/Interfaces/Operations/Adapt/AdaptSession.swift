@@ -28,6 +28,9 @@ struct AdaptPage: Sendable {
     /// Why it cannot be used.
     var problem: String?
 
+    /// Whether its reference is the recognised text, as in a draft.
+    var isUncorrected: Bool { reference?.filter { !$0.isWhitespace } == lines.text.filter { !$0.isWhitespace } }
+
     var name: String { image.source.text + (max(number, lines.filePageCount) > 1 ? " page \(number)" : "") }
 }
 
