@@ -20,6 +20,7 @@ class Queries(DocumentTest):
             "anchor -\u2019today anchor\u2019\u3002",
             "'tis OR anchor OR Jones'",
             "'tis  OR  anchor  OR  Jones'",
+            "today \u203a x OR anchor OR y \u203a z",
             '5½" OR anchor OR 6½"',
             "\u201864 OR anchor OR \u201865",
             "“the \u2018anchor\u2019 today”",

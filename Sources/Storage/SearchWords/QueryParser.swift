@@ -214,7 +214,9 @@ private struct QueryLexer {
     private mutating func singleQuotes() -> (body: Range<Int>, end: Int)? {
         guard let opening = "'‘’‚‹›『".first(where: { rest.starts(with: $0.utf8) }) else { return nil }
         let start: Int = rest.startIndex + opening.utf8.count
-        for index in start..<bytes.count where bytes[index - 1] != .space || bytes[start] == .space {
+        // Any other that stands alone separates words, as in `a › b › c`.
+        guard bytes[start...].first != .space || "‹『".contains(opening) else { return nil }
+        for index in start..<bytes.count where bytes[index - 1] != .space || "‹『".contains(opening) {
             guard let closing = "'’‘›‹』".first(where: { bytes[index...].starts(with: $0.utf8) }) else { continue }
             let end: Int = index + closing.utf8.count
             let next = String(decoding: bytes[end...].prefix(4), as: UTF8.self).first
