@@ -72,11 +72,25 @@ import Testing
         }
     }
 
+    @Test func `every quotation mark of Unicode makes a phrase, and a separator does not`() {
+        let marks = (0..<0x1_0000).compactMap { Unicode.Scalar($0) }.filter(\.properties.isQuotationMark)
+        let pairs =
+            marks.map { ("\($0)", "\($0)") } + [
+                ("〈", "〉"), ("❝", "❞"), ("״", "״"), ("`", "´"), ("« ", " »"), ("``", "''"),
+            ]
+        for (open, close) in pairs {
+            #expect(NearQuery("x \(open)a b\(close)").text.filter { !" '".contains($0) } == #""x"AND"ab""#, "\(open)")
+        }
+        #expect(NearQuery("a » b OR c » d").text == NearQuery("a b OR c d").text)
+        #expect(NearQuery("本『a b』").text == #""本" AND "a b""#)
+        #expect(NearQuery("「a『b』c」").text == #""a b c""#)
+    }
+
     @Test func `what cannot be applied is refused or named`() {
         for typed in ["-a", "NOT a", "a OR -b", "NEAR(a OR b)", String(repeating: "(", count: 99) + "a"] {
             #expect(NearQuery(typed).refusal != nil, "\(typed)")
         }
-        for typed in ["Portland OR", "AND a", "*son", "\"a* b\""] {
+        for typed in ["Portland OR", "AND a", "a OR, b", "*son", "\"a* b\""] {
             #expect(NearQuery(typed).warnings.count == 1, "\(typed)")
         }
         #expect(NearQuery("text:^a + b * OR “c d”").text == #"^"a" + "b"* OR "c d""#)

@@ -119,8 +119,7 @@ private struct QueryLexer {
         var endsOperand: Bool { if case .term = self { true } else { self == .close } }
     }
 
-    /// Stands for any typographic quote: languages disagree on which of them opens.
-    private static let curlyQuote: UInt8 = 1
+    private static let curlyQuote: UInt8 = UInt8(ascii: QueryQuotes.double)
     /// The first byte of every Hebrew letter. Hebrew abbreviations contain a quote.
     private static let hebrewLead: UInt8 = 0xD7
     /// What keyboards and word processors make of a `-`. An em dash stands for `--`, which is punctuation.
@@ -138,12 +137,10 @@ private struct QueryLexer {
     private var continuesPhrase: Bool = false
 
     init(_ query: String) {
-        bytes = query.unicodeScalars.flatMap { scalar -> [UInt8] in
-            if scalar.value < 0x20 || scalar.properties.isWhitespace { return [.space] }
-            if scalar.properties.isBidiControl { return [] }
-            if "“”„‟«»「」｢｣《》〝〞〟＂".unicodeScalars.contains(scalar) { return [Self.curlyQuote] }
-            return Array((Self.fullWidth[scalar] ?? scalar).utf8)
+        let scalars: [Unicode.Scalar] = query.unicodeScalars.filter { !$0.properties.isBidiControl }.map {
+            $0.value < 0x20 || $0.properties.isWhitespace ? " " : Self.fullWidth[$0] ?? $0
         }
+        bytes = QueryQuotes.normalised(scalars).flatMap(\.utf8)
         rest = bytes[...]
         while !rest.isEmpty { readToken() }
         while !groups.isEmpty { closeGroup() }
@@ -212,18 +209,17 @@ private struct QueryLexer {
 
     /// The phrase in single quotes that is next, if any. They are also apostrophes, so they must enclose whole words.
     private mutating func singleQuotes() -> (body: Range<Int>, end: Int)? {
-        guard let opening = "'‘’‚‹›『".first(where: { rest.starts(with: $0.utf8) }) else { return nil }
-        let start: Int = rest.startIndex + opening.utf8.count
-        // Any other that stands alone separates words, as in `a › b › c`.
-        guard bytes[start...].first != .space || "‹『".contains(opening) else { return nil }
-        for index in start..<bytes.count where bytes[index - 1] != .space || "‹『".contains(opening) {
-            guard let closing = "'’‘›‹』".first(where: { bytes[index...].starts(with: $0.utf8) }) else { continue }
-            let end: Int = index + closing.utf8.count
+        let (quote, start): (UInt8, Int) = (UInt8(ascii: "'"), rest.startIndex + 1)
+        guard rest.first == quote, bytes[start...].first != .space else { return nil }
+        // Two of them, as in TeX, are one mark.
+        for index in rest.drop(while: { $0 == quote }).indices where bytes[index] == quote && bytes[index - 1] != .space
+        {
+            let end: Int = bytes[index...].prefix { $0 == quote }.endIndex
             let next = String(decoding: bytes[end...].prefix(4), as: UTF8.self).first
             guard next?.isLetter != true, next?.isNumber != true else { continue }
             // Nothing tells `'tis OR Jones'` from `'DO NOT COPY'`.
             let operators = [" OR ", " AND ", " NOT ", "(", ")", "*", "\""] + Self.minusSigns.map { " " + $0 }
-            guard "'‘’".contains(opening), operators.contains(where: { bytes[start..<index].contains(Array($0.utf8)) })
+            guard operators.contains(where: { bytes[start..<index].contains(Array($0.utf8)) })
             else {
                 return (start..<index, end)
             }
@@ -263,6 +259,12 @@ private struct QueryLexer {
             warnings.append("a * was ignored, because it applies only at the end of a word or after a closing quote")
         }
         guard !words.isEmpty else { return }
+        if closing == nil, ["AND", "OR", "NOT"].contains(typed.filter { !",;:".contains($0) }), minus.isEmpty,
+            !isPrefix,
+            mark == nil
+        {
+            warnings.append("\(typed) was searched for as a word; an operator has no punctuation")
+        }
         if isPrefix, closing == nil, rest.first.map(QueryText.isBare) == true {
             warnings.append("a * inside a word splits it, because it applies only at the end of one")
         }
