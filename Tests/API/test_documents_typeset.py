@@ -206,6 +206,10 @@ class TypesetTests(DocumentTest):
             (span.format("XXXXX"), "paid XXXXX", "/ActualText, which was ignored: 1"),
             (span.format("[withheld]"), "paid [withheld]", "/ActualText, which was ignored: 1"),
             (span.format("#####"), "paid #####", "/ActualText, which was ignored: 1"),
+            *(
+                (f"/Span<</ActualText(paid {stale})>>BDC (paid {drawn}) Tj EMC ET", f"paid {drawn}", "was ignored: 1")
+                for stale, drawn in [("120", "-120"), ("1250", "12.50"), ("5", "7"), ("1250", "125")]
+            ),
             (span.format("Millar"), "paid", "/ActualText, which was used: 1"),
             ("(1250 net) Tj /F 22 Tf 0 -3 Td (XX) Tj ET", "1250", "other text or a line crosses them: 1"),
             ("(Total ) Tj 1 g (-) Tj 0 g (1250) Tj ET", "1250", "sign does not show"),

@@ -42,7 +42,10 @@ struct ActualText {
             if differing[index].contains(where: { wrongFonts[$0.glyphs[0].font] == nil && !Self.respells(piece, $0) }) {
                 pieces += shown[index]
                 ignoredCount += differing[index].count
-            } else if differing[index].isEmpty, Self.isShortened(piece, to: shown[index]) {
+            } else if differing[index].isEmpty,
+                Self.isShortened(piece, to: shown[index])
+                    || Self.changesNumber(piece, shown[index].filter { wrongFonts[$0.glyphs[0].font] == nil })
+            {
                 pieces += shown[index]
                 ignoredCount += 1
             } else {
@@ -61,6 +64,24 @@ struct ActualText {
             isComparable($0) && !text.contains(key($0.scalars))
                 && ($0.glyphs.count > Rules.leastLength || text.allSatisfy(\.isASCII))
         }
+    }
+
+    /// Whether a drawn number is stated with other digits, another sign or another decimal point.
+    private static func changesNumber(_ piece: TypesetWord, _ shown: [TypesetWord]) -> Bool {
+        func numbers(_ scalars: [Unicode.Scalar]) -> [Character] {
+            let text: [Character] = String(String.UnicodeScalarView(scalars)).normalised(.nfkc)
+                .filter { !$0.isWhitespace }.map { $0.unicodeScalars.first?.properties.isDash == true ? "-" : $0 }
+            // The last dot of a leader is no decimal point.
+            return text.indices.filter {
+                text[$0].isWholeNumber
+                    || "-+(.,".contains(text[$0]) && text[..<$0].last != text[$0]
+                        && text[($0 + 1)...].first?.isWholeNumber == true
+            }.map { text[$0] }
+        }
+        let drawn: [Unicode.Scalar] = shown.flatMap(\.scalars)
+        guard !drawn.contains(where: \.isMeaningless), !numbers(drawn).isEmpty else { return false }
+        let stated: [Character] = numbers(piece.scalars)
+        return !stated.isEmpty && stated.allSatisfy(\.isASCII) && stated != numbers(drawn)
     }
 
     /// Whether words were deleted or abbreviated.
