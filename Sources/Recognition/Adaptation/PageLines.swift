@@ -131,46 +131,27 @@ private struct LocatedLine {
     var words: [LineWord] = []
 
     static func all(in hocr: [UInt8]) throws(XMLReader.Malformed) -> [LocatedLine] {
-        var reader = XMLReader(hocr)
-        var (lines, word): ([LocatedLine], LineWord?) = ([], nil)
-        while let event = try reader.next() {
-            switch event {
-            case .start("span"):
-                let title: [Substring: [Double]] = properties(try reader.attribute("title") ?? "")
-                guard let box = title["bbox"], box.count == 4 else { continue }
-                if let confidence = title["x_wconf"]?.first {
-                    word = LineWord(text: "", confidence: min(max(confidence, 0), 100), columns: range(box[0], box[2]))
-                } else {
-                    lines.append(LocatedLine(columns: range(box[0], box[2]), rows: rows(of: box, title)))
-                }
-            case .text(let bytes): word?.text += String(decoding: bytes, as: UTF8.self)
-            case .end("span"):
-                if let word, !lines.isEmpty, !word.text.allSatisfy(\.isWhitespace) {
-                    lines[lines.count - 1].words.append(word)
-                }
-                word = nil
-            default: break
+        try HOCRPage.all(in: hocr).flatMap(\.lines).compactMap { line in
+            let words: [LineWord] = line.words.compactMap { word in
+                guard case let box = word.title["bbox"], box.count == 4 else { return nil }
+                let confidence: Double = min(max(word.title["x_wconf"].first ?? 0, 0), 100)
+                return LineWord(text: word.text, confidence: confidence, columns: range(box[0], box[2]))
             }
+            guard case let box = line.title["bbox"], box.count == 4, !words.isEmpty else { return nil }
+            return LocatedLine(columns: range(box[0], box[2]), rows: rows(of: box, line.title), words: words)
         }
-        return lines.filter { !$0.words.isEmpty }
     }
 
     /// Extends a box to the row's ascenders and descenders, as Tesseract does before it reads a line.
-    private static func rows(of box: [Double], _ title: [Substring: [Double]]) -> Range<Int> {
-        guard let baseline = title["baseline"], baseline.count == 2 else { return 0..<0 }
+    private static func rows(of box: [Double], _ title: HOCRPage.Title) -> Range<Int> {
+        guard case let baseline = title["baseline"], baseline.count == 2 else { return 0..<0 }
         let lowest: Double =
-            box[3] + baseline[1] + baseline[0] * (box[2] - box[0]) / 2 + (title["x_descenders"]?.first ?? 0)
-        return range(min(box[1], lowest - (title["x_size"]?.first ?? 0)), max(box[3], lowest))
+            box[3] + baseline[1] + baseline[0] * (box[2] - box[0]) / 2 + (title["x_descenders"].first ?? 0)
+        return range(min(box[1], lowest - (title["x_size"].first ?? 0)), max(box[3], lowest))
     }
 
     private static func range(_ from: Double, _ to: Double) -> Range<Int> {
         Int(from.rounded())..<Int(max(from, to).rounded())
     }
 
-    private static func properties(_ title: String) -> [Substring: [Double]] {
-        title.split(separator: ";").reduce(into: [:]) { properties, property in
-            let fields: [Substring] = property.split(separator: " ")
-            properties[fields.first ?? ""] = fields.dropFirst().compactMap { Double($0) }.filter(\.isFinite)
-        }
-    }
 }

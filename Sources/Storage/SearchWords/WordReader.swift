@@ -89,8 +89,7 @@ struct WordReader {
 
     /// Spaces and line ends between the parts of a word.
     private static let longestGap = 64
-    /// Hyphens as they are printed and recognised, those of black letter among them.
-    private static let hyphens: Set<UInt32> = [0x2D, 0x3D, 0xAC, 0xAD, 0x2010, 0x2011, 0x2E17]
+    private static let hyphens: Set<UInt32> = LineEndHyphen.values
 
     private init(_ text: UnsafeBufferPointer<UInt8>) { self.text = text }
 
@@ -222,8 +221,7 @@ struct WordReader {
         return text[end - 1]
     }
 
-    /// The next letter, where a line ends behind a letter and a hyphen. It is the same word at a small letter, or a capital
-    /// one after another.
+    /// The next letter, where a line ends behind a letter and a hyphen.
     private func continuation(after hyphen: Int, last: UInt32) -> (start: Int, isOneWord: Bool)? {
         guard let last = Unicode.Scalar(last), last.properties.isAlphabetic else { return nil }
         var index = hyphen
@@ -235,7 +233,7 @@ struct WordReader {
         guard lineCount > 0, index < text.count, let next = Unicode.Scalar(character(at: index).value),
             table.kind(next.value) == .letter, next.properties.isAlphabetic
         else { return nil }
-        return (index, next.properties.isLowercase || next.properties.isUppercase && last.properties.isUppercase)
+        return (index, LineEndHyphen.dividesWord(between: last, and: next))
     }
 
     /// A character of a script without spaces, with its marks.
