@@ -218,7 +218,7 @@ private struct NodeSpooling: DrainSpooling {
         DispatchQueue.global().asyncAfter(deadline: end) { cancellation.cancel() }
         let members: [MemberView] = await cluster.value?.loop.inspect { core, _ in core.members } ?? []
         let hasOlderPeers: Bool = members.filter(\.status.isPresent).map(\.facts.version).contains {
-            $0 != NodeFacts.version && ["0.1.", "0.2.", "0.3.0"].contains(where: $0.hasPrefix)
+            ["0.1.", "0.2.", "0.3."].contains(where: $0.hasPrefix)
         }
         return await BlockingQueue("spool").run {
             var pages = SpoolCandidates(
