@@ -410,7 +410,7 @@ let package = Package(
         tests("Tests/CoordinationTests", uses: "ClusterModel Coordination MemoryLedger"),
         tests(
             "Tests/DashboardTests",
-            uses: "ClusterModel Dashboard HTTPTypes Hummingbird HummingbirdTesting NIOCore Reports"),
+            uses: "ClusterModel Dashboard HTTPTypes Hummingbird HummingbirdTesting NIOCore Reports Results"),
         tests("Tests/ExternalTests", uses: "node"),
         tests("Tests/ImageSourcesTests", uses: "CShims ClusterModel ImageSources"),
         tests(

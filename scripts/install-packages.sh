@@ -18,7 +18,7 @@ build) wanted=("${build[@]}") ;;
 # One version of LLVM everywhere, because versions format differently. scripts/check-c.py calls it by its number.
 check) wanted=(clang-format-19 clang-tidy-19 python3 python3-venv shellcheck) ;;
 test | test-system)
-    wanted=("${build[@]}" curl gzip jq libxml2-utils poppler-utils procps python3 python3-venv qpdf sqlite3 zstd)
+    wanted=("${build[@]}" cmark-gfm curl gzip jq libxml2-utils poppler-utils procps python3 python3-venv qpdf sqlite3 zstd)
     if [ "$1" = test-system ]; then
         wanted+=("${portable[@]}" openssl)
         wanted+=(chromium clang-format-19 clang-tidy-19 g++-aarch64-linux-gnu iproute2 nftables python3-yaml qemu-user-static

@@ -16,7 +16,7 @@ sound file, and exactly the corrupt ones must be reported as failures.
 `model` draws inputs, orders and faults from seeds, and compares every answer of the fleet with a model. It runs all
 its seeds, and prints a command to replay each failure.
 
-`matrix` records the store requests of five short runs. It repeats the run for each request and each way in which that
+`matrix` records the store requests of a few short runs. It repeats the run for each request and each way in which that
 can fail, and for each object of the sink and each way in which that can be damaged. Whenever a command reports success,
 the sink alone must have every page exactly once.
 

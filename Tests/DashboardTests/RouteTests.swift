@@ -5,6 +5,7 @@ import Hummingbird
 import HummingbirdTesting
 import NIOCore
 import Reports
+import Results
 import TestHarness
 import Testing
 
@@ -38,7 +39,7 @@ struct FixedAnswers: Answers {
         }
         return BatchAnswer(detail, failures: FailureSummary(), confidences: [])
     }
-    func download(_ batch: String, as format: Download.Format, isPartial: Bool, isForExcel: Bool)
+    func download(_ batch: String, as format: Download.Format, isPartial: Bool, style: DocumentStyle)
         async throws(OperationError) -> Download
     {
         let (pieces, maker) = AsyncThrowingStream.makeStream(of: [UInt8].self)

@@ -1,4 +1,4 @@
-// The commands of docs/guides/export.md that make Parquet of an export, run as they stand there.
+// The commands of the manual that make Parquet of an export, run as they stand there.
 
 import ClusterModel
 import Foundation
@@ -53,11 +53,17 @@ import Testing
         try writeLines(scratch)
         try Self.comparison.write(toFile: scratch.path + "/compare.py", atomically: true, encoding: .utf8)
         let count = try scratch.output("wc -l < x.jsonl")
-        #expect(Self.commands.count == 2)
+        #expect(Self.commands.count == 1)
         for command in Self.commands {
             _ = try scratch.output("\(Self.tools); \(command)")
             #expect(try scratch.output("\(Self.tools); python3 compare.py") == count, "\(command)")
             unlink(scratch.path + "/x.parquet")
         }
+        let cookbook = try String(contentsOfFile: Checkout.root + "/docs/guides/cookbook.md", encoding: .utf8)
+        let line = try #require(cookbook.split(separator: "\n").first { $0.contains("'pages.parquet'") })
+        _ = try scratch.export(.pages, "pages.jsonl", ExportSamples.records(90))
+        _ = try scratch.output(
+            "\(Self.tools); true \(line.drop { $0 != "&" }); mv pages.jsonl x.jsonl; mv pages.parquet x.parquet")
+        #expect(try scratch.output("\(Self.tools); python3 compare.py") == scratch.output("wc -l < x.jsonl"))
     }
 }

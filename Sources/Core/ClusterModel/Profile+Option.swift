@@ -101,7 +101,12 @@ extension Profile {
                 name, path, .list, noun: "output",
                 expected: "one of " + Output.allCases.map(\.rawValue).joined(separator: ", "), help: help,
                 text: { $0.map(\.rawValue).joined(separator: ",") },
-                value: { Output.all(named: $0.split(separator: ",").map(String.init)) })
+                value: { text in
+                    // Markdown is made on delivery, from the text and its hOCR.
+                    let names: [String] = text.split(separator: ",").map(String.init)
+                    let stored: [String] = names.filter { $0 != "markdown" && $0 != "md" }
+                    return Output.all(named: stored == names || names.contains("hocr") ? stored : stored + ["hocr"])
+                })
         }
 
         init(

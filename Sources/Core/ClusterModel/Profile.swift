@@ -155,7 +155,7 @@ extension Profile {
         Option(
             "outputs", \.outputs,
             help:
-                "Outputs in addition to text: hocr, alto, tsv, words (JSON with boxes), pdf-layer (searchable PDF from the "
+                "Outputs in addition to text: hocr (also for markdown), alto, tsv, words (JSON with boxes), pdf-layer (searchable PDF from the "
                 + "original), pdf (self-contained)."),
         Option(
             "models", flag: "model", \.models, noun: "set of models",

@@ -64,7 +64,9 @@ package final class ExportRun {
             return LineWriter(try stream(), format: format, isResumed: resuming != nil)
         }
         if let kind = plan.format.tree {
-            let style = DocumentStyle(hasParagraphs: plan.hasParagraphs, isForExcel: plan.isForExcel)
+            let style = DocumentStyle(
+                hasParagraphs: plan.hasParagraphs, isForExcel: plan.isForExcel,
+                omitsRunningHeads: plan.omitsRunningHeads)
             if plan.isPacked {
                 return try TarWriter(
                     try stream(), kind: kind, style: style, isBare: plan.stripsExtension)

@@ -16,6 +16,8 @@ package struct ExportPlan: Sendable {
     package var isForExcel = false
     /// Texts with a line for each paragraph instead of the lines of the page.
     package var hasParagraphs = false
+    /// Markdown without running heads and page numbers.
+    package var omitsRunningHeads: Bool = false
     /// Whether a tree replaces an earlier export with other contents.
     package var overwrites = false
     /// Whether documents are named without the extension of their source.
@@ -66,6 +68,7 @@ package struct ExportIdentity: Codable, Hashable, Sendable {
     /// As `isForExcel`.
     var hasParagraphs: Bool?
     var stripsExtension: Bool?
+    var omitsRunningHeads: Bool?
     package var facts: ExportFacts
 
     package init(_ plan: ExportPlan, _ facts: ExportFacts) {
@@ -76,6 +79,7 @@ package struct ExportIdentity: Codable, Hashable, Sendable {
         isForExcel = plan.isForExcel ? true : nil
         hasParagraphs = plan.hasParagraphs ? true : nil
         stripsExtension = plan.stripsExtension ? true : nil
+        omitsRunningHeads = plan.omitsRunningHeads ? true : nil
         self.facts = facts
     }
 }

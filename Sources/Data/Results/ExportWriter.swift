@@ -65,7 +65,7 @@ package struct ExportTrailer {
 
 /// The formats of `node export`.
 package enum ExportFormat: String, CaseIterable, Sendable {
-    case jsonl, csv, text, hocr, alto, tsv, words, pdf, tables, sqlite, opensearch, dolma, pages
+    case jsonl, csv, text, hocr, alto, tsv, words, pdf, tables, sqlite, opensearch, dolma, pages, markdown
 
     /// What stands in the files of a tree; nil for formats that are one file.
     package var tree: TreeKind? { TreeKind(rawValue: rawValue) }
@@ -84,7 +84,7 @@ package enum ExportFormat: String, CaseIterable, Sendable {
         case .csv: CSVFormat(isForExcel: isForExcel)
         case .opensearch: BulkFormat(index: index ?? BulkFormat.indexName(facts.batch))
         case .dolma: DolmaFormat(added: facts.created)
-        case .text, .hocr, .alto, .tsv, .words, .pdf, .tables, .sqlite: nil
+        case .text, .hocr, .alto, .tsv, .words, .pdf, .tables, .markdown, .sqlite: nil
         }
     }
 }

@@ -4,7 +4,7 @@
 package struct OutputName: Sendable {
     private static let kinds: [String: TreeKind] = [
         "txt": .text, "hocr": .hocr, "html": .hocr, "alto": .alto, "xml": .alto, "tsv": .tsv, "json": .words,
-        "jsonl": .words, "pdf": .pdf, "csv": .tables,
+        "jsonl": .words, "pdf": .pdf, "csv": .tables, "md": .markdown, "markdown": .markdown,
     ]
     private static let aliases: [String: ExportFormat] = [
         "json": .jsonl, "ndjson": .jsonl, "db": .sqlite, "sqlite3": .sqlite,

@@ -1,68 +1,48 @@
 // Reflows text for reading: each paragraph becomes one line, and words that were hyphenated at a line end are rejoined.
 
 import ClusterModel
+import SystemSupport
 
 enum ParagraphText {
-    /// The same that search takes for hyphens (SearchWords): those of Fraktur and soft ones, too.
-    private static let hyphens: Set<Unicode.Scalar> = [
-        "-", "=", "\u{AC}", "\u{AD}", "\u{2010}", "\u{2011}", "\u{2E17}",
-    ]
+    /// Joins the lines of each paragraph of a page, which an empty line ends. The rows of a table stay as they are.
+    static func joined(_ text: String) -> String {
+        let page = PrintedPage(number: 1, text: text, hocr: nil)
+        return page.paragraphs.map { range in
+            page.lines[range.lowerBound].table?.rows.map { $0.joined(separator: "\t") + "\n" }.joined()
+                ?? joined(page.lines[range].map(\.text)) + "\n"
+        }.joined(separator: "\n")
+    }
 
-    /// Joins the lines of each paragraph of a page, which an empty line ends, and the words that are divided between two.
-    /// The rows of a table stay as they are.
-    static func joined(_ page: String) -> String {
-        var paragraphs: [String.UnicodeScalarView] = []
-        var paragraph = String.UnicodeScalarView()
-        let tables: [PageTable] = PageTable.all(in: page)
-        let firstRows = Set(tables.map(\.firstLine))
-        let rows = Set(tables.flatMap { $0.firstLine..<($0.firstLine + $0.rows.count) })
-        for (number, line) in page.unicodeScalars.split(separator: "\n", omittingEmptySubsequences: false).enumerated()
-        {
-            if rows.contains(number) {
-                if !paragraph.isEmpty { paragraphs.append(paragraph) }
-                paragraph = String.UnicodeScalarView()
-                if firstRows.contains(number) {
-                    paragraphs.append(paragraph)
-                } else {
-                    paragraphs[paragraphs.count - 1].append("\n")
-                }
-                paragraphs[paragraphs.count - 1].append(contentsOf: line)
-                continue
+    /// Joins lines that have no white space at their ends, and the words that are divided between two.
+    static func joined(_ lines: [String]) -> String {
+        var text: String = ""
+        for line in lines {
+            if dividesWord(text, line) {
+                text.unicodeScalars.removeLast()
+            } else if let last = text.unicodeScalars.last, let next = line.unicodeScalars.first,
+                !endsWithHyphen(text), !(isUnspaced(last) && isUnspaced(next))
+            {
+                text += " "
             }
-            guard let first = line.firstIndex(where: { !$0.properties.isWhitespace }),
-                let last = line.lastIndex(where: { !$0.properties.isWhitespace })
-            else {
-                if !paragraph.isEmpty { paragraphs.append(paragraph) }
-                paragraph = String.UnicodeScalarView()
-                continue
-            }
-            join(line[first...last], to: &paragraph)
+            text += line
         }
-        if !paragraph.isEmpty { paragraphs.append(paragraph) }
-        return paragraphs.map { String($0) + "\n" }.joined(separator: "\n")
+        return text
     }
 
-    private static func join(_ line: Substring.UnicodeScalarView, to paragraph: inout String.UnicodeScalarView) {
-        if let last = paragraph.last, let next = line.first {
-            if hyphens.contains(last), let before = paragraph.dropLast().last, endsWord(before) {
-                if isDivided(before, next) { paragraph.removeLast() }
-            } else if !(isUnspaced(last) && isUnspaced(next)) {
-                paragraph.append(" ")
-            }
-        }
-        paragraph.append(contentsOf: line)
+    /// Whether a line ends with the first part of a word, and the next begins with the rest.
+    static func dividesWord(_ line: String, _ next: String) -> Bool {
+        guard let last = beforeHyphen(line), let next = next.unicodeScalars.first else { return false }
+        return LineEndHyphen.dividesWord(between: last, and: next)
     }
 
-    /// Behind anything else a hyphen is a dash.
-    private static func endsWord(_ scalar: Unicode.Scalar) -> Bool {
-        scalar.properties.isAlphabetic || scalar.properties.numericType != nil
+    /// After anything but a letter or a digit, a hyphen is a dash.
+    static func endsWithHyphen(_ line: String) -> Bool {
+        beforeHyphen(line).map { $0.properties.isAlphabetic || $0.properties.numericType != nil } ?? false
     }
 
-    /// Whether a word goes on behind a hyphen: at a small letter, or a capital one after another. So "1914-" and "Anglo-" stay
-    /// what they are.
-    private static func isDivided(_ last: Unicode.Scalar, _ next: Unicode.Scalar) -> Bool {
-        guard last.properties.isAlphabetic else { return false }
-        return next.properties.isLowercase || (next.properties.isUppercase && last.properties.isUppercase)
+    private static func beforeHyphen(_ line: String) -> Unicode.Scalar? {
+        guard let last = line.unicodeScalars.last, LineEndHyphen.values.contains(last.value) else { return nil }
+        return line.unicodeScalars.dropLast().last { !$0.properties.isGraphemeExtend }
     }
 
     /// Han, kana and their punctuation stand without spaces.

@@ -61,9 +61,7 @@ final class SourceDocuments {
         _ record: ExportRecord, _ deliver: (Finished) throws(ExportError) -> Void
     ) throws(ExportError) {
         if let last = rows.last, last.document != record.document { try end(deliver) }
-        if let result = record.result {
-            for part in parts { try part.document.append(record, result) }
-        }
+        for part in parts { try part.document.append(record) }
         if record.joined?.isRepeat != true { rows.append(record.withoutBodies) }
     }
 
@@ -73,9 +71,10 @@ final class SourceDocuments {
         let hasEnded: Bool = acceptsUnfinished || rows.haveEnded
         let content: UInt64 = rows.lazy.compactMap(\.result).first?.sourceDigestPrefix ?? 0
         rows = []
-        for part in parts where part.document.isOpen {
+        for part in parts {
+            let hasResult: Bool = part.document.isOpen
             let pieces = try part.document.end()
-            guard hasEnded else { continue }
+            guard hasResult, hasEnded else { continue }
             try deliver(
                 Finished(
                     source: first.document, job: first.job, content: content, kind: part.kind, folder: part.folder,
@@ -105,6 +104,10 @@ package final class DocumentStream {
     private let style: DocumentStyle
     /// Of the table that was written last.
     private var columnCount: Int?
+    /// Of Markdown, the first row of the current source, and whether a row of another has come.
+    private var opening: ExportRecord?
+    private var hasSeveralSources: Bool = false
+    private var hasSourceLine: Bool = false
     /// Documents or tables that were written.
     package private(set) var count: UInt64 = 0
 
@@ -125,11 +128,31 @@ package final class DocumentStream {
     }
 
     /// Takes the next row of the batch.
-    package func write(_ record: ExportRecord) throws(ExportError) { try documents.add(record, copy) }
+    package func write(_ record: ExportRecord) throws(ExportError) {
+        if kind == .markdown, opening?.document != record.document {
+            hasSeveralSources = opening != nil
+            try endSource()
+            opening = record.withoutBodies
+        }
+        try documents.add(record, copy)
+    }
+
+    /// The Markdown of several sources names each, including those without a document.
+    private func endSource() throws(ExportError) {
+        guard hasSeveralSources, let opening else { return try documents.end(copy) }
+        let name: String = MarkdownText.comment("source: \(opening.document.asUploaded.text)")
+        try output.write(Array(((hasSourceLine ? "\n" : "") + name + "\n\n").utf8))
+        hasSourceLine = true
+        let earlierCount: UInt64 = count
+        try documents.end(copy)
+        guard count == earlierCount else { return }
+        let status: String = opening.result == nil ? opening.markdownStatus : Outcome.pending.name
+        try output.write(Array((MarkdownText.comment("page 1 \(status)") + "\n").utf8))
+    }
 
     /// Writes what is left, after the last row. Without any document, an existing file is not replaced.
     package func finish() throws(ExportError) {
-        try documents.end(copy)
+        try endSource()
         if count > 0 { try output.finish() } else { output.abandon() }
     }
 
@@ -157,8 +180,7 @@ package final class DocumentStream {
             try output.write(CSVText.row([]))
             return markCount
         }
-        // Texts follow each other as pages do; of the others two in one stream are none.
-        guard kind == .text else {
+        guard kind.isConcatenable else {
             try output.synchronise()
             throw ExportError(
                 "the output can hold only one \(kind.rawValue) document, but there are more",

@@ -41,14 +41,14 @@ final class TarWriter: ExportWriter {
 
     func write(_ record: ExportRecord) throws(ExportError) {
         if let last = rows.last, last.document != record.document { try endSource() }
-        if let result = record.result { try document.append(record, result) }
+        try document.append(record)
         if record.joined?.isRepeat != true { rows.append(record.withoutBodies) }
     }
 
     private func endSource() throws(ExportError) {
         guard let first = rows.first else { return }
         defer { rows = [] }
-        let pieces: [DocumentPiece] = document.isOpen ? try document.end() : []
+        let pieces: [DocumentPiece] = try document.end()
         let named = pieces.map { (piece: $0, path: path(of: $0, first)) }
         try index.add(rows, files: named)
         for (piece, path) in named {

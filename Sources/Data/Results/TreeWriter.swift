@@ -117,7 +117,7 @@ final class TreeWriter: ExportWriter {
         if let last = rows.last, last.document != record.document { try endSource() }
         let folder = Array(TreeName.components(of: record.document).dropLast())
         if !record.isRejected { common = common.map { TreeName.commonPrefix($0, folder) } ?? folder }
-        if let result = record.result { try document.append(record, result) }
+        try document.append(record)
         if record.joined?.isRepeat != true { rows.append(record.withoutBodies) }
     }
 
@@ -125,7 +125,7 @@ final class TreeWriter: ExportWriter {
     private func endSource() throws(ExportError) {
         guard let first = rows.first else { return }
         defer { rows = [] }
-        let pieces: [DocumentPiece] = document.isOpen ? try document.end() : []
+        let pieces: [DocumentPiece] = try document.end()
         guard !pieces.isEmpty else { return try index.add(rows, files: []) }
         let parts = TreeName.components(of: first.document.asUploaded)
         let placed = try open(Array(parts.dropLast()))

@@ -5,12 +5,13 @@ import Dashboard
 import NodeServices
 import NodeSupport
 import Operations
+import Results
 import WorkerPool
 
 private let partialHint: String = "add partial=true to the URL to download what is there"
 
 extension AdminAnswers {
-    func download(_ batch: String, as format: Download.Format, isPartial: Bool, isForExcel: Bool)
+    func download(_ batch: String, as format: Download.Format, isPartial: Bool, style: DocumentStyle)
         async throws(OperationError) -> Download
     {
         if !isPartial, !format.listsFailures {
@@ -23,7 +24,7 @@ extension AdminAnswers {
         }
         let request = DownloadProcess.Request(
             batch: batch, format: format.rawValue, isPartial: isPartial, dataDirectory: host.facts.dataDirectory,
-            isForExcel: isForExcel)
+            style: style)
         do throws(OperationError) {
             return try await Self.asking { try await DownloadProcess.start(request, context, try downloads.take()) }
         } catch {

@@ -24,8 +24,7 @@ package final class DownloadProcess: Sendable {
         let dataDirectory: String
         /// Only this file, as a `DocumentFormat`.
         var source: [UInt8]?
-        /// Of tables.
-        var isForExcel: Bool?
+        let style: DocumentStyle
     }
 
     /// The first argument of the child; not for people.
@@ -144,7 +143,7 @@ package final class DownloadProcess: Sendable {
             if let source = request.source, let format = DocumentFormat(rawValue: request.format) {
                 try await context.document(
                     of: SourceReference(bytes: source), in: request.batch, as: format,
-                    acceptsPartial: request.isPartial, isForExcel: request.isForExcel == true,
+                    acceptsPartial: request.isPartial, style: request.style,
                     to: try OutputFile(path: nil))
                 return 0
             }
@@ -153,9 +152,10 @@ package final class DownloadProcess: Sendable {
             }
             var plan = ExportPlan(format: format, path: nil)
             plan.isPacked = format.tree != nil
-            plan.isForExcel = format == .csv || format == .tables && request.isForExcel == true
+            plan.isForExcel = format == .csv || format == .tables && request.style.isForExcel
             plan.requiresTables = format == .tables
             var export = ExportRequest(batch: request.batch, plan: plan, acceptsPartial: request.isPartial)
+            export.documents.omitsRunningHeads = request.style.omitsRunningHeads
             export.requiresPDFs = !request.isPartial
             _ = try await context.export(export, stream: try OutputFile(path: nil))
             return 0

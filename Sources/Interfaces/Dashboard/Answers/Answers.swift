@@ -1,6 +1,7 @@
 // What the web page asks, and what it is told: values that know nothing of how a node comes by them.
 
 import ClusterModel
+import Results
 
 /// Gives what the pages show. Every call may take as long as the cluster needs to answer, and throws `OperationError`.
 package protocol Answers: Sendable {
@@ -11,7 +12,7 @@ package protocol Answers: Sendable {
     func files(_ question: FilesQuestion) async throws(OperationError) -> FilesAnswer
     /// Refuses a download that would not account for every job, unless `isPartial` allows that. `isForExcel` is about
     /// `tables`: `csv` is always written for Excel.
-    func download(_ batch: String, as format: Download.Format, isPartial: Bool, isForExcel: Bool)
+    func download(_ batch: String, as format: Download.Format, isPartial: Bool, style: DocumentStyle)
         async throws(OperationError) -> Download
     /// Jobs of which a page was read with less confidence, the worst first.
     func review(_ question: ReviewQuestion) async throws(OperationError) -> ReviewAnswer

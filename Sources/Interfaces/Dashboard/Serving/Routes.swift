@@ -6,6 +6,7 @@ import HTTPTypes
 import Hummingbird
 import NIOCore
 import Reports
+import Results
 import ServiceLifecycle
 
 /// Everything that is served. Who may see it is decided in `Gate` before.
@@ -149,7 +150,8 @@ struct Routes: Sendable {
     private func export(_ call: Call) async throws -> Response {
         let (batch, isPartial): (String, Bool) = (call.text("batch") ?? "", call.flag("partial"))
         let format: Download.Format = call.text("format").flatMap(Download.Format.init) ?? .jsonl
-        let download = try await answers.download(batch, as: format, isPartial: isPartial, isForExcel: true)
+        let download = try await answers.download(
+            batch, as: format, isPartial: isPartial, style: DocumentStyle(isForExcel: true))
         return Delivery(connection: call.connection, timeout: timeout).response(
             of: download, batch: batch, format: format, isPartial: isPartial)
     }

@@ -79,12 +79,14 @@ export async function upload(path, file) {
  * @param {string} path @param {string} file
  */
 export async function save(path, file) {
-  const content = await (await request(path, { headers: await proof() })).blob().catch(() => {
+  const response = await request(path, { headers: await proof() });
+  const content = await response.blob().catch(() => {
     throw new Complaint("The download was interrupted.", "Nothing was saved.");
   });
   const href = URL.createObjectURL(content);
   h("a", { href, download: file }).click();
   setTimeout(() => URL.revokeObjectURL(href), 60_000);
+  return response.headers.get("OCR-Warning");
 }
 
 /** The node says something at least twice as often while a page listens. */

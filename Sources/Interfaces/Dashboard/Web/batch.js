@@ -5,7 +5,7 @@ import { address, bar, code, count, counted, h, name, percent, printable, sectio
 import { ask, change, keepFresh, save, session } from "./ask.js";
 import { distribution } from "./review.js";
 
-const FORMATS = ["text", "csv", "jsonl", "pages", "sqlite", "tables", "pdf", "hocr", "alto", "tsv", "words", "dolma", "opensearch"];
+const FORMATS = ["text", "markdown", "csv", "jsonl", "pages", "sqlite", "tables", "pdf", "hocr", "alto", "tsv", "words", "dolma", "opensearch"];
 /** Only for batches that were submitted with them. */
 const OUTPUTS = ["pdf", "hocr", "alto", "tsv", "words"];
 
@@ -56,6 +56,7 @@ export async function batch(main, questions) {
 /** @param {string} batch @param {string} format @param {boolean} isPartial */
 function download(batch, format, isPartial) {
   const href = address("./api/export", { batch, format, partial: `${isPartial}` });
+  if (format === "markdown") return h("a", { href, title: "Headings need --outputs hocr, and tables --quality better" }, format);
   // Only the export itself shows whether a batch has tables.
   return format !== "tables" ? h("a", { href }, format) : button(format, async () => {
     await save(href, `${batch}${isPartial ? ".partial" : ""}.tables.tar`);

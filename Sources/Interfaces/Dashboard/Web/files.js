@@ -12,8 +12,8 @@ const TYPING_PAUSE = 300;
 /** A table that took more milliseconds than this to load is not refreshed by itself. */
 const SLOW = 2_000;
 const STATES = ["pending", "done", "failed", "cancelled"];
-/** Formats of one document, with their file extensions. All but the first two need that output of the batch. */
-const EXTENSIONS = { text: "txt", json: "json", tables: "csv", pdf: "pdf", hocr: "hocr", alto: "xml", tsv: "tsv" };
+/** Formats of one document, with their file extensions. All but the first four need that output of the batch. */
+const EXTENSIONS = { text: "txt", markdown: "md", json: "json", tables: "csv", pdf: "pdf", hocr: "hocr", alto: "xml", tsv: "tsv" };
 
 /** Whether a batch with these outputs gives searchable PDFs. @param {string[]} outputs */
 export const hasPDF = (outputs) => outputs.includes("pdf") || outputs.includes("pdf-layer");
@@ -103,8 +103,8 @@ function stateOf(jobs) {
  */
 async function download(job, format) {
   const file = `${baseName(job.source).replace(format === "pdf" ? /\.pdf$/i : "", "")}.${EXTENSIONS[/** @type {keyof EXTENSIONS} */ (format)]}`;
-  await save(address(`./v1/jobs/${job.job}/document`, { format, excel: "true" }), file);
-  return `Downloaded ${file}.`;
+  const warning = await save(address(`./v1/jobs/${job.job}/document`, { format, excel: "true" }), file);
+  return `Downloaded ${file}${format === "markdown" && warning ? `; ${warning}` : ""}.`;
 }
 
 /**
@@ -115,7 +115,7 @@ export function downloads(job) {
   const formats = h("div.tools");
   const fill = async () => {
     const { outputs } = await ask("batch", { name: job.batch }).catch(() => ({ outputs: [] }));
-    show(formats, Object.keys(EXTENSIONS).filter((format, index) => index < 3 || outputs.includes(format) || outputs.includes(`${format}-layer`))
+    show(formats, Object.keys(EXTENSIONS).filter((format, index) => index < 4 || outputs.includes(format) || outputs.includes(`${format}-layer`))
       .map((format) => button(format, () => download(job, format))));
   };
   return h("details.again.save", { ontoggle: fill }, h("summary", {}, "Download document…"), formats);

@@ -93,7 +93,7 @@ extension API {
             }
         }
         let download: Download = try await answers.download(
-            batch, as: format, isPartial: isPartial, isForExcel: call.flag("excel"))
+            batch, as: format, isPartial: isPartial, style: try call.documentStyle())
         return Delivery(connection: call.connection).response(
             of: download, batch: batch, format: format, isPartial: isPartial)
     }

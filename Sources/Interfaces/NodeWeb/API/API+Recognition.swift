@@ -32,17 +32,18 @@ extension API {
         }
         let start: ContinuousClock.Instant = .now
         let format: DocumentFormat = call.text("format").flatMap(DocumentFormat.init) ?? usual
+        let style: DocumentStyle = try call.documentStyle()
         var options: [String: String] = call.options
         options["outputs"] = (format.kind ?? .words).preferredOutput.rawValue
         let (language, profile) = try await host.recognition(language: call.language, options: options)
         let records: [ExportRecord] = try await records(of: file, language: language, profile: profile)
-        let (acceptsPartial, isForExcel): (Bool, Bool) = (call.flag("partial"), call.flag("excel"))
+        let acceptsPartial: Bool = call.flag("partial")
         let (bytes, warnings): ([UInt8], [String]) = try await Self.blocking {
             [assemblers = host.options.workers] isCancelled in
             let output = BufferedOutput()
             // For a PDF this only checks that no page is missing.
             let document = try SingleDocument(
-                format == .pdf ? .json : format, acceptsPartial: acceptsPartial, isForExcel: isForExcel, to: output)
+                format == .pdf ? .json : format, acceptsPartial: acceptsPartial, style: style, to: output)
             for record in records { try document.add(record) }
             do { try document.finish() } catch let error as OperationError where error.code == "pages-missing" {
                 throw OperationError.refused("unprocessable", error.message, hint: error.hint)
@@ -53,7 +54,9 @@ extension API {
         }
         let pageCount: Int = records.compactMap(\.result).map { $0.pages.count - $0.unreadPageCount }.reduce(0, +)
         meter.noteDocument(pageCount: pageCount, taking: .now - start)
-        return Response(bytes, type: format.mediaType).warning(warnings)
+        let advice: [String] = MarkdownAdvice.notes(
+            outputs: profile.outputs.map(\.rawValue), quality: profile.quality.rawValue)
+        return Response(bytes, type: format.mediaType).warning(warnings + (format == .markdown ? advice : []))
     }
 
     /// Runs work that blocks, and that can ask whether the task has been cancelled.

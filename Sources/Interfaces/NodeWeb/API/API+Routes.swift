@@ -28,6 +28,8 @@ private enum Parameter {
     static let excel: Schema.Field = .optional(
         "excel", .flag,
         "With the format tables: add a byte order mark, and prefix text that looks like a formula with '.")
+    static let omitRunningHeads: Schema.Field = .optional(
+        "omit_running_heads", .flag, "With the format markdown: leave out running heads and page numbers.")
     static let failed: Schema.Field = .optional("failed", .flag, "Dismiss the failed jobs instead.")
     static let fileName: Schema.Field = .optional(
         "name", .text(1...IncomingFile.nameLength), "The name of a file that is sent as the body.")
@@ -94,6 +96,7 @@ extension API {
                 summary: "Recognise one file ahead of batch work, and return its document.", role: .operating,
                 parameters: [
                     Parameter.format, Parameter.language, Parameter.fileName, Parameter.partial, Parameter.excel,
+                    Parameter.omitRunningHeads,
                 ] + Parameter.localOptions, body: .file, reply: .media(Self.documentTypes), endsWithCaller: true,
                 handle: { try await recognise($0) }),
             Route(
@@ -165,7 +168,7 @@ extension API {
                 parameters: [
                     Parameter.batch,
                     .optional("format", .choice(Download.Format.allCases.map(\.rawValue)), "The default is jsonl."),
-                    Parameter.partial, Parameter.excel,
+                    Parameter.partial, Parameter.excel, Parameter.omitRunningHeads,
                 ], reply: .media(Download.Format.allCases.map(\.type)), handle: { try await export($0) }),
         ]
     }
@@ -191,8 +194,11 @@ extension API {
             Route(
                 method: .get, path: "/v1/jobs/{id}/document", name: "getDocument",
                 summary:
-                    "Get the document of a file. Formats other than text, json and tables must be among the batch's outputs.",
-                role: .reading, parameters: [Parameter.job, Parameter.format, Parameter.partial, Parameter.excel],
+                    "Get the document of a file. Formats other than text, json, tables and markdown must be among the batch's outputs.",
+                role: .reading,
+                parameters: [
+                    Parameter.job, Parameter.format, Parameter.partial, Parameter.excel, Parameter.omitRunningHeads,
+                ],
                 reply: .media(Self.documentTypes),
                 handle: { try await document($0) }),
             Route(

@@ -3,7 +3,7 @@
 import ClusterModel
 import Submission
 
-/// `--join`, `--strip-extension` and `--originals`.
+/// `--join`, `--strip-extension`, `--omit-running-heads` and `--originals`.
 package struct DocumentOptions: Sendable {
     /// Which sources become one document.
     package enum Join: Hashable, Sendable {
@@ -36,6 +36,7 @@ package struct DocumentOptions: Sendable {
     /// The file group of a METS file to join; nil takes what the batch has.
     package var fileGroup: String?
     package var stripsExtension: Bool = false
+    package var omitsRunningHeads: Bool = false
     package var relocations: [Relocation] = []
 
     package init() {}

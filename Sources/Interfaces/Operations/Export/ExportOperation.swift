@@ -21,6 +21,7 @@ package struct ExportRequest: Sendable {
     package var documents = DocumentOptions() {
         didSet {
             plan.stripsExtension = documents.stripsExtension
+            plan.omitsRunningHeads = documents.omitsRunningHeads
             // Joined documents do not come in the order of their sources.
             if documents.join != nil { plan.isResumable = false }
         }

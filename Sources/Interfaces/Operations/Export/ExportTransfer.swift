@@ -130,6 +130,7 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
                 done: counts.done, failed: counts.failed, cancelled: counts.cancelled, pending: pending)
         }
         try plan.checkOutputs(header.outputs, of: batch)
+        advise(header.markdownNotes)
         plan.lacksShards = header.unknownShards > 0 || counts.completeness.isIncomplete
         if let sink = header.sink {
             guard header.undelivered == 0 || acceptsPartial else {
@@ -147,7 +148,16 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
         run = try ExportRun(plan, facts, output: output, resuming: resuming)
     }
 
-    func check(_ label: SinkLabel) throws { try plan.checkOutputs(label.outputs, of: label.batch) }
+    func check(_ label: SinkLabel) throws {
+        try plan.checkOutputs(label.outputs, of: label.batch)
+        if request.sink != nil {
+            advise(MarkdownAdvice.notes(outputs: label.outputs, quality: label.options?["quality"]))
+        }
+    }
+
+    private func advise(_ markdownNotes: [String]) {
+        for note in markdownNotes where plan.format == .markdown { context.report(.warning(note)) }
+    }
 
     func begin(_ results: SinkResults) throws {
         if let (problem, hint) = results.problem { try accept(problem, hint: hint) }
@@ -208,6 +218,10 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
             && UInt64(tally.cancelled) == counts.cancelled && UInt64(tally.total) == counts.total
         if !isSame { throw StaleExport() }
     }
+}
+
+extension ExportHeader {
+    var markdownNotes: [String] { MarkdownAdvice.notes(outputs: outputs, quality: counts.quality) }
 }
 
 extension ExportPlan {

@@ -7,7 +7,7 @@ import Results
 
 /// What one file is delivered as.
 package enum DocumentFormat: String, CaseIterable, Codable, Sendable {
-    case text, json, hocr, alto, tsv, words, pdf, tables
+    case text, json, hocr, alto, tsv, words, pdf, tables, markdown
 
     /// Nil for `json`, which has the words if the result does.
     package var kind: TreeKind? { TreeKind(rawValue: rawValue) }
@@ -16,6 +16,7 @@ package enum DocumentFormat: String, CaseIterable, Codable, Sendable {
     package var mediaType: String {
         switch self {
         case .text: "text/plain; charset=utf-8"
+        case .markdown: "text/markdown; charset=utf-8"
         case .json: "application/json"
         case .hocr: "application/xhtml+xml"
         case .alto: "application/xml"
@@ -44,14 +45,17 @@ package final class SingleDocument {
     private var problem: String?
 
     /// - Parameter acceptsPartial: whether pages may be missing.
-    package init(_ format: DocumentFormat, acceptsPartial: Bool, isForExcel: Bool = false, to output: any ByteOutput)
+    package init(
+        _ format: DocumentFormat, acceptsPartial: Bool, style: DocumentStyle = DocumentStyle(),
+        to output: any ByteOutput
+    )
         throws
     {
         self.format = format
         self.acceptsPartial = acceptsPartial
         self.output = output
         stream = try format.kind.map {
-            try DocumentStream($0, style: DocumentStyle(isForExcel: isForExcel), acceptsUnfinished: true, to: output)
+            try DocumentStream($0, style: style, acceptsUnfinished: true, to: output)
         }
     }
 
@@ -62,6 +66,7 @@ package final class SingleDocument {
         damage.add(record)
         guard let result = record.result else {
             problem = problem ?? record.failure?.text ?? "a job is \(record.outcome.name)"
+            try stream?.write(record)
             return
         }
         let firstPage: Int = record.page ?? 1
@@ -135,16 +140,17 @@ extension OperationContext {
     /// reported before its first byte.
     package func document(
         of source: SourceReference, in batch: String, as format: DocumentFormat, acceptsPartial: Bool,
-        isForExcel: Bool = false, to output: any ByteOutput
+        style: DocumentStyle = DocumentStyle(), to output: any ByteOutput
     ) async throws {
         // nonisolated(unsafe): used by one task, which is awaited here.
         nonisolated(unsafe) let document = try SingleDocument(
-            format, acceptsPartial: acceptsPartial, isForExcel: isForExcel, to: output)
+            format, acceptsPartial: acceptsPartial, style: style, to: output)
         let stage = DocumentStage(DocumentOptions(), makesPDFs: format == .pdf, context: self)
         stage.missingPDF = .refused
         try await withNode { admin in
             try await stage.begin(admin)
             try await readFile(source, in: batch, from: admin) { header in
+                for note in header.markdownNotes where format == .markdown { report(.warning(note)) }
                 guard let tree = ExportFormat(rawValue: format.rawValue) else { return }
                 try ExportPlan(format: tree, path: nil).checkOutputs(header.outputs, of: header.counts.name)
             } take: { record in

@@ -252,7 +252,9 @@ private final class RunOperation: Sendable {
             if obstacle == nil { try writer.findStale(prunes: request.prunes, prefixes: input.prefixes) }
             return RunResult(
                 submission: tally, summary: summary, node: worker.node, written: writer.written, folder: writer.report,
-                lacksTables: writer.lacksTables, obstacle: obstacle.map { failure($0, pending: summary.pending) })
+                lacksTables: writer.lacksTables,
+                markdownNotes: request.kinds.contains(.markdown) ? writer.markdownNotes : [],
+                obstacle: obstacle.map { failure($0, pending: summary.pending) })
         }
     }
 
@@ -320,9 +322,8 @@ private final class RunOperation: Sendable {
             let example: String = tally.skipped.first.map { "; skipped \($0.source): \($0.reason)" } ?? ""
             throw OperationError("no scans were found" + (tally.failed > 0 ? HumanText.printable(example) : ""))
         }
-        // Texts follow each other in a stream; of the others two in one stream are none.
         let count: UInt64 = input.prefixes.isEmpty ? UInt64(selection.count) : tally.accepted
-        if request.folder == nil, let kind = request.kinds.first, kind != .text, kind != .tables, count > 1,
+        if request.folder == nil, let kind = request.kinds.first, !kind.isConcatenable, count > 1,
             request.documents.join == nil
         {
             throw OperationError(

@@ -35,6 +35,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     private let isFiltered: Bool
     /// Sources of the selection that had a row in this pass.
     private var namedCount: Int = 0
+    private(set) var markdownNotes: [String] = []
     private let countsTables: Bool
     /// Of this pass.
     private var tableCount: Int = 0
@@ -57,7 +58,8 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         file = try request.file.map { try OutputFile(path: $0) }
         hasEarlierFile = request.file.map { FileStatus($0) != nil } ?? false
         countsTables = request.kinds.contains(.tables)
-        let style = DocumentStyle(isForExcel: request.isForExcel)
+        let style = DocumentStyle(
+            isForExcel: request.isForExcel, omitsRunningHeads: request.documents.omitsRunningHeads)
         if let folder = request.folder {
             // The document of a folder stands beside the others' folders, and that of the whole input needs a name too.
             let parent: [UInt8] = Array(base[..<(base.lastIndex(of: UInt8(ascii: "/")) ?? 0)])
@@ -148,6 +150,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     }
 
     func begin(_ header: ExportHeader) {
+        markdownNotes = header.markdownNotes
         // A sink has no lines of pending jobs.
         if header.sink != nil { summary.addPending(header.counts.remaining) }
     }

@@ -15,7 +15,7 @@ package struct ExportCommand: AsyncParsableCommand {
             Each job is exported once, in source order. Single-file formats: jsonl and csv (one job per line), \
             pages (one page per line), \
             opensearch (a _bulk request body, one document per page), dolma (one document per source) and sqlite (with \
-            a full-text index). Folder formats, with one file per source: text, hocr, alto, tsv, words and pdf. The \
+            a full-text index). Folder formats, with one file per source: text, markdown, hocr, alto, tsv, words and pdf. The \
             format tables is a folder with one CSV file per table.
 
             Every export comes with a manifest (counts, digests and versions) and a list of failures that you can pass \
@@ -48,7 +48,7 @@ package struct ExportCommand: AsyncParsableCommand {
     @Option(
         name: OptionNames.all("--format"),
         help: ArgumentHelp(
-            "Output format: jsonl, csv, pages, opensearch, dolma or sqlite; or a folder of text, hocr, alto, tsv, "
+            "Output format: jsonl, csv, pages, opensearch, dolma or sqlite; or a folder of text, markdown, hocr, alto, tsv, "
                 + "words, pdf or tables (default: from the output's name, or else jsonl).",
             valueName: "format"))
     package var format: String?
@@ -119,7 +119,7 @@ package struct ExportCommand: AsyncParsableCommand {
 
     private var chosenFormat: ExportFormat? {
         guard let format else { return outputName.format }
-        return format == "txt" ? .text : ExportFormat(rawValue: format)
+        return ExportFormat(rawValue: TreeKind(typed: format)?.rawValue ?? format)
     }
 
     package func validate() throws {
@@ -156,6 +156,9 @@ package struct ExportCommand: AsyncParsableCommand {
             throw ValidationError("--excel requires --format csv or tables.")
         }
         if paragraphs, format != .text { throw ValidationError("--paragraphs requires --format text.") }
+        if documents.omitRunningHeads, format != .markdown {
+            throw ValidationError("--omit-running-heads requires --format markdown.")
+        }
         if index != nil, format != .opensearch { throw ValidationError("--index requires --format opensearch.") }
         if let index, index != ExportFormat.indexName(index) {
             throw ValidationError(

@@ -147,6 +147,10 @@ package struct RunCommand: AsyncParsableCommand {
         if output.excel, !kinds.contains(.tables) {
             throw OperationError.badUsage("--excel applies only to tables", hint: "add --format tables")
         }
+        if documents.omitRunningHeads, !kinds.contains(.markdown) {
+            throw OperationError.badUsage(
+                "--omit-running-heads applies only to Markdown", hint: "add --format markdown")
+        }
         list = try await context.findingManifest(in: list)
         var request = try RunRequest(list, recognition.request, kinds: kinds, to: destination)
         request.isForExcel = output.excel
@@ -180,7 +184,9 @@ package struct RunCommand: AsyncParsableCommand {
     private static let lineInterval = Duration.seconds(60)
 
     private func report(_ result: RunResult) {
-        let notes: [String] = quiet ? result.summary.problems : result.summary.notes + result.staleNotes(prunes: prune)
+        let notes: [String] =
+            quiet
+            ? result.summary.problems : result.summary.notes + result.markdownNotes + result.staleNotes(prunes: prune)
         for line in notes + result.warnings { Output.message(line) }
         if json { Output.resultLine(result.json.line) }
         // In a pipe, only a node that the user may not expect is worth a line.

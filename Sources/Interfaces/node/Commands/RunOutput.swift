@@ -22,7 +22,7 @@ package struct RunOutput: ParsableArguments {
     @Option(
         name: OptionNames.all("--format"), parsing: .singleValue,
         help: ArgumentHelp(
-            "Output formats: text (the default), hocr, alto, tsv, words, pdf (searchable), tables (CSV).",
+            "Output formats: text (the default), markdown, hocr, alto, tsv, words, pdf (searchable), tables (CSV).",
             valueName: "text,…"))
     package var format: [String] = []
 

@@ -33,7 +33,7 @@ package struct ShowCommand: AsyncParsableCommand {
     @Option(
         name: OptionNames.all("--format"),
         help: ArgumentHelp(
-            "Print the document instead: text or tables, or hocr, alto, tsv, words or pdf if the batch has that output.",
+            "Print the document instead: text, markdown or tables, or hocr, alto, tsv, words or pdf if the batch has that output.",
             valueName: "format"))
     package var format: String?
 
@@ -119,6 +119,12 @@ package struct ShowCommand: AsyncParsableCommand {
             for record in file.records { try stream.write(record) }
         }
         try stream.finish()
+        if kind == .markdown, let batch = try await client.withNode({ try await $0.batches() }).batch(named: file.batch)
+        {
+            for note in MarkdownAdvice.notes(outputs: batch.outputs, quality: batch.profile.quality.rawValue) {
+                Output.message(note)
+            }
+        }
         if kind == .tables, stream.count == 0, code == 0 { Output.message(NoTables.text) }
         return code
     }

@@ -1,0 +1,201 @@
+// Writes the document of one source, or a file for each of its tables, from the parts that its jobs have.
+
+import ClusterModel
+internal import Glibc
+import SystemPackage
+
+/// How documents are written.
+package struct DocumentStyle: Codable, Sendable {
+    /// Of texts, whether a paragraph is a line.
+    package var hasParagraphs: Bool
+    /// Of tables, whether they have a byte order mark and no text that looks like a formula.
+    package var isForExcel: Bool
+    /// Of Markdown, whether running heads and page numbers are left out.
+    package var omitsRunningHeads: Bool
+
+    package init(hasParagraphs: Bool = false, isForExcel: Bool = false, omitsRunningHeads: Bool = false) {
+        self.hasParagraphs = hasParagraphs
+        self.isForExcel = isForExcel
+        self.omitsRunningHeads = omitsRunningHeads
+    }
+}
+
+/// A finished file of a document.
+struct DocumentPiece {
+    /// Its name in the folder of its `DocumentFile`.
+    let file: String
+    let digest: StreamDigest
+    /// Nil for the one file of the other kinds.
+    var table: TableFile?
+
+    /// What stands between the name of its source and the ending of its kind.
+    var nameMark: String { table?.nameMark ?? "" }
+}
+
+/// The document of the source whose rows are coming, in files of a folder for such.
+final class DocumentFile {
+    private static let name = "document"
+    private let kind: TreeKind
+    private let folder: CInt
+    /// "a document in PATH", for errors.
+    private let label: String
+    private let style: DocumentStyle
+    private var tables: [DocumentPiece] = []
+    private var markdown: MarkdownDocument
+    /// Whether hOCR has the class `ocr_table`, which its head must then declare.
+    private var hasTableClass: Bool = false
+    private var descriptor: CInt = -1
+    private var digest = StreamDigest()
+    private var partCount = 0
+    /// The page that follows those so far, and the pages of the document.
+    private var nextPage: Int = 1
+    private var pageCount: Int = 0
+    /// Of a PDF that was put together before.
+    private(set) var assembled: AssembledPDF?
+
+    /// - Parameters:
+    ///   - folder: an open directory.
+    ///   - folderPath: the path that errors name.
+    init(kind: TreeKind, folder: CInt, folderPath: [UInt8], style: DocumentStyle) {
+        label = "a document in \(SourceReference(bytes: folderPath).text)"
+        self.style = style
+        self.kind = kind
+        self.folder = folder
+        markdown = MarkdownDocument(omitsRunningHeads: style.omitsRunningHeads)
+    }
+
+    var isOpen: Bool { partCount > 0 }
+
+    /// Adds the next job. Throws when its result lacks what the tree is made of.
+    func append(_ record: ExportRecord) throws(ExportError) {
+        if kind == .markdown { markdown.add(record) }
+        guard var result = record.result else { return }
+        if kind == .markdown {
+            if partCount == 0 { try begin() }
+            partCount += 1
+            return try write(markdown.take())
+        }
+        if kind == .pdf, let pdf = record.pdf {
+            if partCount == 0 { try take(pdf) }
+            return partCount += 1
+        }
+        if kind == .tables { return try appendTables(record, result) }
+        if style.hasParagraphs, kind == .text {
+            for index in result.pages.indices {
+                result.pages[index].text = ParagraphText.joined(result.pages[index].text)
+            }
+        }
+        guard let body = kind.body(of: result, record) else {
+            throw ExportError(
+                "the result of job \(record.job) has no \(kind.output.rawValue)",
+                hint: "submit its source with --outputs text,\(kind.rawValue)")
+        }
+        guard kind != .pdf || partCount == 0 else { throw ExportError("the parts of a PDF were not put together") }
+        if partCount == 0 { try begin() }
+        let page: Int = (record.joined?.offset ?? 0) + (record.page ?? 1)
+        try write(partCount == 0 ? kind.head(record, result) : kind.separator)
+        try write(kind.gap(of: page - nextPage) + body)
+        if kind == .hocr, !hasTableClass { hasTableClass = body.firstRange(of: "class='ocr_table'".utf8) != nil }
+        nextPage = page + result.pages.count
+        pageCount = max(pageCount, record.joined?.pageCount ?? result.filePageCount ?? 0)
+        partCount += 1
+    }
+
+    private func appendTables(_ record: ExportRecord, _ result: JobResult) throws(ExportError) {
+        if partCount == 0 { tables = [] }
+        partCount += 1
+        for (index, page) in result.pages.enumerated() {
+            let number: Int = (record.page ?? 1) + index
+            for (position, table) in PageTable.all(in: page.text).enumerated() {
+                let file = TableFile(
+                    job: record.job, page: number, documentPage: (record.joined?.offset ?? 0) + number,
+                    number: position + 1, rowCount: table.rows.count, columnCount: table.columnCount)
+                let name: String = "table-\(tables.count)"
+                try create(name)
+                defer { close() }
+                try write(file.bytes(of: table, source: record.source, isForExcel: style.isForExcel))
+                tables.append(DocumentPiece(file: name, digest: digest, table: file))
+            }
+        }
+    }
+
+    private func take(_ pdf: AssembledPDF) throws(ExportError) {
+        try begin()
+        assembled = pdf
+        guard let path = pdf.path else { return }
+        let source: CInt = CPath.with(path) { open($0, O_RDONLY | O_CLOEXEC) }
+        guard source >= 0 else { throw .system("a temporary PDF cannot be read") }
+        defer { Glibc.close(source) }
+        try FileDescriptor.readPieces(of: source, "a temporary PDF") { piece throws(ExportError) in try write(piece) }
+    }
+
+    private func begin() throws(ExportError) {
+        (nextPage, pageCount, assembled, hasTableClass) = (1, 0, nil, false)
+        try create(Self.name)
+    }
+
+    private func create(_ name: String) throws(ExportError) {
+        digest = StreamDigest()
+        descriptor = name.withCString {
+            openat(folder, $0, O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0o666)
+        }
+        guard descriptor >= 0 else { throw .system("\(label) cannot be written") }
+    }
+
+    private func write(_ bytes: [UInt8]) throws(ExportError) {
+        digest.update(bytes)
+        try OutputFile.writeAll(bytes, to: descriptor, name: Array(label.utf8))
+    }
+
+    /// Completes the document, and leaves its files in the folder. A source without a result, or without tables, has none.
+    func end() throws(ExportError) -> [DocumentPiece] {
+        defer { drop() }
+        guard isOpen else { return [] }
+        if kind == .tables { return tables }
+        markdown.finish()
+        try write(markdown.take() + kind.gap(of: pageCount + 1 - nextPage) + kind.foot)
+        return [DocumentPiece(file: hasTableClass ? try declareTables() : Self.name, digest: digest)]
+    }
+
+    /// Copies hOCR with `ocr_table` among its capabilities: the head is written before all pages are known, and that of a
+    /// document without tables stays Tesseract's. Returns the name of the copy.
+    private func declareTables() throws(ExportError) -> String {
+        let (first, name): (CInt, String) = (descriptor, "document-with-tables")
+        defer { Glibc.close(first) }
+        try create(name)
+        guard lseek(first, 0, SEEK_SET) == 0 else { throw .system("\(label) cannot be read") }
+        // Nil once the mark has been found. A source's name cannot contain the mark: its quotes are entities.
+        var head: [UInt8]? = []
+        try FileDescriptor.readPieces(of: first, label) { piece throws(ExportError) in
+            guard var bytes = head.map({ $0 + piece }) else { return try write(piece) }
+            guard let end = bytes.firstRange(of: "ocrp_wconf\"".utf8)?.upperBound else { return head = bytes }
+            bytes.insert(contentsOf: " ocr_table".utf8, at: end - 1)
+            head = nil
+            try write(bytes)
+        }
+        return name
+    }
+
+    /// Forgets what was begun.
+    func drop() {
+        close()
+        partCount = 0
+        markdown = MarkdownDocument(omitsRunningHeads: style.omitsRunningHeads)
+    }
+
+    func close() {
+        if descriptor >= 0 { Glibc.close(descriptor) }
+        descriptor = -1
+    }
+}
+
+enum FileDigest {
+    /// Size and SHA-256 of an open file, from where it stands to its end.
+    static func of(_ descriptor: CInt) throws(ExportError) -> StreamDigest {
+        var digest = StreamDigest()
+        try FileDescriptor.readPieces(of: descriptor, "what was written") { piece throws(ExportError) in
+            digest.update(piece)
+        }
+        return digest
+    }
+}

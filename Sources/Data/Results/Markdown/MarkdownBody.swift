@@ -1,0 +1,91 @@
+// Writes running text, which lies between headings and tables, as paragraphs and lists.
+
+struct MarkdownBody {
+    /// A shorter line does not wrap, so it is not continued in another column.
+    private static let leastWrappedLength: Int = 30
+    private static let depthLimit: Int = 4
+
+    /// To be separated by empty lines.
+    private(set) var blocks: [String] = []
+    /// The latest item at each depth of the open list, with the marker that was written for it.
+    private var open: [(marker: ListItem.Marker, written: String, shape: LineShape?)] = []
+
+    init(_ lines: ArraySlice<PrintedLine>) {
+        let items: [Int: ListItem] = ListItem.all(in: lines)
+        var start: Int = lines.startIndex
+        for index in lines.startIndex + 1...lines.endIndex {
+            if index < lines.endIndex, items[index] == nil,
+                Self.continues(lines[start..<index], with: lines[index], isItem: items[start] != nil)
+            {
+                continue
+            }
+            if let item = items[start] { add(item, lines[start..<index]) } else { addParagraph(lines[start..<index]) }
+            start = index
+        }
+    }
+
+    private static func continues(_ lines: ArraySlice<PrintedLine>, with next: PrintedLine, isItem: Bool) -> Bool {
+        guard let last = lines.last, let end = last.text.unicodeScalars.last else { return false }
+        if ParagraphText.dividesWord(last.text, next.text) { return true }
+        guard next.beginsParagraph else {
+            guard isItem, !next.beginsInLowerCase, let first = lines.first?.shape, let own = next.shape else {
+                return true
+            }
+            return own.box.left > first.box.left + own.size / 2
+                || !endsEarly(last, before: next, width: next.text.count)
+        }
+        // A sentence that goes on in the next column, or after a hanging indent.
+        let sizes: [Double] = [last, next].compactMap(\.shape?.size)
+        return next.beginsInLowerCase && last.text.count >= leastWrappedLength
+            && (end.properties.isAlphabetic || end == ",") && sizes.max() ?? 0 <= 1.1 * (sizes.min() ?? 0)
+    }
+
+    /// Whether the next line's first word would easily have fitted. `width` is in characters.
+    private static func endsEarly(_ line: PrintedLine, before next: PrintedLine, width: Int) -> Bool {
+        line.text.count + next.text.prefix { !$0.isWhitespace }.count < width * 7 / 8
+    }
+
+    private mutating func addParagraph(_ lines: ArraySlice<PrintedLine>) {
+        func isEntry(_ index: Int) -> Bool {
+            guard let first = lines[index].text.first else { return false }
+            return (first.isUppercase || first.isNumber) && !ParagraphText.endsWithHyphen(lines[index - 1].text)
+        }
+        // The entries of a directory, an address or a poem keep their lines in the source. They still render as a paragraph.
+        let entries: [Int] = lines.indices.dropFirst().filter(isEntry)
+        var keepsLines: Bool = entries.count > 1 && 3 * entries.count >= 2 * (lines.count - 1)
+        if keepsLines, let width = lines.map(\.text.count).max() {
+            keepsLines =
+                4 * entries.count { Self.endsEarly(lines[$0 - 1], before: lines[$0], width: width) } >= entries.count
+        }
+        let rows: [Range<Int>] = lines.indices.runs { keepsLines && isEntry($0) }
+        blocks.append(
+            rows.map { MarkdownText.line(ParagraphText.joined(lines[$0].map(\.text))) }.joined(separator: "\n"))
+        open = []
+    }
+
+    private mutating func add(_ item: ListItem, _ lines: ArraySlice<PrintedLine>) {
+        let shape: LineShape? = lines.first?.shape
+        var depth: Int = open.prefix(Self.depthLimit).prefix { parent in
+            guard let shape, let outer = parent.shape, shape.box.top > outer.box.top else { return false }
+            return (0.7 * shape.size..<10 * shape.size).contains(shape.box.left - outer.box.left)
+                && shape.words.count > 1 && shape.words[0].left < shape.words[1].left
+        }.count
+        var written: String = "- "
+        var isNewList: Bool = open.isEmpty
+        if case .number(let value, let delimiter) = item.marker {
+            // A renderer counts for itself, and only another delimiter makes it start again.
+            let previous: Int? = open.lastIndex { $0.marker == .number(value - 1, delimiter: delimiter) }
+            depth = previous ?? (value == 1 ? depth : 0)
+            let used: Character? = open[depth...].first?.written.dropLast().last
+            let other: Character = used == "." ? ")" : used == ")" ? "." : Character(delimiter)
+            written = "\(value)\(previous == nil ? other : used ?? other) "
+            isNewList = previous == nil && depth == 0
+        }
+        open.removeSubrange(depth...)
+        let indent = String(repeating: " ", count: open.reduce(0) { $0 + $1.written.count })
+        let line: String =
+            indent + written + MarkdownText.line(ParagraphText.joined([item.text] + lines.dropFirst().map(\.text)))
+        if isNewList { blocks.append(line) } else { blocks[blocks.count - 1] += "\n" + line }
+        open.append((item.marker, written, shape))
+    }
+}

@@ -1,0 +1,67 @@
+"""Markdown of a digital page and of its scan, from every command and route."""
+
+from __future__ import annotations
+
+import io
+import tarfile
+
+from documents import DocumentTest, pdf, png
+
+PAGE = pdf(
+    "BT /F 22 Tf 20 150 Td (Harbour Report) Tj /F 11 Tf 14 TL 0 -16 Td "
+    "(The northern pier remained closed because the tim-) ' (ber for its repair had arrived three weeks late.) ' T* "
+    "(1. Repair the stairs of the lighthouse) ' (2. Give notice to every tenant) ' 125 -48 Td (27) Tj ET",
+    size="300 190",
+)
+MARKDOWN = """<!-- page 1 -->
+
+# Harbour Report
+
+The northern pier remained closed because the timber for its repair had arrived three weeks late.
+
+1. Repair the stairs of the lighthouse
+2. Give notice to every tenant
+
+27
+"""
+WITHOUT_NUMBER = MARKDOWN.replace("27", "<!-- running head omitted -->")
+
+
+class Markdown(DocumentTest):
+    def test_a_run_infers_the_format_for_a_pdf_and_a_scan(self) -> None:
+        for name, content in ("a.pdf", PAGE), ("a.png", png(PAGE, 300)):
+            ran = self.ocr("run", self.write(name, content), "-o", "book.md")
+            self.assertEqual((self.folder / "book.md").read_text(), MARKDOWN)
+            self.assertIn("--quality better", ran.stderr)
+        self.assertEqual(self.ocr("run", "a.pdf", "--format", "md", "--omit-running-heads").stdout, WITHOUT_NUMBER)
+        self.ocr("run", "a.pdf", "--omit-running-heads", status=64)
+
+    def test_a_sink_and_the_api_give_the_same_document(self) -> None:
+        sink = self.folder / "sink"
+        sink.mkdir()
+        [row] = self.rows(self.write("a.pdf", PAGE), "--outputs", "markdown", "--sink", sink, "--quality", "better")
+        for origin in ["--from", str(sink)], self.batch:
+            ran = self.ocr("export", *origin, "--format", "markdown", "--omit-running-heads", "-o", "out")
+            self.assertNotIn("paragraphs", ran.stderr)
+        self.assertEqual((self.folder / "out/a.pdf.md").read_text(), WITHOUT_NUMBER)
+        params = {"format": "markdown", "omit_running_heads": "true"}
+        for answer in (
+            self.node.call("GET", f"/v1/jobs/{row['job']}/document", params=params),
+            self.node.call("POST", "/v1/ocr", params=params, data=PAGE),
+        ):
+            self.assertEqual(answer.text, WITHOUT_NUMBER)
+            self.assertEqual(answer.headers["Content-Type"], "text/markdown; charset=utf-8")
+        exported = self.node.call("GET", f"/v1/batches/{self.batch[1]}/export", params=params)
+        with tarfile.open(fileobj=io.BytesIO(exported.content)) as archive:
+            archive.extractall(self.folder / "tar")
+        self.assertEqual([file.read_text() for file in (self.folder / "tar").rglob("*.md")], [WITHOUT_NUMBER])
+
+    def test_a_batch_without_hocr_gives_paragraphs_and_names_the_option(self) -> None:
+        [row] = self.rows(self.write("a.pdf", PAGE))
+        shown = self.ocr("show", row["job"], "--format", "markdown")
+        self.assertEqual(shown.stdout, MARKDOWN.replace("# ", ""))
+        said = [shown.stderr, self.ocr("export", *self.batch, "-o", "all.md.tar").stderr]
+        for path in f"/v1/jobs/{row['job']}/document", f"/v1/batches/{self.batch[1]}/export":
+            said.append(str(self.node.call("GET", path, params={"format": "markdown"}).headers))
+        for text in said:
+            self.assertIn("--outputs hocr", text)
