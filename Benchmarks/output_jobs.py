@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import csv
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from harness import Failed, Report, Row, Scratch, Settings, Unavailable, median, rate_text, say
@@ -10,6 +12,7 @@ from node_process import Node
 from recognisers import Measured, OurNode
 
 TEXT = "text"
+MARKDOWN_TARGET = 1.05
 OUTPUTS = ("hocr", "alto", "tsv", "words", "pdf")
 # What the table calls it: what `node submit` is given.
 VARIANTS: dict[str, tuple[str, ...]] = {
@@ -34,6 +37,27 @@ def round_of(settings: Settings, tessdata: str, images: list[Image], scratch: Pa
     return measured
 
 
+def markdown_row(settings: Settings, tessdata: str, images: list[Image], scratch: Path) -> Row:
+    """Markdown is written by the command, so a whole `run` counts. Both run at once, under the same load."""
+    manifest = scratch / "markdown.csv"
+    with manifest.open("w", newline="") as file:
+        csv.writer(file).writerows([("source", "language"), *((image.path, image.language) for image in images)])
+
+    def cpu_seconds(kind: str) -> float:
+        with Scratch() as output, Node(settings, 1, tessdata) as node:
+            ran = node.command("run", "--manifest", str(manifest), "--format", kind, "--to", str(output),
+                               limit_seconds=settings.limit_seconds)
+            times = node.times()
+            return ran.cpu_seconds + times.own + times.children
+
+    with ThreadPoolExecutor(2) as pool:
+        rounds = [list(pool.map(cpu_seconds, ("markdown", TEXT))) for _ in range(settings.rounds)]
+    ratios = [ours / other for ours, other in rounds]
+    ours, other = (f"{median(side):.1f} s" for side in zip(*rounds, strict=True))
+    return Row("run --format markdown against text, CPU", ours, other, median(ratios), "≤", MARKDOWN_TARGET,
+               f"{min(ratios):.3f} to {max(ratios):.3f} over {len(ratios)} rounds")
+
+
 def add_rows(settings: Settings, report: Report) -> None:
     try:
         tessdata = tessdata_folder()
@@ -42,6 +66,7 @@ def add_rows(settings: Settings, report: Report) -> None:
         warm_page_cache(images, tessdata)
         say(f"{folder}, {len(images)} images, {len(VARIANTS)} variants")
         with Scratch() as scratch:
+            report.rows.append(markdown_row(settings, tessdata, images, scratch))
             rounds = [round_of(settings, tessdata, images, scratch, index * 3 % len(VARIANTS))
                       for index in range(settings.rounds)]
     except (Unavailable, Failed, OSError, KeyError, ValueError) as error:

@@ -39,6 +39,7 @@ REPOSITORIES = {
 VERDICTS = Path(__file__).with_name("public_pdf_verdicts.csv")
 WORD_BOX = re.compile(r'xMin="(.*?)" yMin="(.*?)" xMax="(.*?)" yMax="(.*?)">(.*?)</word>')
 LIMIT_SECONDS = 3_600
+FORMATS = "text,tsv,markdown"
 SHOWN_WORDS = 25
 # Of a file with so many pages, the first page is taken too.
 LONG_FILE_PAGES = 12
@@ -172,10 +173,10 @@ def main() -> int:
     pages = [page for page in pages_of(arguments.folder, results_folder() / "public-pdfs/pages")
              if any(part in f"{page.repository}/{page.path} {page.file.name}" for part in arguments.only)]
     if not arguments.no_run:
-        ours = read_pages(pages, output, ["--format", "text,tsv,pdf" if arguments.searchable else "text,tsv"])
+        ours = read_pages(pages, output, ["--format", FORMATS + (",pdf" if arguments.searchable else "")])
         print(f"CPU per page: {1_000 * ours / len(pages):.0f} ms")
         if arguments.cpu:
-            ignored = read_pages(pages, output / "ignored", ["--format", "text,tsv", "--existing-text", "ignore"])
+            ignored = read_pages(pages, output / "ignored", ["--format", FORMATS, "--existing-text", "ignore"])
             print(f"{ours / ignored:.2f} of recognition, and {ours / reference_seconds(pages):.1f} times pdftotext")
     with VERDICTS.open(newline="") as file:
         rows = list(csv.DictReader(file))

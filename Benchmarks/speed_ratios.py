@@ -89,10 +89,11 @@ def add_rows(settings: Settings, report: Report) -> None:
         return
     for one, other, bound, target in RATIOS:
         spent = [f"{median(each.seconds[name] for each in rounds):.1f} s" for name in (one, other)]
-        ratio = median(each.seconds[one] / each.seconds[other] for each in rounds)
+        ratios = [each.seconds[one] / each.seconds[other] for each in rounds]
+        spread = f"{min(ratios):.2f} to {max(ratios):.2f} over {len(ratios)} rounds" if len(ratios) > 1 else ""
         ours, against = reversed(spent) if one == COMMAND else spent
-        report.rows.append(Row(f"{folder}, {len(images)} images: CPU, {one} against {other}", ours, against, ratio,
-                               bound, target))
+        report.rows.append(Row(f"{folder}, {len(images)} images: CPU, {one} against {other}", ours, against,
+                               median(ratios), bound, target, spread))
     different = sorted({name for each in rounds for name in each.different})
     report.rows.append(Row("the same images: plain text that is not that of the tesseract command", f"{len(different)}",
                            f"{len(images)}", len(different) / len(images), note=", ".join(different)))
