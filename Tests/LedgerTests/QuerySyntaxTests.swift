@@ -82,6 +82,18 @@ import Testing
             #expect(NearQuery("x \(open)a b\(close)").text.filter { !" '".contains($0) } == #""x"AND"ab""#, "\(open)")
         }
         #expect(NearQuery("a » b OR c » d").text == NearQuery("a b OR c d").text)
+        for (open, close) in [("« ", " »"), ("« ", "»"), ("„", "\""), ("\"", "”"), ("「", "」"), ("»", "«"), ("”", "”")] {
+            for form in [
+                "(<ab c> OR <d e>)", "<ab c>~ -<d e>", "<ab c>*, d", "7 <ab 1914> <c d>", "<the 12″ pipe> OR <c>",
+            ] {
+                let typed = form.replacing("<", with: open).replacing(">", with: close)
+                let plain = String(form.map { "<>".contains($0) ? "\"" : $0 == "″" ? " " : $0 })
+                #expect(
+                    NearQuery(typed).text.filter { $0 != " " } == NearQuery(plain).text.filter { $0 != " " }, "\(typed)"
+                )
+            }
+        }
+        for typed in ["a,OR b", "a OR, b", "a ＯＲ b", "a” OR “b”"] { #expect(NearQuery(typed).text == #""a" OR "b""#) }
         #expect(NearQuery("本『a b』").text == #""本" AND "a b""#)
         #expect(NearQuery("「a『b』c」").text == #""a b c""#)
     }
@@ -90,7 +102,7 @@ import Testing
         for typed in ["-a", "NOT a", "a OR -b", "NEAR(a OR b)", String(repeating: "(", count: 99) + "a"] {
             #expect(NearQuery(typed).refusal != nil, "\(typed)")
         }
-        for typed in ["Portland OR", "AND a", "a OR, b", "*son", "\"a* b\""] {
+        for typed in ["Portland OR", "AND a", "a/OR b", "[a b]", "a” b", "“a”-b", "*son", "\"a* b\""] {
             #expect(NearQuery(typed).warnings.count == 1, "\(typed)")
         }
         #expect(NearQuery("text:^a + b * OR “c d”").text == #"^"a" + "b"* OR "c d""#)

@@ -119,13 +119,14 @@ private struct QueryLexer {
         var endsOperand: Bool { if case .term = self { true } else { self == .close } }
     }
 
-    private static let curlyQuote: UInt8 = UInt8(ascii: QueryQuotes.double)
+    private static let curlyQuote: UInt8 = UInt8(ascii: QueryQuotes.paired)
     /// The first byte of every Hebrew letter. Hebrew abbreviations contain a quote.
     private static let hebrewLead: UInt8 = 0xD7
     /// What keyboards and word processors make of a `-`. An em dash stands for `--`, which is punctuation.
     private static let minusSigns: [String] = "-‐‑‒–−﹣－".map(String.init)
-    /// Operators as East Asian keyboards type them.
-    private static let fullWidth: [Unicode.Scalar: Unicode.Scalar] = ["～": "~", "＊": "*", "（": "(", "）": ")"]
+    /// ASCII as East Asian keyboards type it.
+    private static let fullWidth: ClosedRange<UInt32> = 0xFF01...0xFF5E
+    private static let operators: [String] = ["AND", "OR", "NOT"]
 
     private(set) var tokens: [Token] = []
     private(set) var warnings: [String] = []
@@ -135,12 +136,17 @@ private struct QueryLexer {
     private var groups: [Token] = []
     /// Whether the next term continues a phrase, after a `+`.
     private var continuesPhrase: Bool = false
+    /// Whether an earlier word began with a sign, which a later one may match.
+    private var isEnclosing: Bool = false
 
     init(_ query: String) {
-        let scalars: [Unicode.Scalar] = query.unicodeScalars.filter { !$0.properties.isBidiControl }.map {
-            $0.value < 0x20 || $0.properties.isWhitespace ? " " : Self.fullWidth[$0] ?? $0
-        }
-        bytes = QueryQuotes.normalised(scalars).flatMap(\.utf8)
+        let (scalars, hasLoneMark) = QueryQuotes.normalised(
+            query.unicodeScalars.filter { !$0.properties.isBidiControl }.map {
+                if Self.fullWidth.contains($0.value) { return Unicode.Scalar(UInt8($0.value - 0xFEE0)) }
+                return $0.value < 0x20 || $0.properties.isWhitespace ? " " : $0
+            })
+        if hasLoneMark { warnings.append("a quotation mark without a partner was ignored") }
+        bytes = scalars.flatMap(\.utf8)
         rest = bytes[...]
         while !rest.isEmpty { readToken() }
         while !groups.isEmpty { closeGroup() }
@@ -163,11 +169,15 @@ private struct QueryLexer {
             rest = rest[end...]
             return tokens.append(.distance(count))
         }
+        if isListComma(rest.startIndex) { return rest = rest.dropFirst() }
         if let mark = NearMark(at: rest.startIndex, in: bytes) {
             rest = rest[mark.range.upperBound...]
             return warnings.append("a ~ was ignored, because it does not directly follow a word or a phrase")
         }
         let excludes: Bool = startsWord && Self.minusSigns.contains { !rest.starts(with: ($0 + $0).utf8) && take($0) }
+        if !startsWord, Self.minusSigns.contains(where: { rest.starts(with: $0.utf8) }) {
+            warnings.append("a - was ignored, because it excludes only after a space")
+        }
         let minus: [Token] = excludes ? [.minus] : []
         _ = take("text:")
         if let group: Token = take("(") ? .open : take("NEAR(") || take("NEAR (") ? .near : nil {
@@ -194,17 +204,20 @@ private struct QueryLexer {
 
     /// Where the phrase ends that starts at an index. A quote without a partner, or as in `5"`, is punctuation.
     private func closingQuote(from index: Int) -> Int? {
-        guard let opening = bytes[index...].first, opening == .quote || opening == Self.curlyQuote else { return nil }
+        if bytes[index...].first == Self.curlyQuote { return bytes[(index + 1)...].firstIndex(of: Self.curlyQuote) }
+        guard bytes[index...].first == .quote else { return nil }
         let before: ArraySlice<UInt8> = bytes[rest.startIndex..<index]
-        guard String(decoding: before.suffix(4), as: UTF8.self).last?.isNumber != true,
+        // Only the `x` of `5"x7"` directly follows inches.
+        let beginsWord: Bool = bytes[(index + 1)...].prefix(2).count { QueryText.isBare($0) && !$0.isDigit } == 2
+        guard String(decoding: before.suffix(4), as: UTF8.self).last?.isNumber != true || beginsWord,
             before.dropLast().last != Self.hebrewLead
         else { return nil }
         var after: ArraySlice<UInt8> = bytes[(index + 1)...]
-        while let end = after.firstIndex(of: opening) {
+        while let end = after.firstIndex(of: .quote) {
             guard after[end...].starts(with: [.quote, .quote]) else { return end }
             after = after[(end + 2)...]
         }
-        return bytes[(index + 1)...].firstIndex { $0 == .quote || $0 == Self.curlyQuote }
+        return bytes[(index + 1)...].firstIndex(of: .quote)
     }
 
     /// The phrase in single quotes that is next, if any. They are also apostrophes, so they must enclose whole words.
@@ -231,13 +244,39 @@ private struct QueryLexer {
 
     private func endsWord(_ index: Int) -> Bool {
         index == bytes.count || " ()*".utf8.contains(bytes[index]) || distance(at: index) != nil
-            || closingQuote(from: index) != nil
+            || closingQuote(from: index) != nil || isListComma(index)
+    }
+
+    /// Whether a comma or a semicolon touches an operator or a quote, as in `tyger,OR fox`.
+    private func isListComma(_ index: Int) -> Bool {
+        guard ",;".utf8.contains(bytes[index]) else { return false }
+        let sides: [[UInt8]] = [
+            bytes[..<index].reversed().prefix(while: QueryText.isBare).reversed(),
+            Array(bytes[(index + 1)...].prefix(while: QueryText.isBare)),
+        ]
+        return bytes[(index + 1)...].starts(with: "'".utf8)
+            || sides.contains { Self.operators.contains(String(decoding: $0, as: UTF8.self)) }
+    }
+
+    /// Names signs that may have been meant as syntax, whichever they are.
+    private mutating func warnOfPunctuation(in term: String, isPhrase: Bool) {
+        func isSign(_ character: Character) -> Bool { !character.isLetter && !character.isNumber }
+        if let name = term.split(whereSeparator: isSign).first(where: { Self.operators.contains(String($0)) }) {
+            warnings.append("\(name) was searched for as a word, because it is quoted or touches punctuation")
+        }
+        guard !isPhrase else { return }
+        let (opens, closes) = (term.first.map(isSign) == true, term.last { !".,;:!?".contains($0) }.map(isSign) == true)
+        if isEnclosing, closes, !opens {
+            warnings.append("the signs around several words were ignored; for a phrase, use one pair of double quotes")
+        }
+        isEnclosing = !closes && (opens || isEnclosing)
     }
 
     private mutating func readTerm(after minus: [Token]) {
         let anchor: String = take("^") ? "^" : ""
         let single = singleQuotes()
         let closing: Int? = single?.body.upperBound ?? closingQuote(from: rest.startIndex)
+        let isExact: Bool = closing != nil && rest.first == .quote
         let quoteByteCount: Int = single.map { $0.body.lowerBound - rest.startIndex } ?? (closing != nil ? 1 : 0)
         let end: Int? =
             closing
@@ -250,7 +289,7 @@ private struct QueryLexer {
         let mark: NearMark? = rest.isEmpty ? nil : NearMark(at: rest.startIndex, in: bytes)
         rest = rest.dropFirst(mark?.range.count ?? 0)
         let typed = String(decoding: body, as: UTF8.self)
-        if closing == nil, minus.isEmpty, !isPrefix, mark == nil, ["AND", "OR", "NOT"].contains(typed) {
+        if closing == nil, minus.isEmpty, !isPrefix, mark == nil, Self.operators.contains(typed) {
             return tokens.append(.operation(typed))
         }
         if take("*") || rest.starts(with: " *".utf8) && endsWord(rest.startIndex + 2) && take(" *") { isPrefix = true }
@@ -258,13 +297,11 @@ private struct QueryLexer {
         if body.contains(.star) || isPrefix && words.isEmpty {
             warnings.append("a * was ignored, because it applies only at the end of a word or after a closing quote")
         }
-        guard !words.isEmpty else { return }
-        if closing == nil, ["AND", "OR", "NOT"].contains(typed.filter { !",;:".contains($0) }), minus.isEmpty,
-            !isPrefix,
-            mark == nil
-        {
-            warnings.append("\(typed) was searched for as a word; an operator has no punctuation")
+        guard !words.isEmpty else {
+            if isExact, body.isEmpty { warnings.append("an empty phrase was ignored") }
+            return
         }
+        if !isExact { warnOfPunctuation(in: typed, isPhrase: closing != nil) }
         if isPrefix, closing == nil, rest.first.map(QueryText.isBare) == true {
             warnings.append("a * inside a word splits it, because it applies only at the end of one")
         }

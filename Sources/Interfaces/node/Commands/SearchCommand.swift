@@ -40,6 +40,9 @@ package struct SearchCommand: AsyncParsableCommand {
     package func run() async throws {
         try await runCommand {
             let isColored = Terminal.isInteractive(STDOUT_FILENO) && (RawEnvironment.value("NO_COLOR")?.isEmpty ?? true)
+            if query.count > 1, query.contains(where: { $0.contains(" ") && $0.first?.isPunctuation != true }) {
+                Output.message("the shell removes outer quotes; for a phrase, type '\"royal society\"'")
+            }
             let progress = IndexProgress()
             let result: SearchResult = try await client.withNode { admin in
                 try await admin.search(query.joined(separator: " "), in: batch, limit: Int(limit)) {
