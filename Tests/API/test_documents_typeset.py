@@ -201,6 +201,7 @@ class TypesetTests(DocumentTest):
         self.assertIn("low confidence: 1", result.stderr)
 
     def test_text_that_differs_from_what_is_drawn_has_a_remark(self) -> None:
+        changes = [("1250", "12.50"), ("5", "7"), ("$120", "-$120"), (">5", "<5"), ("500", "-"), ("not due", "due")]
         span = "/Span<</ActualText(paid Miller)>>BDC (paid {}) Tj EMC ET"
         for content, text, remark in [
             (span.format("XXXXX"), "paid XXXXX", "/ActualText, which was ignored: 1"),
@@ -208,9 +209,9 @@ class TypesetTests(DocumentTest):
             (span.format("#####"), "paid #####", "/ActualText, which was ignored: 1"),
             *(
                 (f"/Span<</ActualText(paid {stale})>>BDC (paid {drawn}) Tj EMC ET", f"paid {drawn}", "was ignored: 1")
-                for stale, drawn in [("120", "-120"), ("1250", "12.50"), ("5", "7"), ("1250", "125")]
+                for stale, drawn in changes
             ),
-            (span.format("Millar"), "paid", "/ActualText, which was used: 1"),
+            (span.format("Millar"), "paid Millar", "/ActualText, which was ignored: 1"),
             ("(1250 net) Tj /F 22 Tf 0 -3 Td (XX) Tj ET", "1250", "other text or a line crosses them: 1"),
             ("(Total ) Tj 1 g (-) Tj 0 g (1250) Tj ET", "1250", "sign does not show"),
             ("(Total - 1250) Tj ET 1.5 w 10 33.3 m 90 33.3 l S", "- 1250", "a line crosses them: 1"),
@@ -220,9 +221,17 @@ class TypesetTests(DocumentTest):
                 self.assertIn(text, result.stdout)
                 self.assertIn(remark, result.stderr)
 
+    def test_a_dash_for_nil_stays_in_its_column(self) -> None:
+        rows = [["Item", "2021", "2022", "2023"], ["Revenue", "1200", "1340", "1410"], ["Interest", "-", "125", "130"]]
+        rows += [["Grants", "870", "-", "910"], ["Taxes", "450", "520", "-"], ["Total", "2520", "1985", "2450"]]
+        cells = "".join("".join(f"({cell}) Tj 70 0 Td " for cell in row) + "-280 -20 Td " for row in rows)
+        source = self.write("in.pdf", pdf(f"BT /F 12 Tf 20 120 Td {cells} ET", size="300 150"))
+        lines = self.ocr("run", source, "--quality", "better").stdout.splitlines()
+        self.assertEqual([line.split("\t") for line in lines], rows)
+
     def test_a_minus_sign_is_no_part_of_a_leader(self) -> None:
         rows = {"Balance:": "-25", "Interest:": "-12", "Charges:": "- 370", "Total" + "." * 20: "-48", "Rent:": "560"}
-        rows |= {"Fees:": "-    75"}
+        rows |= {"Fees:": "-    75", "Dues:": "12.50   -"}
         cells = "".join(f"({name}) Tj 104 0 Td ({value}) Tj -104 -20 Td " for name, value in rows.items())
         page = pdf(f"BT /F 12 Tf 20 120 Td {cells} ET", size="200 150")
         source = self.write("in.png", tool("pdftoppm", "-r", "300", "-png", "-", given=page))

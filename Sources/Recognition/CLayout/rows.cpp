@@ -282,6 +282,17 @@ void ocr::attach_sign(Phrase &cell, double left, std::vector<Piece> &fillers, co
     fillers.erase(sign);
 }
 
+void ocr::attach_trailing_sign(Phrase &cell, std::vector<Piece> &fillers, const Ink &ink) {
+    const auto follows = [&](const Piece &mark) { return mark.left >= cell.right && mark.left < cell.right + 3 * ink.size; };
+    // Several marks are a leader.
+    if (std::count_if(fillers.begin(), fillers.end(), follows) != 1) return;
+    const auto sign = std::find_if(fillers.begin(), fillers.end(), follows);
+    if (sign->left > cell.right + 2 * sign_gap * ink.size || !may_be_minus(*sign, cell, ink.size)) return;
+    if (is_ruled_between(ink, cell.right, sign->right + 1, sign->middle().y)) return;
+    cell.add(*sign);
+    fillers.erase(sign);
+}
+
 std::vector<Row> ocr::rows_of(const std::vector<Piece> &pieces, const Ink &ink) {
     const std::vector<Phrase> runs = chained(pieces, ink.size, run_gap);
     const double gap = phrase_gap(runs, ink.size);

@@ -284,6 +284,7 @@ class Finder {
             double left = columns[column].left;
             if (column > 0 && is_filled(cells[column - 1])) left = std::max((cells[column - 1].right + left) / 2, cells[column - 1].right);
             attach_sign(cells[column], left, fillers, ink);
+            attach_trailing_sign(cells[column], fillers, ink);
         }
     }
 

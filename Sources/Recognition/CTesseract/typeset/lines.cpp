@@ -9,6 +9,7 @@
 #include "../reading/completion.h"
 #include "../recognised_text.h"
 #include "../settings.h"
+#include "cells.h"
 #include "layout/ink.h"
 #include "layout/unread_ink.h"
 
@@ -168,10 +169,14 @@ void sort_by_rank(PageText &text) {
     for (size_t index = 0; index < ranked.size(); index++) text.blocks[index] = std::move(ranked[index].second);
 }
 
-PageText with_lines(PageText text, const ocr_line *next, const ocr_line *end) {
+PageText with_lines(const PageText &recognised, const ocr_line *next, const ocr_line *end) {
+    PageText text = recognised;
     text.each_line([&](Line &line, Block &) {
         if (next != end) fill(line, *next++, false);
     });
+    for (size_t index = 0; index < text.blocks.size(); index++) {
+        if (text.blocks[index].kind == Block::Kind::table) fill_empty_cells(text.blocks[index], recognised.blocks[index]);
+    }
     PageText added;
     for (bool has_joined = false; next != end; next++) {
         Line line;

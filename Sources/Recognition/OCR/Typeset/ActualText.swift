@@ -11,6 +11,10 @@ struct ActualText {
         static let leastLength: Int = 2
         /// The most letters that one glyph stands for.
         static let ligatureLength: Int = 3
+        /// Those without a character of their own may be mapped to any.
+        static let ligatures: [String] = "ffi ffl fft tti ff fi fl ft fj fb fh fk tt ti tf tz th st sp ct ch ck".split(
+            separator: " "
+        ).map(String.init)
         /// A respelling replaces one glyph in so many letters, such as a ligature, and no more than `limit`.
         static let respelling: (letters: Int, limit: Int) = (3, 2)
         /// A font's map is wrong if most of its words are replaced, and at least so many different ones.
@@ -42,9 +46,9 @@ struct ActualText {
             if differing[index].contains(where: { wrongFonts[$0.glyphs[0].font] == nil && !Self.respells(piece, $0) }) {
                 pieces += shown[index]
                 ignoredCount += differing[index].count
-            } else if differing[index].isEmpty,
-                Self.isShortened(piece, to: shown[index])
-                    || Self.changesNumber(piece, shown[index].filter { wrongFonts[$0.glyphs[0].font] == nil })
+            } else if shown[index].allSatisfy({ wrongFonts[$0.glyphs[0].font] == nil })
+                && Self.contradicts(piece, shown[index])
+                || differing[index].isEmpty && Self.isShortened(piece, to: shown[index])
             {
                 pieces += shown[index]
                 ignoredCount += 1
@@ -66,22 +70,42 @@ struct ActualText {
         }
     }
 
-    /// Whether a drawn number is stated with other digits, another sign or another decimal point.
-    private static func changesNumber(_ piece: TypesetWord, _ shown: [TypesetWord]) -> Bool {
-        func numbers(_ scalars: [Unicode.Scalar]) -> [Character] {
-            let text: [Character] = String(String.UnicodeScalarView(scalars)).normalised(.nfkc)
-                .filter { !$0.isWhitespace }.map { $0.unicodeScalars.first?.properties.isDash == true ? "-" : $0 }
-            // The last dot of a leader is no decimal point.
-            return text.indices.filter {
-                text[$0].isWholeNumber
-                    || "-+(.,".contains(text[$0]) && text[..<$0].last != text[$0]
-                        && text[($0 + 1)...].first?.isWholeNumber == true
-            }.map { text[$0] }
+    /// Whether both are plain Latin text, and differ in more than case, accents, spacing, leaders, hyphenation and ligatures.
+    private static func contradicts(_ piece: TypesetWord, _ shown: [TypesetWord]) -> Bool {
+        let glyphs: [Unicode.Scalar] = Array(shown.map(\.scalars).joined(separator: [" "]))
+        var (stated, drawn) = (spelling(piece.scalars)[...], spelling(glyphs)[...])
+        // Symbol fonts map their glyphs to any letter, and other scripts reorder theirs.
+        guard !stated.isEmpty, !drawn.isEmpty, !glyphs.contains(where: \.isMeaningless),
+            (stated + drawn).allSatisfy({ $0.isASCII || !$0.isAlphanumeric }),
+            drawn.count > 1 || stated.allSatisfy(\.isASCII)
+        else { return false }
+        while let next = drawn.popFirst() {
+            let ligature: String? = Rules.ligatures.first {
+                stated.starts(with: $0.unicodeScalars) && stated.dropFirst($0.count).first == drawn.first
+            }
+            if next == stated.first, ligature == nil || stated.dropFirst().first == drawn.first {
+                stated.removeFirst()
+            } else if let ligature {
+                stated.removeFirst(ligature.count)
+            } else {
+                return true
+            }
         }
-        let drawn: [Unicode.Scalar] = shown.flatMap(\.scalars)
-        guard !drawn.contains(where: \.isMeaningless), !numbers(drawn).isEmpty else { return false }
-        let stated: [Character] = numbers(piece.scalars)
-        return !stated.isEmpty && stated.allSatisfy(\.isASCII) && stated != numbers(drawn)
+        return !stated.isEmpty
+    }
+
+    /// What `contradicts` compares.
+    private static func spelling(_ scalars: [Unicode.Scalar]) -> [Unicode.Scalar] {
+        let plain: [Unicode.Scalar] = String(String.UnicodeScalarView(scalars)).normalised(.nfkc).folded.unicodeScalars
+            .filter { ![.control, .format].contains($0.properties.generalCategory) && !$0.properties.isWhitespace }
+            .map { $0.properties.isDash ? "-" : $0.properties.isQuotationMark ? "'" : $0 == "\u{2044}" ? "/" : $0 }
+        return plain.enumerated().filter { index, own in
+            let (before, after) = (plain[..<index].last, plain[(index + 1)...].first)
+            let isLeader: Bool = ".-_·".unicodeScalars.contains(own) && (before == own || after == own)
+            let isHyphen: Bool =
+                own == "-" && before?.properties.isAlphabetic == true && after?.properties.isAlphabetic != false
+            return !isLeader && !isHyphen
+        }.map(\.element)
     }
 
     /// Whether words were deleted or abbreviated.

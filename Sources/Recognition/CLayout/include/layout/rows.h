@@ -38,6 +38,9 @@ std::vector<Area> take_cross_lines(std::vector<Piece> &pieces, double size);
 // Moves a lone dash between `left` and a cell from the fillers of its row to the cell, however far apart they are.
 void attach_sign(Phrase &cell, double left, std::vector<Piece> &fillers, const Ink &ink);
 
+// The same for a dash a few spaces after a cell, where bank statements have it.
+void attach_trailing_sign(Phrase &cell, std::vector<Piece> &fillers, const Ink &ink);
+
 // The rows of a page from top to bottom. Phrases end at wide gaps, leaders and vertical rules.
 std::vector<Row> rows_of(const std::vector<Piece> &pieces, const Ink &ink);
 
