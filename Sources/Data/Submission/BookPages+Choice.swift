@@ -280,9 +280,10 @@ extension BookPages {
         let (own, other): (Group, Group) = (groups[group], groups[taken])
         let isNamedCopy: Bool = own.statesRank && other.statesRank && own.rank != other.rank
         // Copies exist to offer another size or format.
-        let isAlike: Bool =
-            !isNamedCopy && own.format == other.format
+        let hasSameForm: Bool =
+            own.format == other.format
             && max(sides[group], sides[taken]) < Self.copyFactor * min(sides[group], sides[taken])
+        let isAlike: Bool = hasSameForm && !isNamedCopy
         let excess: Int = versions(of: group).count - versions(of: taken).count
         let shared: [Int] = sharedPages(group, taken)
         if shared.isEmpty {
@@ -292,6 +293,8 @@ extension BookPages {
         let mayBeSide: Bool = !isNamedCopy && own.preference == other.preference
         if mayBeSide, isAlike, areLeaves { return .furtherPages }
         if excess > 0, loose[group, default: []].count > loose[taken, default: []].count { return .surplus }
+        let hasMoreImages: Bool = shared.contains { pages[$0][group]?.count ?? 0 > pages[$0][taken]?.count ?? 0 }
+        if own.preference == other.preference, hasMoreImages || hasSameForm && areLeaves { return .likelyCopies }
         return mayBeSide && (isAlike || areLeaves) ? .likelyCopies : .copies
     }
 
