@@ -58,6 +58,7 @@ package struct OutputName: Sendable {
         if isFolder, plan.format.tree == nil, isArchive || formatExtension == nil { return outcome }
         guard let formatExtension, !isArchive else { return nil }
         if namedFormat != nil { return makesFolder ? "\(outcome), with a file for each source" : nil }
-        return isChosen || isFolder ? nil : "no format has the extension .\(formatExtension), so \(outcome)"
+        return isChosen && makesFolder || isFolder
+            ? nil : "no format has the extension .\(formatExtension), so \(outcome)"
     }
 }

@@ -2,6 +2,7 @@
 
 import ArgumentParser
 import ClusterModel
+import OCRClient
 import Operations
 import Submission
 
@@ -68,6 +69,9 @@ package struct LanguageForOptions: ParsableArguments {
     /// The sources of a command line with these rules. Throws for a rule that is none.
     func list(_ sources: [String], manifest: String?, isNullSeparated: Bool = false) throws -> SourceList {
         let arguments = RawArguments.process
+        if isNullSeparated, !sources.contains("-") {
+            Output.show(.warning("--null has no effect, because - is not among the sources"))
+        }
         var list = SourceList(
             arguments.bytes(of: sources), manifest: manifest.map { arguments.bytes(of: $0) },
             isNullSeparated: isNullSeparated,
