@@ -95,9 +95,14 @@ import Testing
             "Bring:\n• rope and\n  tar\n   • thin\n• oars",
             "<p>Bring:</p><ul><li>rope and tar<ul><li>thin</li></ul></li><li>oars</li></ul>"
         ),
-        ("3. a\n4. b\n1. c\n2. d", #"<ol start="3"><li>a</li><li>b</li></ol><ol><li>c</li><li>d</li></ol>"#),
+        ("3. a\n4. b\n1. c\n2. d", #"<ol start="3"><li>a</li><li>b</li></ol><!-- --><ol><li>c</li><li>d</li></ol>"#),
         ("1. a\n   - b\n   - c\n2. d", "<ol><li>a<ul><li>b</li><li>c</li></ul></li><li>d</li></ol>"),
         ("1.\ta\n2.\tb", "<ol><li>a</li><li>b</li></ol>"),
+        (
+            "1. a\n   1. b\n   2. c\n2. d\n   1. e\n   2. f\n3. g",
+            "<ol><li>a<ol><li>b</li><li>c</li></ol></li><li>d<ol><li>e</li><li>f</li></ol></li><li>g</li></ol>"
+        ),
+        ("- EUR 5\n- EUR 7", "<p>- EUR 5 - EUR 7</p>"),
         ("(a) one\n(b) two", "<ul><li>(a) one</li><li>(b) two</li></ul>"),
         ("1. Mai\n\n7. Mai", "<p>1. Mai</p><p>7. Mai</p>"), ("01. a\n\n02. b", "<p>01. a</p><p>02. b</p>"),
         ("- 25\n\n- 12", "<p>- 25</p><p>- 12</p>"),
@@ -149,7 +154,14 @@ import Testing
             try markdown([0, 4, 8].map { Self.job(Array(pages[$0..<$0 + 4]), from: $0 + 1, of: 12) }, omits: true)
                 == omitted)
         #expect(try markdown([Self.job(pages)]).ranges(of: "HARBOUR").count == 6)
-        let invoices = [Self.job(book({ "Invoice \($0 + 1_000)" }, { "\($0 * 37)" }))]
-        #expect(try markdown(invoices, omits: true) == markdown(invoices))
+        let contents: [(Int) -> String] = [
+            { "Invoice \($0)" }, { "\($0 * 37)" }, { "\($0 + 1_900)" }, { "March \($0), 1863" }, { "\($0) Ibid." },
+            { "§ \($0)" },
+        ]
+        for line in contents {
+            #expect(try !markdown([Self.job(book(line, line))], omits: true).contains("omitted"), "\(line(1))")
+        }
+        #expect(
+            try !markdown([Self.job(book({ "Page \($0 + 200) of 400" }, { _ in "" }))], omits: true).contains("Page"))
     }
 }

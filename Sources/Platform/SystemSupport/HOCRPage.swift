@@ -1,19 +1,36 @@
-// Reads the lines and words of the hOCR that workers write.
+// Reads the lines and words of the hOCR that workers write. There, `<` and `>` occur only around tags, so scanning for them
+// suffices. `XMLReader` would take most of the time of a Markdown export.
+
+import Glibc
 
 /// One `ocr_page`.
 package struct HOCRPage {
     /// The properties in an element's `title`.
     package struct Title {
-        fileprivate let text: String
+        /// The whole hOCR, and where the element's start tag is in it.
+        fileprivate let bytes: [UInt8]
+        fileprivate let tag: Range<Int>
 
         /// The numbers of a property; none if it is missing.
-        package subscript(name: String) -> [Double] {
-            for property in text.utf8.split(separator: UInt8(ascii: ";")) {
-                let fields: [Substring.UTF8View] = property.split(separator: UInt8(ascii: " "))
-                guard fields.first?.elementsEqual(name.utf8) == true else { continue }
-                return fields.dropFirst().compactMap { Double(Substring($0)) }.filter { abs($0) < numberLimit }
+        package subscript(name: StaticString) -> [Double] {
+            guard var start = bytes.end(of: name, in: tag) else { return [] }
+            var numbers: [Double] = []
+            numbers.reserveCapacity(4)
+            while start < tag.upperBound, bytes[start] == UInt8(ascii: " ") {
+                var (end, whole): (Int, Double?) = (start + 1, 0)
+                while end < tag.upperBound, bytes[end] > UInt8(ascii: "'"), bytes[end] != UInt8(ascii: ";") {
+                    if let value = whole, bytes[end] &- 0x30 < 10 {
+                        whole = 10 * value + Double(bytes[end] - 0x30)
+                    } else {
+                        whole = nil
+                    }
+                    end += 1
+                }
+                let number: Double? = whole ?? Double(String(decoding: bytes[(start + 1)..<end], as: UTF8.self))
+                if let number, abs(number) < numberLimit { numbers.append(number) }
+                start = end
             }
-            return []
+            return numbers
         }
     }
 
@@ -39,18 +56,18 @@ package struct HOCRPage {
 
     /// The pages of a result's hOCR, which has no head or foot.
     package static func all(in hocr: [UInt8]) throws(XMLReader.Malformed) -> [HOCRPage] {
-        var reader = XMLReader("<body>".utf8 + hocr + "</body>".utf8)
         var pages: [HOCRPage] = []
-        var (line, word, depth): (Line?, Word?, Int) = (nil, nil, 0)
-        func title() throws(XMLReader.Malformed) -> Title { Title(text: try reader.attribute("title") ?? "") }
-        while let event = try reader.next() {
-            switch event {
-            case .text(let bytes): if word != nil { word?.text += String(decoding: bytes, as: UTF8.self) }
-            case .start("span"):
+        var (line, word, depth, position): (Line?, Word?, Int, Int) = (nil, nil, 0, 0)
+        while let start = hocr.end(of: "<", in: position..<hocr.count) {
+            guard let end = hocr.end(of: ">", in: start..<hocr.count) else { throw .init(text: "a tag does not end") }
+            if word != nil { word?.text += try text(hocr, in: position..<start - 1) }
+            position = end
+            let title = Title(bytes: hocr, tag: start - 1..<end)
+            if hocr.end(of: "<span", in: title.tag) != nil {
                 depth += 1
-                if depth == 1 { line = Line(title: try title()) }
-                if depth == 2 { word = Word(title: try title()) }
-            case .end("span"):
+                if depth == 1 { line = Line(title: title) }
+                if depth == 2 { word = Word(title: title) }
+            } else if hocr.end(of: "</span", in: title.tag) != nil {
                 if depth == 2, let word = word.take(), !word.text.allSatisfy(\.isWhitespace) {
                     line?.words.append(word)
                 }
@@ -58,11 +75,34 @@ package struct HOCRPage {
                     pages[pages.count - 1].lines.append(line)
                 }
                 depth -= 1
-            case .start("div"):
-                if try reader.attribute("class") == "ocr_page" { pages.append(HOCRPage(title: try title())) }
-            default: break
+            } else if hocr.end(of: "ocr_page", in: title.tag) != nil {
+                pages.append(HOCRPage(title: title))
             }
         }
+        guard depth == 0 else { throw .init(text: "it is truncated") }
         return pages
+    }
+
+    private static func text(_ hocr: [UInt8], in range: Range<Int>) throws(XMLReader.Malformed) -> String {
+        guard hocr.end(of: "&", in: range) != nil else { return String(decoding: hocr[range], as: UTF8.self) }
+        var reader = XMLReader(Array(hocr[range]))
+        return String(decoding: try reader.text(), as: UTF8.self)
+    }
+}
+
+extension [UInt8] {
+    /// The index after the first occurrence of some text.
+    fileprivate func end(of text: StaticString, in range: Range<Int>) -> Int? {
+        withUnsafeBytes { bytes in
+            let length: Int = text.utf8CodeUnitCount
+            var start: Int = range.lowerBound
+            while let base = bytes.baseAddress, start + length <= range.upperBound,
+                let found = memchr(base + start, CInt(text.utf8Start[0]), range.upperBound - length + 1 - start)
+            {
+                start = UnsafeRawPointer(found) - base + 1
+                if memcmp(found, text.utf8Start, length) == 0 { return start - 1 + length }
+            }
+            return nil
+        }
     }
 }

@@ -41,12 +41,18 @@ struct ListItem {
             (marker, text) = (.bullet, String(rest))
         } else if word.count == 1 {
             // Recognition reads a bullet as one of many characters. Each of them may be meant, so it stays in the text.
-            let looksLikeBullet: Bool = line.shape.map(Self.beginsWithBullet) ?? false
+            let resemblesBullet: Bool = line.shape.map(Self.beginsWithBullet) ?? false
             guard next.properties.isAlphabetic, first.properties.numericType == nil, !first.properties.isUppercase,
-                looksLikeBullet || "-–●■".unicodeScalars.contains(first)
+                resemblesBullet || "-–●■".unicodeScalars.contains(first)
                     || first == "*" && line.shape?.isTypeset != false
             else { return nil }
             let isDash: Bool = first == "-" || first == "–"
+            // A minus sign, as in `- EUR 500`.
+            if isDash,
+                rest.split(separator: " ").prefix(2).joined().contains(where: { $0.properties.numericType != nil })
+            {
+                return nil
+            }
             (marker, text) = isDash ? (.sign("-"), String(rest)) : (.sign("•"), line.text)
         } else {
             let name = String(word.dropFirst(first == "(" || first == "[" ? 1 : 0).dropLast())
@@ -88,17 +94,20 @@ struct ListItem {
     /// The items among some lines, by index. Each needs a neighbour in its sequence, unless it has a bullet.
     static func all(in lines: ArraySlice<PrintedLine>) -> [Int: ListItem] {
         var items: [Int: ListItem] = [:]
-        var expected: [Marker: (index: Int, item: ListItem)] = [:]
+        var expected: [Marker: [(index: Int, item: ListItem)]] = [:]
+        let isSum: Bool = lines.contains {
+            $0.text.utf8.starts(with: "+ ".utf8) || $0.text.utf8.starts(with: "= ".utf8)
+        }
         var sinceItem: Int = 0
         for index in lines.indices {
-            guard let item = ListItem(lines[index]) else {
+            guard let item = ListItem(lines[index]), !isSum || item.marker != .sign("-") else {
                 sinceItem += 1
                 if sinceItem > lineLimit { expected = [:] }
                 continue
             }
             sinceItem = 0
             if item.marker == .bullet { items[index] = item }
-            if let earlier = expected.removeValue(forKey: item.marker) {
+            if let earlier = expected[item.marker]?.popLast() {
                 // In running text, a dash or a date comes to begin a line by chance.
                 let before: Unicode.Scalar? = lines[..<earlier.index].last?.text.unicodeScalars.last
                 if items[earlier.index] != nil || lines[earlier.index].beginsParagraph || before == ":"
@@ -107,7 +116,7 @@ struct ListItem {
                     (items[earlier.index], items[index]) = (earlier.item, item)
                 }
             }
-            expected[item.marker.next] = (index, item)
+            expected[item.marker.next, default: []].append((index, item))
         }
         return items
     }

@@ -70,22 +70,21 @@ struct MarkdownBody {
             return (0.7 * shape.size..<10 * shape.size).contains(shape.box.left - outer.box.left)
                 && shape.words.count > 1 && shape.words[0].left < shape.words[1].left
         }.count
-        var written: String = "- "
-        var isNewList: Bool = open.isEmpty
+        var (written, isFirst, restarts): (String, Bool, Bool) = ("- ", open.isEmpty, false)
         if case .number(let value, let delimiter) = item.marker {
-            // A renderer counts for itself, and only another delimiter makes it start again.
-            let previous: Int? = open.lastIndex { $0.marker == .number(value - 1, delimiter: delimiter) }
+            let previous: Int? = open.prefix(depth + 1).lastIndex {
+                $0.marker == .number(value - 1, delimiter: delimiter)
+            }
             depth = previous ?? (value == 1 ? depth : 0)
-            let used: Character? = open[depth...].first?.written.dropLast().last
-            let other: Character = used == "." ? ")" : used == ")" ? "." : Character(delimiter)
-            written = "\(value)\(previous == nil ? other : used ?? other) "
-            isNewList = previous == nil && depth == 0
+            (written, isFirst) = ("\(value)\(delimiter) ", previous == nil && depth == 0)
+            restarts = previous == nil && open[depth...].first?.written.hasSuffix("\(delimiter) ") == true
         }
         open.removeSubrange(depth...)
         let indent = String(repeating: " ", count: open.reduce(0) { $0 + $1.written.count })
-        let line: String =
-            indent + written + MarkdownText.line(ParagraphText.joined([item.text] + lines.dropFirst().map(\.text)))
-        if isNewList { blocks.append(line) } else { blocks[blocks.count - 1] += "\n" + line }
+        let text: String = MarkdownText.line(ParagraphText.joined([item.text] + lines.dropFirst().map(\.text)))
+        // A renderer would go on counting.
+        let line: String = (restarts ? indent + "<!-- -->\n" : "") + indent + written + text
+        if isFirst { blocks.append(line) } else { blocks[blocks.count - 1] += "\n" + line }
         open.append((item.marker, written, shape))
     }
 }

@@ -121,7 +121,7 @@ struct MarkdownDocument {
             )
         }
         let headings = body.map { Headings.all(in: page.printed, body: $0) } ?? []
-        for (range, level) in headings {
+        for (range, level) in headings where range.allSatisfy({ fixed[$0] == nil }) {
             let text: String = MarkdownText.inline(ParagraphText.joined(lines[range].map(\.text)))
             fixed[range.lowerBound] = (range.upperBound, String(repeating: "#", count: level) + " " + text)
         }

@@ -5,8 +5,12 @@ struct MarginLine {
     /// Of a page's height, at the top and at the bottom.
     private static let marginShare: Double = 0.15
     private static let lineLimit: Int = 2
-    /// How far a printed page number in running text may be from the page's position, because of front matter.
+    /// A number of four digits is a year, unless it is this close to the page's position.
     private static let numberOffsetLimit: Int = 50
+    /// What marks a page number among other words. In other languages, such a line is kept.
+    private static let pageWords: Set<String> = [
+        "page", "pagina", "página", "seite", "side", "sida", "strona", "strana", "стр",
+    ]
     private static let romanNumbers: [String: Int] = {
         let units: [String] = ["", "i", "ii", "iii", "iv", "v", "vi", "vii", "viii", "ix"]
         return Dictionary(
@@ -21,6 +25,8 @@ struct MarginLine {
     /// Its distance from the top, as a share of the page's height.
     private let position: Double
     private let words: [String]
+    /// Its other characters, if it has a number, whose value they may change.
+    private let signs: String
     /// Whether it is a page number even if no other page confirms that.
     private let isBareNumber: Bool
 
@@ -48,6 +54,7 @@ struct MarginLine {
         (self.index, self.page, self.isAtTop, shape) = (index, page.number, isAtTop, line.shape)
         position = page.box.flatMap { box in line.shape.map { ($0.box.top - box.top) / box.height } } ?? 0
         words = line.text.lowercased().split { !$0.isLetter && !$0.isNumber }.map(String.init)
+        signs = line.text.contains(where: \.isNumber) ? line.text.filter { $0.isPunctuation || $0.isSymbol } : ""
         // Four digits are more often a year, and a number beside other text may be its value.
         let isAlone: Bool =
             line.shape.map { own in
@@ -69,21 +76,22 @@ struct MarginLine {
     private func isRepeated(by other: MarginLine) -> Bool {
         func counts(_ own: String, _ theirs: String?) -> Bool {
             guard let own = Self.number(own), let theirs = theirs.flatMap(Self.number) else { return false }
-            return own - theirs == page - other.page
+            return own - theirs == page - other.page && (own < 1_000 || abs(own - page) <= Self.numberOffsetLimit)
         }
         // The first page of a chapter has its number at the foot, and the others in their heads.
-        if words.count == 1, Self.number(words[0]) != nil {
+        if words.count == 1, Self.number(words[0]) != nil, signs.count % 2 == 0 {
             return counts(words[0], other.words.first) || counts(words[0], other.words.last)
         }
         guard isAtTop == other.isAtTop, abs(position - other.position) < Self.marginShare / 5,
-            words.count == other.words.count
+            words.count == other.words.count, signs == other.signs
         else { return false }
         let differing: [Int] = words.indices.filter { words[$0] != other.words[$0] }
-        guard let place = differing.first else { return true }
-        guard differing.count == 1, counts(words[place], other.words[place]) else { return false }
-        // The numbers of invoices and certificates count up too.
-        let gap: Double? = place == 0 ? shape?.gaps.first : place == words.count - 1 ? shape?.gaps.last : nil
-        return gap ?? 0 > shape?.size ?? 0 || abs((Self.number(words[place]) ?? 0) - page) <= Self.numberOffsetLimit
+        guard let counter = differing.first else { return true }
+        guard differing.count == 1, counts(words[counter], other.words[counter]) else { return false }
+        // Dates, footnotes and the numbers of invoices count up too.
+        let gap: Double? = counter == 0 ? shape?.gaps.first : counter == words.count - 1 ? shape?.gaps.last : nil
+        return gap ?? 0 > shape?.size ?? 0 || words[..<counter].last.map(Self.pageWords.contains) == true
+            || counter == 0 && words.count == 2 && signs == "/" && Self.number(words[0]) == page
     }
 
     private static func number(_ word: String) -> Int? {
