@@ -24,7 +24,7 @@ The northern pier remained closed because the timber for its repair had arrived 
 
 27
 """
-WITHOUT_NUMBER = MARKDOWN.replace("27", "<!-- running head omitted -->")
+WITHOUT_NUMBER = MARKDOWN.replace("27", "<!-- running head omitted: 27 -->")
 
 
 class Markdown(DocumentTest):

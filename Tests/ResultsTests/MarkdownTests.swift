@@ -102,7 +102,7 @@ import Testing
             "1. a\n   1. b\n   2. c\n2. d\n   1. e\n   2. f\n3. g",
             "<ol><li>a<ol><li>b</li><li>c</li></ol></li><li>d<ol><li>e</li><li>f</li></ol></li><li>g</li></ol>"
         ),
-        ("- EUR 5\n- EUR 7", "<p>- EUR 5 - EUR 7</p>"),
+        ("- Rent\n- Income tax 7\nNet 2", "<ul><li>Rent</li><li>- Income tax 7</li></ul><p>Net 2</p>"),
         ("(a) one\n(b) two", "<ul><li>(a) one</li><li>(b) two</li></ul>"),
         ("1. Mai\n\n7. Mai", "<p>1. Mai</p><p>7. Mai</p>"), ("01. a\n\n02. b", "<p>01. a</p><p>02. b</p>"),
         ("- 25\n\n- 12", "<p>- 25</p><p>- 12</p>"),
@@ -149,14 +149,14 @@ import Testing
         let pages = book({ $0 % 2 == 0 ? "THE HARBOUR" : "Accounts" }, { "- \($0 + 300) -" })
         let omitted = try markdown([Self.job(pages)], omits: true)
         #expect(omitted.ranges(of: "running head omitted").count == 24)
-        #expect(omitted.ranges(of: "timber").count == 144 && !omitted.contains("HARBOUR") && !omitted.contains("30"))
+        #expect(omitted.ranges(of: "timber").count == 144 && !omitted.contains("HARBOUR") && !omitted.contains("- 30"))
         #expect(
             try markdown([0, 4, 8].map { Self.job(Array(pages[$0..<$0 + 4]), from: $0 + 1, of: 12) }, omits: true)
                 == omitted)
         #expect(try markdown([Self.job(pages)]).ranges(of: "HARBOUR").count == 6)
         let contents: [(Int) -> String] = [
             { "Invoice \($0)" }, { "\($0 * 37)" }, { "\($0 + 1_900)" }, { "March \($0), 1863" }, { "\($0) Ibid." },
-            { "§ \($0)" },
+            { "§ \($0)." },
         ]
         for line in contents {
             #expect(try !markdown([Self.job(book(line, line))], omits: true).contains("omitted"), "\(line(1))")

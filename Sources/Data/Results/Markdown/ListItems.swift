@@ -28,7 +28,7 @@ struct ListItem {
 
     let marker: Marker
     /// The line without the marker, if Markdown's replaces that.
-    let text: String
+    private(set) var text: String
 
     private init?(_ line: PrintedLine) {
         let scalars: String.UnicodeScalarView = line.text.unicodeScalars
@@ -36,23 +36,18 @@ struct ListItem {
         let isBullet: Bool = Self.bullets.contains(first)
         let word = isBullet ? scalars.prefix(1) : scalars.prefix { !$0.properties.isWhitespace }
         let rest: Substring.UnicodeScalarView = scalars[word.endIndex...].drop(while: \.properties.isWhitespace)
-        guard let next = rest.first, let last = word.last, word.count <= 5 else { return nil }
+        guard !rest.isEmpty, let last = word.last, word.count <= 5 else { return nil }
         if isBullet {
             (marker, text) = (.bullet, String(rest))
         } else if word.count == 1 {
             // Recognition reads a bullet as one of many characters. Each of them may be meant, so it stays in the text.
             let resemblesBullet: Bool = line.shape.map(Self.beginsWithBullet) ?? false
-            guard next.properties.isAlphabetic, first.properties.numericType == nil, !first.properties.isUppercase,
+            guard rest.contains(where: \.properties.isAlphabetic), first.properties.numericType == nil,
+                !first.properties.isUppercase,
                 resemblesBullet || "-–●■".unicodeScalars.contains(first)
                     || first == "*" && line.shape?.isTypeset != false
             else { return nil }
             let isDash: Bool = first == "-" || first == "–"
-            // A minus sign, as in `- EUR 500`.
-            if isDash,
-                rest.split(separator: " ").prefix(2).joined().contains(where: { $0.properties.numericType != nil })
-            {
-                return nil
-            }
             (marker, text) = isDash ? (.sign("-"), String(rest)) : (.sign("•"), line.text)
         } else {
             let name = String(word.dropFirst(first == "(" || first == "[" ? 1 : 0).dropLast())
@@ -95,12 +90,9 @@ struct ListItem {
     static func all(in lines: ArraySlice<PrintedLine>) -> [Int: ListItem] {
         var items: [Int: ListItem] = [:]
         var expected: [Marker: [(index: Int, item: ListItem)]] = [:]
-        let isSum: Bool = lines.contains {
-            $0.text.utf8.starts(with: "+ ".utf8) || $0.text.utf8.starts(with: "= ".utf8)
-        }
         var sinceItem: Int = 0
         for index in lines.indices {
-            guard let item = ListItem(lines[index]), !isSum || item.marker != .sign("-") else {
+            guard let item = ListItem(lines[index]) else {
                 sinceItem += 1
                 if sinceItem > lineLimit { expected = [:] }
                 continue
@@ -117,6 +109,15 @@ struct ListItem {
                 }
             }
             expected[item.marker.next, default: []].append((index, item))
+        }
+        // A dash that may be a minus sign stays in the text.
+        let isSum: Bool = lines.contains { $0.text.hasPrefix("+ ") || $0.text.hasPrefix("= ") }
+        for (index, item) in items where item.marker == .sign("-") {
+            let words: [Substring] = item.text.split(separator: " ")
+            let isAmount: Bool = (words.prefix(2) + words.suffix(2)).joined().contains {
+                $0.isNumber || $0.isMathSymbol
+            }
+            if isSum || isAmount { items[index]?.text = lines[index].text }
         }
         return items
     }

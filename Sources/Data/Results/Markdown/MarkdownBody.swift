@@ -32,7 +32,8 @@ struct MarkdownBody {
                 return true
             }
             return own.box.left > first.box.left + own.size / 2
-                || !endsEarly(last, before: next, width: next.text.count)
+
+                || last.text.count >= leastWrappedLength && !endsEarly(last, before: next, width: next.text.count)
         }
         // A sentence that goes on in the next column, or after a hanging indent.
         let sizes: [Double] = [last, next].compactMap(\.shape?.size)
@@ -75,8 +76,9 @@ struct MarkdownBody {
             let previous: Int? = open.prefix(depth + 1).lastIndex {
                 $0.marker == .number(value - 1, delimiter: delimiter)
             }
-            depth = previous ?? (value == 1 ? depth : 0)
-            (written, isFirst) = ("\(value)\(delimiter) ", previous == nil && depth == 0)
+            depth = previous ?? depth
+            // Only a list that starts at 1 may follow its parent without an empty line.
+            (written, isFirst) = ("\(value)\(delimiter) ", previous == nil && (depth == 0 || value != 1))
             restarts = previous == nil && open[depth...].first?.written.hasSuffix("\(delimiter) ") == true
         }
         open.removeSubrange(depth...)

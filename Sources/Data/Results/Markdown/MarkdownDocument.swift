@@ -117,7 +117,7 @@ struct MarkdownDocument {
             }
             fixed[margin.index] = (
                 margin.index + 1,
-                omitsRunningHeads ? MarkdownText.comment("running head omitted") : MarkdownText.line(line.text)
+                omitsRunningHeads ? MarkdownText.comment(margin.omissionMark) : MarkdownText.line(line.text)
             )
         }
         let headings = body.map { Headings.all(in: page.printed, body: $0) } ?? []

@@ -25,7 +25,7 @@ struct MarginLine {
     /// Its distance from the top, as a share of the page's height.
     private let position: Double
     private let words: [String]
-    /// Its other characters, if it has a number, whose value they may change.
+    /// Its punctuation and symbols.
     private let signs: String
     /// Whether it is a page number even if no other page confirms that.
     private let isBareNumber: Bool
@@ -54,7 +54,7 @@ struct MarginLine {
         (self.index, self.page, self.isAtTop, shape) = (index, page.number, isAtTop, line.shape)
         position = page.box.flatMap { box in line.shape.map { ($0.box.top - box.top) / box.height } } ?? 0
         words = line.text.lowercased().split { !$0.isLetter && !$0.isNumber }.map(String.init)
-        signs = line.text.contains(where: \.isNumber) ? line.text.filter { $0.isPunctuation || $0.isSymbol } : ""
+        signs = line.text.filter { $0.isPunctuation || $0.isSymbol }
         // Four digits are more often a year, and a number beside other text may be its value.
         let isAlone: Bool =
             line.shape.map { own in
@@ -73,13 +73,19 @@ struct MarginLine {
         return others?.contains(where: isRepeated) ?? isBareNumber
     }
 
+    /// What stands in its place. A number may be all that tells it from the other heads, so numbers are never lost.
+    var omissionMark: String {
+        let numbers: [String] = words.filter { Self.number($0) != nil }
+        return "running head omitted" + (numbers.isEmpty ? "" : ": " + numbers.joined(separator: " "))
+    }
+
     private func isRepeated(by other: MarginLine) -> Bool {
         func counts(_ own: String, _ theirs: String?) -> Bool {
             guard let own = Self.number(own), let theirs = theirs.flatMap(Self.number) else { return false }
             return own - theirs == page - other.page && (own < 1_000 || abs(own - page) <= Self.numberOffsetLimit)
         }
         // The first page of a chapter has its number at the foot, and the others in their heads.
-        if words.count == 1, Self.number(words[0]) != nil, signs.count % 2 == 0 {
+        if words.count == 1, Self.number(words[0]) != nil, ["", "--", "––", "——", "()", "[]"].contains(signs) {
             return counts(words[0], other.words.first) || counts(words[0], other.words.last)
         }
         guard isAtTop == other.isAtTop, abs(position - other.position) < Self.marginShare / 5,
@@ -90,7 +96,7 @@ struct MarginLine {
         guard differing.count == 1, counts(words[counter], other.words[counter]) else { return false }
         // Dates, footnotes and the numbers of invoices count up too.
         let gap: Double? = counter == 0 ? shape?.gaps.first : counter == words.count - 1 ? shape?.gaps.last : nil
-        return gap ?? 0 > shape?.size ?? 0 || words[..<counter].last.map(Self.pageWords.contains) == true
+        return gap ?? 0 > 2 * (shape?.size ?? 0) || words[..<counter].last.map(Self.pageWords.contains) == true
             || counter == 0 && words.count == 2 && signs == "/" && Self.number(words[0]) == page
     }
 
