@@ -93,7 +93,12 @@ import Testing
                 )
             }
         }
-        for typed in ["a,OR b", "a OR, b", "a ＯＲ b", "a” OR “b”"] { #expect(NearQuery(typed).text == #""a" OR "b""#) }
+        for typed in ["a,OR b", "a、OR b", "a OR, b", "a ＯＲ b", "a” OR “b”"] {
+            #expect(NearQuery(typed).text == #""a" OR "b""#)
+        }
+        #expect(NearQuery("a,-b").text == NearQuery("a -b").text)
+        #expect(NearQuery("“May 1914” OR « a b »").text == #""May 1914" OR " a b ""#)
+        #expect(NearQuery("O’Brien, J.W. 1,000 AT&T “a b”.").warnings == [])
         #expect(NearQuery("本『a b』").text == #""本" AND "a b""#)
         #expect(NearQuery("「a『b』c」").text == #""a b c""#)
     }
@@ -102,7 +107,10 @@ import Testing
         for typed in ["-a", "NOT a", "a OR -b", "NEAR(a OR b)", String(repeating: "(", count: 99) + "a"] {
             #expect(NearQuery(typed).refusal != nil, "\(typed)")
         }
-        for typed in ["Portland OR", "AND a", "a/OR b", "[a b]", "a” b", "“a”-b", "*son", "\"a* b\""] {
+        for typed in [
+            "Portland OR", "AND a", "a/OR b", "a !b", "a | b", "a - b", "\"a b", "a?b", "a OR b) c", "[a b]", "a” b",
+            "“a”-b", "*son", "\"a* b\"",
+        ] {
             #expect(NearQuery(typed).warnings.count == 1, "\(typed)")
         }
         #expect(NearQuery("text:^a + b * OR “c d”").text == #"^"a" + "b"* OR "c d""#)

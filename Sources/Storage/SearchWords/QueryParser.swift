@@ -38,6 +38,9 @@ struct QueryParser {
         demoteLoneOperators()
         let whole: Expression? = rest.isEmpty ? nil : any(depth: 0)
         if refusal == nil { text = whole?.text ?? "" }
+        if lexer.isAmbiguous, warnings.isEmpty, !text.isEmpty {
+            warnings.append("the query was read as \(text); within its quotes, only words count")
+        }
     }
 
     /// Makes a word of each operator that lacks an operand, as in `Portland OR`.
@@ -136,19 +139,21 @@ private struct QueryLexer {
     private var groups: [Token] = []
     /// Whether the next term continues a phrase, after a `+`.
     private var continuesPhrase: Bool = false
-    /// Whether an earlier word began with a sign, which a later one may match.
-    private var isEnclosing: Bool = false
+    /// Whether something that resembles syntax was taken for text.
+    private(set) var isAmbiguous: Bool
 
     init(_ query: String) {
         let (scalars, hasLoneMark) = QueryQuotes.normalised(
             query.unicodeScalars.filter { !$0.properties.isBidiControl }.map {
                 if Self.fullWidth.contains($0.value) { return Unicode.Scalar(UInt8($0.value - 0xFEE0)) }
+                if !$0.isASCII, $0.properties.isTerminalPunctuation { return "," }
                 return $0.value < 0x20 || $0.properties.isWhitespace ? " " : $0
             })
-        if hasLoneMark { warnings.append("a quotation mark without a partner was ignored") }
+        isAmbiguous = hasLoneMark
         bytes = scalars.flatMap(\.utf8)
         rest = bytes[...]
         while !rest.isEmpty { readToken() }
+        if !groups.isEmpty { isAmbiguous = true }
         while !groups.isEmpty { closeGroup() }
     }
 
@@ -162,7 +167,7 @@ private struct QueryLexer {
         // `text` is the only column of the index.
         if take(" ") || take("text:") { return }
         if take(")") { return closeGroup() }
-        let startsWord: Bool = bytes[..<rest.startIndex].last.map(" (".utf8.contains) ?? true
+        let startsWord: Bool = bytes[..<rest.startIndex].last.map(" (,;".utf8.contains) ?? true
         // `+word` is the counterpart of `-word`, and words are required anyway.
         if take("+") { return continuesPhrase = !startsWord || rest.first == .space }
         if let (count, end) = distance(at: rest.startIndex) {
@@ -175,9 +180,6 @@ private struct QueryLexer {
             return warnings.append("a ~ was ignored, because it does not directly follow a word or a phrase")
         }
         let excludes: Bool = startsWord && Self.minusSigns.contains { !rest.starts(with: ($0 + $0).utf8) && take($0) }
-        if !startsWord, Self.minusSigns.contains(where: { rest.starts(with: $0.utf8) }) {
-            warnings.append("a - was ignored, because it excludes only after a space")
-        }
         let minus: [Token] = excludes ? [.minus] : []
         _ = take("text:")
         if let group: Token = take("(") ? .open : take("NEAR(") || take("NEAR (") ? .near : nil {
@@ -189,16 +191,18 @@ private struct QueryLexer {
     }
 
     private mutating func closeGroup() {
-        guard let group = groups.popLast() else { return }
+        guard let group = groups.popLast() else { return isAmbiguous = true }
         guard tokens.last == group else { return tokens.append(.close) }
         tokens.removeLast(tokens.dropLast().last == .minus ? 2 : 1)
     }
 
     /// The `, 5` before the closing parenthesis of a NEAR.
     private func distance(at index: Int) -> (count: Int32, end: Int)? {
-        guard groups.last == .near, bytes[index] == UInt8(ascii: ",") else { return nil }
+        guard groups.last == .near, ",;".utf8.contains(bytes[index]) else { return nil }
         let digits: ArraySlice<UInt8> = bytes[(index + 1)...].drop { $0 == .space }.prefix(while: \.isDigit)
-        guard bytes[digits.endIndex...].drop(while: { $0 == .space }).starts(with: ")".utf8) else { return nil }
+        guard bytes[digits.endIndex...].first(where: { $0 != .space }).map(")".utf8.contains) ?? true else {
+            return nil
+        }
         return Int32(String(decoding: digits, as: UTF8.self)).map { ($0, digits.endIndex) }
     }
 
@@ -247,29 +251,16 @@ private struct QueryLexer {
             || closingQuote(from: index) != nil || isListComma(index)
     }
 
-    /// Whether a comma or a semicolon touches an operator or a quote, as in `tyger,OR fox`.
+    /// Whether a comma or a semicolon separates terms, as in `tyger,OR fox` but not in `1,000`.
     private func isListComma(_ index: Int) -> Bool {
-        guard ",;".utf8.contains(bytes[index]) else { return false }
-        let sides: [[UInt8]] = [
-            bytes[..<index].reversed().prefix(while: QueryText.isBare).reversed(),
-            Array(bytes[(index + 1)...].prefix(while: QueryText.isBare)),
-        ]
-        return bytes[(index + 1)...].starts(with: "'".utf8)
-            || sides.contains { Self.operators.contains(String(decoding: $0, as: UTF8.self)) }
+        ",;".utf8.contains(bytes[index])
+            && !(bytes[..<index].last?.isDigit == true && bytes[(index + 1)...].first?.isDigit == true)
     }
 
-    /// Names signs that may have been meant as syntax, whichever they are.
-    private mutating func warnOfPunctuation(in term: String, isPhrase: Bool) {
-        func isSign(_ character: Character) -> Bool { !character.isLetter && !character.isNumber }
-        if let name = term.split(whereSeparator: isSign).first(where: { Self.operators.contains(String($0)) }) {
-            warnings.append("\(name) was searched for as a word, because it is quoted or touches punctuation")
-        }
-        guard !isPhrase else { return }
-        let (opens, closes) = (term.first.map(isSign) == true, term.last { !".,;:!?".contains($0) }.map(isSign) == true)
-        if isEnclosing, closes, !opens {
-            warnings.append("the signs around several words were ignored; for a phrase, use one pair of double quotes")
-        }
-        isEnclosing = !closes && (opens || isEnclosing)
+    /// Whether an unquoted term has only the signs of ordinary spelling. Any other may have been meant as syntax.
+    private static func isOrdinary(_ term: String) -> Bool {
+        let parts: [Substring] = term.split(omittingEmptySubsequences: false, whereSeparator: ".,:'-&/+@_~".contains)
+        return term == "." || !parts.dropLast().contains("") && parts.joined().allSatisfy { $0.isLetter || $0.isNumber }
     }
 
     private mutating func readTerm(after minus: [Token]) {
@@ -297,11 +288,13 @@ private struct QueryLexer {
         if body.contains(.star) || isPrefix && words.isEmpty {
             warnings.append("a * was ignored, because it applies only at the end of a word or after a closing quote")
         }
-        guard !words.isEmpty else {
-            if isExact, body.isEmpty { warnings.append("an empty phrase was ignored") }
-            return
+        let hasOperator: Bool = typed.split { !$0.isLetter }.contains {
+            (Self.operators + ["NEAR"]).contains(String($0))
         }
-        if !isExact { warnOfPunctuation(in: typed, isPhrase: closing != nil) }
+        if hasOperator && !isExact || closing == nil && !Self.isOrdinary(typed) || body.isEmpty && !isPrefix {
+            isAmbiguous = true
+        }
+        guard !words.isEmpty else { return }
         if isPrefix, closing == nil, rest.first.map(QueryText.isBare) == true {
             warnings.append("a * inside a word splits it, because it applies only at the end of one")
         }

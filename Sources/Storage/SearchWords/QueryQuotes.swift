@@ -49,7 +49,7 @@ enum QueryQuotes {
         var depth: Int = 0
         for (position, mark) in zip(marks.indices, marks) {
             let isInch: Bool =
-                followsNumber(mark, query)
+                followsNumber(mark, query) && (marks.endIndex - position).isMultiple(of: 2)
                 && marks[(position + 1)...].first.map {
                     !followsNumber($0, query)
                         && (role($0, query) == .closes || role($0, query) == .spaced && query[$0] != query[start])
