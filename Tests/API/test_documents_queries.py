@@ -32,6 +32,13 @@ class Queries(DocumentTest):
         self.assertIn("apostrophes", self.ocr("search", "'anchor NOT beacon'", *self.batch).stderr)
         self.assertIn("anchor.pdf", self.ocr("search", "-beacon the", *self.batch).stdout)
 
+    def test_an_option_without_effect_is_named(self) -> None:
+        self.rows(self.write("a.pdf", typeset("anchor")))
+        said = self.ocr("submit", "a.pdf", *self.batch, "--priority", "5", "--null").stderr
+        said += self.ocr("run", "a.pdf", "--pdfa", "--strip-extension", "--format", "text", "-o", "a.gz").stderr
+        for words in "keep their priority", "--null has no", "--pdfa has no", "--strip-extension has no", "on .gz":
+            self.assertIn(words, said)
+
     def test_a_word_with_one_dash_does_not_ask_for_help(self) -> None:
         self.assertIn("two dashes", self.ocr("wait", "-batch", "letters", status=64).stderr)
         self.assertIn("quote", self.ocr("search", "lists", "-anchor", status=64).stderr)

@@ -36,6 +36,7 @@ import Testing
     @Test func `a variable warns only if it is set twice`() throws {
         let typed = TypedOptions(["-c", "a=1", "-c", "b=1", "--variable", "a=2"])
         #expect(try typed.warnings(for: RunCommand.self).map { $0.prefix(5) } == ["-c a "])
+        #expect(try TypedOptions(["--deskew", "--no-deskew"]).warnings(for: RunCommand.self).count == 1)
     }
 
     @Test func `repeated formats accumulate`() throws {
@@ -59,7 +60,7 @@ import Testing
         for (flags, format, warns) in named + others {
             let words: [String] = flags.split(separator: " ").map(String.init)
             let plan: ExportPlan = try ExportCommand.parse(["--batch", "b"] + words).plan()
-            let warning: String? = OutputName(words[1]).warning(about: plan, isChosen: words.count > 2)
+            let warning: String? = OutputName(words[1]).warning(about: plan)
             #expect(plan.format == format && (warning != nil) == warns, "\(flags)")
         }
     }

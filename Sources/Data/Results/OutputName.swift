@@ -45,9 +45,7 @@ package struct OutputName: Sendable {
     package var format: ExportFormat { namedFormat ?? (isFolder ? .text : .jsonl) }
 
     /// Says how an export will differ from what its name promises; nil if it will not.
-    ///
-    /// - Parameter isChosen: whether `--format` has set the plan's format.
-    package func warning(about plan: ExportPlan, isChosen: Bool) -> String? {
+    package func warning(about plan: ExportPlan) -> String? {
         let makesFolder: Bool = plan.format.tree != nil && !plan.isPacked
         let shape: String = makesFolder ? "a folder" : plan.isPacked ? "a tar archive" : "a single file"
         let outcome: String = "the output will be \(shape) in the format \(plan.format.rawValue)"
@@ -58,7 +56,7 @@ package struct OutputName: Sendable {
         if isFolder, plan.format.tree == nil, isArchive || formatExtension == nil { return outcome }
         guard let formatExtension, !isArchive else { return nil }
         if namedFormat != nil { return makesFolder ? "\(outcome), with a file for each source" : nil }
-        return isChosen && makesFolder || isFolder
+        return isFolder
             ? nil : "no format has the extension .\(formatExtension), so \(outcome)"
     }
 }

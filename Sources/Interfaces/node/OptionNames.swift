@@ -70,11 +70,14 @@ struct TypedOptions {
     /// A warning for each option of a command that loses a value.
     func warnings(for command: any ParsableCommand.Type) throws -> [String] {
         let repeated: [String: [String]] = values.filter { Set($0.value).count > 1 }
+        let opposed: [String] = values.keys.filter { values["--no" + $0.dropFirst()] != nil }.sorted().map {
+            $0 + Self.lastWins
+        }
         // Describing a command takes as long as starting the program.
-        guard !repeated.isEmpty else { return [] }
+        guard !repeated.isEmpty else { return opposed }
         let variables: [String] = Dictionary(grouping: Set(repeated["--variable"] ?? [])) { $0.prefix { $0 != "=" } }
             .filter { $0.value.count > 1 }.keys.sorted().map { "-c \($0)" + Self.lastWins }
-        return try variables
+        return try opposed + variables
             + DeclaredOption.all(of: command).filter { !$0.isRepeating }.compactMap { option in
                 guard let name = option.spellings.first, let given = repeated[OptionNames.key(name)] else { return nil }
                 let advice: String =

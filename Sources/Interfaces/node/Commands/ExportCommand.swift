@@ -169,7 +169,7 @@ package struct ExportCommand: AsyncParsableCommand {
     package func run() async throws {
         try await runCommand {
             var request = ExportRequest(batch: batch, plan: try plan(), acceptsPartial: partial)
-            if let warning = outputName.warning(about: request.plan, isChosen: format != nil) {
+            if let warning = outputName.warning(about: request.plan) {
                 Output.show(.warning(HumanText.printable(warning)))
             }
             request.sink = from

@@ -151,6 +151,7 @@ package struct RunCommand: AsyncParsableCommand {
             throw OperationError.badUsage(
                 "--omit-running-heads applies only to Markdown", hint: "add --format markdown")
         }
+        warnOfUnusedOptions(destination, kinds)
         list = try await context.findingManifest(in: list)
         var request = try RunRequest(list, recognition.request, kinds: kinds, to: destination)
         request.isForExcel = output.excel
@@ -175,6 +176,23 @@ package struct RunCommand: AsyncParsableCommand {
     /// `ocrmypdf` and `tesseract`.
     private var locations: [String] {
         output.isStream && sources.count > 1 && sources.last == "-" ? sources.dropLast() : sources
+    }
+
+    private func warnOfUnusedOptions(_ destination: RunRequest.Destination, _ kinds: [TreeKind]) {
+        let isFolder: Bool = if case .folder = destination { true } else { false }
+        let asked: [String: String] = recognition.profile.asked
+        let rules: [(isUnused: Bool, flag: String, need: String)] = [
+            (asked["pdfa"] == "true" && !kinds.contains(.pdf), "--pdfa", "--format pdf"),
+            (
+                asked["coordinates"] != nil && kinds.allSatisfy { $0.output == .text }, "--coordinates",
+                "a format with boxes"
+            ),
+            (documents.stripExtension && !isFolder, "--strip-extension", "an output folder"),
+            (overwrite && destination == .stream, "--overwrite", "an output path"),
+        ]
+        for rule in rules where rule.isUnused {
+            Output.show(.warning("\(rule.flag) has no effect without \(rule.need)"))
+        }
     }
 
     /// That of a shell for a program that Ctrl-C ended.

@@ -77,15 +77,20 @@ package struct RunOutput: ParsableArguments {
             if output == nil { implied != nil && isOneFile && kinds.count == 1 } else {
                 implied != nil || status != nil || isOneFile && kinds.count == 1
             }
-        guard isFile else { return (.folder(path), kinds) }
+        guard isFile else {
+            if status == nil, OutputName(name).lastExtension != nil {
+                Output.show(.warning("\(name) will be a folder"))
+            }
+            return (.folder(path), kinds)
+        }
         guard kinds.count == 1 else {
             throw OperationError.badUsage(
                 "the output file can hold only one format", hint: "specify a folder: --to DIR")
         }
-        if asked.isEmpty, implied == nil, let ending = OutputName(name).lastExtension, ending != "text" {
+        if implied == nil, let ending = OutputName(name).lastExtension, TreeKind(typed: ending) == nil {
             Output.show(
                 .warning(
-                    "no format has the extension .\(ending), so \(name) will be plain text; "
+                    "no format has the extension .\(ending), so \(name) will be \(kinds[0] == .text ? "plain text" : kinds[0].rawValue); "
                         + "--format selects one of \(TreeKind.names)"))
         }
         return (.file(path), asked.isEmpty ? [implied ?? .text] : asked)

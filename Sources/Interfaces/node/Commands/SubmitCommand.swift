@@ -119,8 +119,15 @@ package struct SubmitCommand: AsyncParsableCommand {
                     ? context.watch(request, intervalSeconds: seconds, queueURL: queue) : context.submit(request)
             else { return 0 }
             if tally.isEmpty { Output.message("note: no sources found: the folder or the list is empty") }
+            warnOfPriority(knownCount: tally.known)
             report(tally)
             return try tally.shortfall(isDryRun: dryRun)?.exitStatus ?? 0
+        }
+    }
+
+    private func warnOfPriority(knownCount: UInt64) {
+        if priority != 0, knownCount > 0 {
+            Output.show(.warning("jobs that were already submitted keep their priority"))
         }
     }
 
@@ -129,6 +136,7 @@ package struct SubmitCommand: AsyncParsableCommand {
         let new = scanned.reduce(0) { $0 + $1.newCount }
         let changed = scanned.reduce(0) { $0 + $1.changedCount }
         let known = scanned.reduce(0) { $0 + $1.knownCount }
+        warnOfPriority(knownCount: known)
         let batch = watches.first?.batch ?? ""
         if json {
             // With standard input the document of its end is the one; this says meanwhile what runs.
