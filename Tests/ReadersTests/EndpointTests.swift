@@ -15,7 +15,7 @@ import Testing
             ChatServer.completion("<think>A letter.</think>\n```text\nDear Sir,\n\n  yours of the 3rd \n```")
         }
         let reading = try await fixture.reader(at: server.endpoint).read(fixture.page)
-        #expect(reading.text == "Dear Sir,\nyours of the 3rd")
+        #expect(reading.text == "Dear Sir,\n\nyours of the 3rd")
         #expect(reading.confidence == nil)
         let request = try #require(server.requests.first)
         #expect(request.method == "POST" && request.path == "/v1/chat/completions")

@@ -201,7 +201,7 @@ import Testing
             """#
         #expect(
             try await Self.text(answer, .olmOCR)
-                == "The Miller family\n3rd May & $5\n- Anna *1820, Paul *1822 <illegible> ____ a | b <a friend>")
+                == "The Miller family\n\n3rd May & $5\n- Anna *1820, Paul *1822 <illegible> ____ a | b <a friend>")
         let plain = "---\n# 12 **Miller** &amp; <b>\n---\nthe <table> tag"
         #expect(try await Self.text(plain) == plain)
     }

@@ -1,6 +1,6 @@
 // Turns a model's answer into the text of a page: no metadata, no markup, and tables as tab-separated rows.
 //
-// Invariant: tabs occur only in tables, and empty lines only between a table and its neighbours.
+// Invariant: tabs occur only in tables, and one empty line separates paragraphs and tables.
 
 internal import ClusterModel
 import FoundationEssentials
@@ -47,6 +47,7 @@ enum AnswerText {
                 continue
             }
             rest.removeFirst()
+            if line.trimmed.isEmpty { lines.append("") }
             let text: String = isMarkdown ? withoutInlineMarkup(withoutBlockMarkup(line.trimmed)) : String(line)
             lines += text.replacing("\t", with: " ").split(whereSeparator: \.isNewline).map(\.trimmed)
                 .filter { !$0.isEmpty }
