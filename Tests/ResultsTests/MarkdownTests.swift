@@ -90,7 +90,10 @@ import Testing
     }
 
     @Test(arguments: [
-        ("an in-\ntroduced Anglo-\nSaxon, re\u{301}-\n\nunion", "<p>an introduced Anglo-Saxon, re\u{301}union</p>"),
+        (
+            "an in-\ntroduced Anglo-\nSaxon, re\u{301}-\n\n              union",
+            "<p>an introduced Anglo-Saxon, re\u{301}union</p>"
+        ),
         (
             "Bring:\n• rope and\n  tar\n   • thin\n• oars",
             "<p>Bring:</p><ul><li>rope and tar<ul><li>thin</li></ul></li><li>oars</li></ul>"
@@ -103,6 +106,11 @@ import Testing
             "<ol><li>a<ol><li>b</li><li>c</li></ol></li><li>d<ol><li>e</li><li>f</li></ol></li><li>g</li></ol>"
         ),
         ("- Rent\n- Income tax 7\nNet 2", "<ul><li>Rent</li><li>- Income tax 7</li></ul><p>Net 2</p>"),
+        (
+            "1. a\n2. b\n\n7.\tc\n8.\td",
+            #"<ol><li>a</li><li>b</li></ol><!-- --><ol start="7"><li>c</li><li>d</li></ol>"#
+        ),
+        ("Group AB-\n\n\n\nmeasured", "<p>Group AB-</p><p>measured</p>"),
         ("(a) one\n(b) two", "<ul><li>(a) one</li><li>(b) two</li></ul>"),
         ("1. Mai\n\n7. Mai", "<p>1. Mai</p><p>7. Mai</p>"), ("01. a\n\n02. b", "<p>01. a</p><p>02. b</p>"),
         ("- 25\n\n- 12", "<p>- 25</p><p>- 12</p>"),
@@ -163,5 +171,7 @@ import Testing
         }
         #expect(
             try !markdown([Self.job(book({ "Page \($0 + 200) of 400" }, { _ in "" }))], omits: true).contains("Page"))
+        #expect(
+            try markdown([Self.job(book({ _ in "Due -12500.5" }, { _ in "" }))], omits: true).contains(": -12500.5"))
     }
 }

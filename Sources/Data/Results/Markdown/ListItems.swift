@@ -83,7 +83,7 @@ struct ListItem {
             return nil
         }
         let lines: [PrintedLine] = table.rows.map { PrintedLine(text: $0.joined(separator: " ")) }
-        return all(in: lines[...]).count == lines.count ? lines : nil
+        return all(in: lines[...]).values.count { $0.marker != .sign("-") } == lines.count ? lines : nil
     }
 
     /// The items among some lines, by index. Each needs a neighbour in its sequence, unless it has a bullet.

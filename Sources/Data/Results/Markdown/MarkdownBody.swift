@@ -1,6 +1,8 @@
 // Writes running text, which lies between headings and tables, as paragraphs and lists.
 
 struct MarkdownBody {
+    /// Between two lists, which a renderer would otherwise number as one.
+    static let listEnd: String = "<!-- -->"
     /// A shorter line does not wrap, so it is not continued in another column.
     private static let leastWrappedLength: Int = 30
     private static let depthLimit: Int = 4
@@ -26,15 +28,23 @@ struct MarkdownBody {
 
     private static func continues(_ lines: ArraySlice<PrintedLine>, with next: PrintedLine, isItem: Bool) -> Bool {
         guard let last = lines.last, let end = last.text.unicodeScalars.last else { return false }
-        if ParagraphText.dividesWord(last.text, next.text) { return true }
+        let isDivided: Bool = ParagraphText.dividesWord(last.text, next.text)
         guard next.beginsParagraph else {
-            guard isItem, !next.beginsInLowerCase, let first = lines.first?.shape, let own = next.shape else {
+            guard isItem, !isDivided, !next.beginsInLowerCase, let first = lines.first?.shape, let own = next.shape
+            else {
                 return true
             }
             return own.box.left > first.box.left + own.size / 2
 
                 || last.text.count >= leastWrappedLength && !endsEarly(last, before: next, width: next.text.count)
         }
+        if let above = last.shape, let own = next.shape, own.box.gap(to: above.box) < 0,
+            own.box.top - above.box.bottom > 2 * own.size
+        {
+            return false
+        }
+        // A single letter before a hyphen is more often a grade.
+        if isDivided { return last.text.dropLast(2).last?.isLetter == true }
         // A sentence that goes on in the next column, or after a hanging indent.
         let sizes: [Double] = [last, next].compactMap(\.shape?.size)
         return next.beginsInLowerCase && last.text.count >= leastWrappedLength
@@ -84,8 +94,7 @@ struct MarkdownBody {
         open.removeSubrange(depth...)
         let indent = String(repeating: " ", count: open.reduce(0) { $0 + $1.written.count })
         let text: String = MarkdownText.line(ParagraphText.joined([item.text] + lines.dropFirst().map(\.text)))
-        // A renderer would go on counting.
-        let line: String = (restarts ? indent + "<!-- -->\n" : "") + indent + written + text
+        let line: String = (restarts ? indent + Self.listEnd + "\n" : "") + indent + written + text
         if isFirst { blocks.append(line) } else { blocks[blocks.count - 1] += "\n" + line }
         open.append((item.marker, written, shape))
     }

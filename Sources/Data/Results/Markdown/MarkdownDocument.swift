@@ -128,7 +128,12 @@ struct MarkdownDocument {
         var (blocks, index): ([String], Int) = ([], 0)
         while index < lines.count {
             let end: Int = fixed[index]?.end ?? lines.indices[index...].first { fixed[$0] != nil } ?? lines.count
-            blocks += fixed[index].map { [$0.text] } ?? MarkdownBody(lines[index..<end]).blocks
+            let next: [String] = fixed[index].map { [$0.text] } ?? MarkdownBody(lines[index..<end]).blocks
+            // Text that begins like an item is escaped, so this is a list.
+            let isNumbered: Bool = [". ", ") "].contains { next[0].utf8.drop { $0 &- 0x30 < 10 }.starts(with: $0.utf8) }
+            let mayFollowList: Bool = index > 0 && (lines[index].table ?? lines[index - 1].table) != nil
+            blocks +=
+                (isNumbered && next[0].first?.isNumber == true && mayFollowList ? [MarkdownBody.listEnd] : []) + next
             index = end
         }
         return blocks

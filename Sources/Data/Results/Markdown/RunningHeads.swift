@@ -27,6 +27,8 @@ struct MarginLine {
     private let words: [String]
     /// Its punctuation and symbols.
     private let signs: String
+    /// As they are printed.
+    private let numbers: [Substring]
     /// Whether it is a page number even if no other page confirms that.
     private let isBareNumber: Bool
 
@@ -55,6 +57,9 @@ struct MarginLine {
         position = page.box.flatMap { box in line.shape.map { ($0.box.top - box.top) / box.height } } ?? 0
         words = line.text.lowercased().split { !$0.isLetter && !$0.isNumber }.map(String.init)
         signs = line.text.filter { $0.isPunctuation || $0.isSymbol }
+        numbers = line.text.split(separator: " ").filter {
+            $0.contains(where: \.isNumber) || Self.romanNumbers[$0.filter(\.isLetter).lowercased()] != nil
+        }
         // Four digits are more often a year, and a number beside other text may be its value.
         let isAlone: Bool =
             line.shape.map { own in
@@ -75,8 +80,7 @@ struct MarginLine {
 
     /// What stands in its place. A number may be all that tells it from the other heads, so numbers are never lost.
     var omissionMark: String {
-        let numbers: [String] = words.filter { Self.number($0) != nil }
-        return "running head omitted" + (numbers.isEmpty ? "" : ": " + numbers.joined(separator: " "))
+        "running head omitted" + (numbers.isEmpty ? "" : ": " + numbers.joined(separator: " "))
     }
 
     private func isRepeated(by other: MarginLine) -> Bool {
