@@ -36,6 +36,11 @@ class Queries(DocumentTest):
         self.rows(self.write("a.pdf", typeset("anchor")))
         said = self.ocr("submit", "a.pdf", *self.batch, "--priority", "5", "--null").stderr
         said += self.ocr("run", "a.pdf", "--pdfa", "--strip-extension", "--format", "text", "-o", "a.gz").stderr
+        said += self.node.call("GET", "/api/search?q=a&bach=b").headers["OCR-Warning"]
+        watched = self.write("in/a.pdf", typeset("anchor")).parent
+        for _ in range(2):
+            said += self.ocr("submit", watched, "--watch", *self.batch).stderr
+        self.assertEqual((said.count("ignored: bach"), said.count("already running")), (1, 1))
         for words in "keep their priority", "--null has no", "--pdfa has no", "--strip-extension has no", "on .gz":
             self.assertIn(words, said)
 

@@ -98,7 +98,7 @@ import Testing
         }
         #expect(NearQuery("a,-b").text == NearQuery("a -b").text)
         #expect(NearQuery("“May 1914” OR « a b »").text == #""May 1914" OR " a b ""#)
-        #expect(NearQuery("O’Brien, J.W. 1,000 AT&T “a b”.").warnings == [])
+        #expect(NearQuery("O’Brien, J.W. AT&T “a b”.").warnings == [])
         #expect(NearQuery("本『a b』").text == #""本" AND "a b""#)
         #expect(NearQuery("「a『b』c」").text == #""a b c""#)
     }
@@ -108,7 +108,8 @@ import Testing
             #expect(NearQuery(typed).refusal != nil, "\(typed)")
         }
         for typed in [
-            "Portland OR", "AND a", "a/OR b", "a !b", "a | b", "a - b", "\"a b", "a?b", "a OR b) c", "[a b]", "a” b",
+            "Portland OR", "AND a", "a/OR b", "a -b,c", "1914,1915", "a \"§\"", "a or b", "a !b", "a | b", "a - b",
+            "\"a b", "a?b", "a OR b) c", "[a b]", "a” b",
             "“a”-b", "*son", "\"a* b\"",
         ] {
             #expect(NearQuery(typed).warnings.count == 1, "\(typed)")

@@ -61,6 +61,10 @@ struct TypedOptions {
             let name: Substring = word.hasPrefix("--") ? word.prefix { $0 != "=" } : word.prefix(2)
             let value: String = name == word ? next : String(word.dropFirst(name.count).trimmingPrefix("="))
             values[OptionNames.key(String(name)), default: []].append(value)
+            // In `-ql deu`, the value belongs to the last letter.
+            if name != word, word.dropFirst().allSatisfy(\.isLetter), let last = word.last {
+                values[OptionNames.key("-\(last)"), default: []].append(next)
+            }
         }
     }
 

@@ -38,7 +38,7 @@ struct QueryParser {
         demoteLoneOperators()
         let whole: Expression? = rest.isEmpty ? nil : any(depth: 0)
         if refusal == nil { text = whole?.text ?? "" }
-        if lexer.isAmbiguous, warnings.isEmpty, !text.isEmpty {
+        if lexer.isAmbiguous, !text.isEmpty {
             warnings.append("the query was read as \(text); within its quotes, only words count")
         }
     }
@@ -174,7 +174,10 @@ private struct QueryLexer {
             rest = rest[end...]
             return tokens.append(.distance(count))
         }
-        if isListComma(rest.startIndex) { return rest = rest.dropFirst() }
+        if isListComma(rest.startIndex) {
+            if groups.last == .near { isAmbiguous = true }
+            return rest = rest.dropFirst()
+        }
         if let mark = NearMark(at: rest.startIndex, in: bytes) {
             rest = rest[mark.range.upperBound...]
             return warnings.append("a ~ was ignored, because it does not directly follow a word or a phrase")
@@ -259,7 +262,7 @@ private struct QueryLexer {
 
     /// Whether an unquoted term has only the signs of ordinary spelling. Any other may have been meant as syntax.
     private static func isOrdinary(_ term: String) -> Bool {
-        let parts: [Substring] = term.split(omittingEmptySubsequences: false, whereSeparator: ".,:'-&/+@_~".contains)
+        let parts: [Substring] = term.split(omittingEmptySubsequences: false, whereSeparator: ".'-&/+@_".contains)
         return term == "." || !parts.dropLast().contains("") && parts.joined().allSatisfy { $0.isLetter || $0.isNumber }
     }
 
@@ -289,12 +292,17 @@ private struct QueryLexer {
             warnings.append("a * was ignored, because it applies only at the end of a word or after a closing quote")
         }
         let hasOperator: Bool = typed.split { !$0.isLetter }.contains {
-            (Self.operators + ["NEAR"]).contains(String($0))
+            (Self.operators + ["NEAR"]).contains(closing == nil ? $0.uppercased() : String($0))
         }
-        if hasOperator && !isExact || closing == nil && !Self.isOrdinary(typed) || body.isEmpty && !isPrefix {
+        if hasOperator && !isExact || closing == nil && !Self.isOrdinary(typed)
+            || words.isEmpty && typed != "." && !isPrefix
+        {
             isAmbiguous = true
         }
         guard !words.isEmpty else { return }
+        // The rest of `-Smith,John` is not excluded.
+        let isCut: Bool = rest.prefix { $0 != .space }.contains(where: QueryText.isBare)
+        if isCut && !minus.isEmpty || !anchor.isEmpty && groups.last == .near { isAmbiguous = true }
         if isPrefix, closing == nil, rest.first.map(QueryText.isBare) == true {
             warnings.append("a * inside a word splits it, because it applies only at the end of one")
         }

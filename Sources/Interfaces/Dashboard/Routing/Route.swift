@@ -80,6 +80,8 @@ package struct Call: Sendable {
     package let connection: any Channel
     /// See `DashboardSettings.spell`.
     package let spell: Spelling
+    /// The unknown and repeated parameters of a dashboard route, which releases have always accepted.
+    private(set) var ignored: [String] = []
     private let route: Route
     private var arguments: [(String, JSONValue)] = []
 
@@ -101,7 +103,10 @@ package struct Call: Sendable {
                 PercentEncoding.decode(form: bytes.dropFirst(name.count + 1))
             )
         }
-        try add(path + (Audience(of: route.path) == .dashboard ? known(query) : query))
+        let used: [(String, [UInt8])] = Audience(of: route.path) == .dashboard ? known(query) : query
+        ignored = query.filter { !$0.1.isEmpty }.map(\.0)
+        for (name, _) in used { if let index = ignored.firstIndex(of: name) { ignored.remove(at: index) } }
+        try add(path + used)
         if case .none = route.body, route.name != nil { try await refuseBody() }
         guard case .json(let fields) = route.body else { return }
         let body: JSONValue = try await json()
@@ -231,7 +236,7 @@ extension Response {
         var response: Response = self
         let more: [String] =
             warnings.count > Self.warningLimit ? ["and \(warnings.count - Self.warningLimit) more"] : []
-        response.headers[values: name] = (warnings.prefix(Self.warningLimit) + more).map { warning in
+        response.headers[values: name] += (warnings.prefix(Self.warningLimit) + more).map { warning in
             let text: String = warning.utf8.map {
                 (0x20..<0x7F).contains($0) ? String(Unicode.Scalar($0)) : PercentEncoding.encode([$0], keepsSlash: true)
             }.joined()

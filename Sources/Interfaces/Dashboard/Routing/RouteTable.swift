@@ -63,8 +63,9 @@ struct RouteTable: Sendable {
         }
         do {
             if route.role == .operating { try role.requireOperator() }
-            var response: Response = try await route.handle(
-                Call(request, route, path: path, role: role, connection: connection, spell: spell))
+            let call = try await Call(request, route, path: path, role: role, connection: connection, spell: spell)
+            var response: Response = try await route.handle(call).warning(
+                call.ignored.map { "an unknown or repeated parameter was ignored: \($0)" })
             if let name = Response.warningName {
                 response.headers[values: name] = response.headers[values: name].map(spell)
             }

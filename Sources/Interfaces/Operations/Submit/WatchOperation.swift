@@ -26,13 +26,21 @@ extension OperationContext {
         return try await withNode { admin in
             var header: SubmitHeader = try await uploadModels(of: header, admin)
             if !sources.isEmpty {
+                let earlier: [String] = try await admin.watches(of: nil).filter(\.running).map(\.id)
                 let started: [WatchDetail] = try await admin.startWatches(
                     of: sources, header, rules: request.list.rules.sources, intervalSeconds: intervalSeconds,
                     queueURL: queueURL)
                 let watches = try await Self.firstScan(of: started, admin)
                 header.batch = watches.first?.batch ?? header.batch
                 report(.watching(watches))
-                if let batch = header.batch, watches.contains(where: { $0.progress?.knownCount ?? 0 > 0 }) {
+                let isUpdate: Bool = started.contains { earlier.contains($0.id) }
+                if isUpdate {
+                    report(
+                        .note(
+                            "the watch was already running: counts may include earlier scans, and new options apply only to new files"
+                        ))
+                }
+                if let batch = header.batch, isUpdate || watches.contains(where: { $0.progress?.knownCount ?? 0 > 0 }) {
                     try await warnOfLanguage(request, in: batch, admin)
                 }
             }

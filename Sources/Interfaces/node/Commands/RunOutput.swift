@@ -87,7 +87,7 @@ package struct RunOutput: ParsableArguments {
             throw OperationError.badUsage(
                 "the output file can hold only one format", hint: "specify a folder: --to DIR")
         }
-        if implied == nil, let ending = OutputName(name).lastExtension, TreeKind(typed: ending) == nil {
+        if implied == nil, let ending = OutputName(name).lastExtension, ending != kinds[0].rawValue {
             Output.show(
                 .warning(
                     "no format has the extension .\(ending), so \(name) will be \(kinds[0] == .text ? "plain text" : kinds[0].rawValue); "
