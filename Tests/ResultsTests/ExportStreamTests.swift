@@ -159,6 +159,14 @@ import Testing
         #expect(ExportState.load(plan) == nil)
     }
 
+    @Test func `a folder that has lost a document is not published`() throws {
+        let run = try ExportRun(scratch.plan(.text, "x"), ExportSamples.facts)
+        for record in ExportSamples.records(3) { try run.write(record) }
+        _ = try scratch.output("rm x.partial/tree/scans/000/*")
+        #expect(throws: ExportError.self) { try run.finish() }
+        run.abandon()
+    }
+
     @Test func `an export that may be partial is not gone on with`() throws {
         var plan = scratch.plan(.jsonl, "x")
         plan.isResumable = false

@@ -29,6 +29,13 @@ final class TreeIndex {
 
     deinit { close(descriptor) }
 
+    /// Whether the path of every document passes a test.
+    func allDocuments(_ test: ([[UInt8]]) -> Bool) throws(ExportError) -> Bool {
+        var holds: Bool = true
+        try entries(from: 0) { _, components in holds = holds && (components.isEmpty || test(components)) }
+        return holds
+    }
+
     /// Adds the jobs of one source: an entry for each, or for each of its tables.
     ///
     /// - Parameter files: those of the source's document, with the components of their paths below the tree.

@@ -54,10 +54,7 @@ final class TreeWriter: ExportWriter {
         do throws(ExportError) {
             index = try TreeIndex(
                 path: temporary + Array("/index".utf8), keeping: tree?.indexByteCount ?? 0,
-                dropped: { components in
-                    let file = Array("tree".utf8) + components.flatMap { [UInt8(ascii: "/")] + $0 }
-                    CPath.with(file) { _ = unlinkat(root, $0, 0) }
-                })
+                dropped: { CPath.with(Self.inTree($0)) { _ = unlinkat(root, $0, 0) } })
             guard "tree".withCString({ mkdirat(root, $0, 0o777) }) == 0 || errno == EEXIST else {
                 throw .system("\(name) cannot be written")
             }
@@ -68,6 +65,10 @@ final class TreeWriter: ExportWriter {
         document = DocumentFile(kind: kind, folder: root, folderPath: temporary, style: style)
         common = tree?.common
         files = tree?.files ?? TreeFiles()
+    }
+
+    private static func inTree(_ components: [[UInt8]]) -> [UInt8] {
+        Array("tree".utf8) + components.flatMap { [UInt8(ascii: "/")] + $0 }
     }
 
     static func withoutSlash(_ path: [UInt8]) -> [UInt8] {
@@ -189,8 +190,16 @@ final class TreeWriter: ExportWriter {
         try endSource()
         if let cached { close(cached.descriptor) }
         cached = nil
+        // A path may be too long to be looked up in one call.
+        let isWhole: Bool = try index.allDocuments {
+            CPath.with(Self.inTree($0)) { faccessat(root, $0, F_OK, 0) == 0 || errno != ENOENT }
+        }
+        guard isWhole else {
+            let name: String = SourceReference(bytes: temporary).text
+            throw ExportError("documents were removed from \(name); delete \(name)* to start over")
+        }
         let prefix = (common ?? []).map { TreeName.folder($0, kind) }
-        let top = Array("tree".utf8) + prefix.flatMap { [UInt8(ascii: "/")] + $0 }
+        let top = Self.inTree(prefix)
         // A batch without a single document still has a folder, with its index.
         let folder = try open(common ?? []).descriptor
         let digest = try write(TreeName.index, in: folder) { target throws(ExportError) in
