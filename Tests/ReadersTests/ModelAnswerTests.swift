@@ -201,7 +201,8 @@ import Testing
             """#
         #expect(
             try await Self.text(answer, .olmOCR)
-                == "The Miller family\n\n3rd May & $5\n- Anna *1820, Paul *1822 <illegible> ____ a | b <a friend>")
+                == "The Miller family\n\n3rd May & $5\n\n- Anna *1820, Paul *1822 <illegible> ____ a | b <a friend>")
+        #expect(try await Self.text("10<sup>3</sup> <del>1</del>2", .olmOCR) == "10^3 1 2")
         let plain = "---\n# 12 **Miller** &amp; <b>\n---\nthe <table> tag"
         #expect(try await Self.text(plain) == plain)
     }
@@ -224,6 +225,6 @@ import Testing
 
     @Test func `special tokens and boxes are no text`() async throws {
         let answer = "<|ref|>title<|/ref|><|det|>[[1, 2, 3, 4]]<|/det|>\n# Roll\nAnn<｜end▁of▁sentence｜>"
-        #expect(try await Self.text(answer, .deepSeekOCR) == "Roll\nAnn")
+        #expect(try await Self.text(answer, .deepSeekOCR) == "Roll\n\nAnn")
     }
 }

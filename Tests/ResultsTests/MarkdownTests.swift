@@ -91,7 +91,7 @@ import Testing
 
     @Test(arguments: [
         (
-            "an in-\ntroduced Anglo-\nSaxon, re\u{301}-\n\n              union",
+            "an in-\ntroduced Anglo-\nSaxon, re\u{301}-\nunion",
             "<p>an introduced Anglo-Saxon, re\u{301}union</p>"
         ),
         (
@@ -110,7 +110,9 @@ import Testing
             "1. a\n2. b\n\n7.\tc\n8.\td",
             #"<ol><li>a</li><li>b</li></ol><!-- --><ol start="7"><li>c</li><li>d</li></ol>"#
         ),
+        ("Group AB-\n\nHIV test", "<p>Group AB-</p><p>HIV test</p>"),
         ("Group AB-\n\n\n\nmeasured", "<p>Group AB-</p><p>measured</p>"),
+        ("１２\n３５", "<p>１２ ３５</p>"),
         ("(a) one\n(b) two", "<ul><li>(a) one</li><li>(b) two</li></ul>"),
         ("1. Mai\n\n7. Mai", "<p>1. Mai</p><p>7. Mai</p>"), ("01. a\n\n02. b", "<p>01. a</p><p>02. b</p>"),
         ("- 25\n\n- 12", "<p>- 25</p><p>- 12</p>"),
@@ -157,7 +159,8 @@ import Testing
         let pages = book({ $0 % 2 == 0 ? "THE HARBOUR" : "Accounts" }, { "- \($0 + 300) -" })
         let omitted = try markdown([Self.job(pages)], omits: true)
         #expect(omitted.ranges(of: "running head omitted").count == 24)
-        #expect(omitted.ranges(of: "timber").count == 144 && !omitted.contains("HARBOUR") && !omitted.contains("- 30"))
+        #expect(
+            omitted.ranges(of: "timber").count == 144 && !omitted.contains("HARBOUR") && !omitted.contains("\\- 30"))
         #expect(
             try markdown([0, 4, 8].map { Self.job(Array(pages[$0..<$0 + 4]), from: $0 + 1, of: 12) }, omits: true)
                 == omitted)

@@ -48,6 +48,6 @@ enum ParagraphText {
     /// Han, kana and their punctuation stand without spaces.
     private static func isUnspaced(_ scalar: Unicode.Scalar) -> Bool {
         scalar.properties.isIdeographic || (0x3000...0x30FF).contains(scalar.value)
-            || (0xFF00...0xFFEF).contains(scalar.value)
+            || (0xFF00...0xFFEF).contains(scalar.value) && scalar.properties.numericType == nil
     }
 }

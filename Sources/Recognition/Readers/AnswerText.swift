@@ -6,8 +6,9 @@ internal import ClusterModel
 import FoundationEssentials
 
 enum AnswerText {
-    private static let breakingTags: Set<Substring> = [
-        "br", "p", "div", "center", "hr", "li", "ul", "ol", "h1", "h2", "h3", "h4", "h5", "h6",
+    private static let paragraphBreak: String = "\u{2029}"
+    private static let blockTags: Set<Substring> = [
+        "p", "div", "center", "hr", "li", "ul", "ol", "h1", "h2", "h3", "h4", "h5", "h6",
     ]
     private static let inlineTags: Set<Substring> = [
         "b", "strong", "i", "em", "u", "s", "del", "sup", "sub", "small", "span", "font", "a", "img", "html", "body",
@@ -49,8 +50,10 @@ enum AnswerText {
             rest.removeFirst()
             if line.trimmed.isEmpty { lines.append("") }
             let text: String = isMarkdown ? withoutInlineMarkup(withoutBlockMarkup(line.trimmed)) : String(line)
-            lines += text.replacing("\t", with: " ").split(whereSeparator: \.isNewline).map(\.trimmed)
-                .filter { !$0.isEmpty }
+            lines += text.replacing("\t", with: " ").split(separator: paragraphBreak, omittingEmptySubsequences: false)
+                .map { $0.split(whereSeparator: \.isNewline).map(\.trimmed).filter { !$0.isEmpty } }.joined(separator: [
+                    ""
+                ])
         }
         return lines
     }
@@ -100,10 +103,10 @@ enum AnswerText {
 
     /// Removes heading marks, rules and code fences. List markers stay, because the page has them too.
     private static func withoutBlockMarkup(_ line: String) -> String {
-        if line.hasPrefix("```") || line == "---" { return "" }
+        if line.hasPrefix("```") || line == "---" { return paragraphBreak }
         let marks: Substring = line.prefix { $0 == "#" }
         let rest: Substring = line[marks.endIndex...]
-        return (1...6).contains(marks.count) && rest.hasPrefix(" ") ? String(rest) : line
+        return (1...6).contains(marks.count) && rest.hasPrefix(" ") ? paragraphBreak + rest + paragraphBreak : line
     }
 
     /// Removes pictures, link targets, emphasis, tags and escapes. Underscores and unpaired asterisks stay: on a page they are
@@ -119,6 +122,11 @@ enum AnswerText {
                 $0.output.1 + $0.output.3
             }
         }
+        // Without its tags, a raised or deleted number would become part of its neighbour.
+        if text.contains("<") {
+            text.replace(#/(\d)<sup>(?=[-+−]?\d)/#) { $0.output.1 + "^" }
+            text.replace(#/(\d)</?(?:sup|sub|del|s)>(?=\d)/#) { $0.output.1 + " " }
+        }
         text = MarkupToken.tokens(of: text).map(withoutTag).joined()
         if text.contains("\\") { text.replace(#/\\([*_#|$.!<>~`+\-])/#) { $0.output.1 } }
         return MarkupToken.decoded(text)
@@ -127,6 +135,7 @@ enum AnswerText {
     /// A line break or nothing for a known tag. Anything else, such as `<illegible>`, is text.
     static func withoutTag(_ token: MarkupToken) -> String {
         guard let name = token.tag?.trimmingPrefix("/") else { return String(token.source) }
-        return breakingTags.contains(name) ? "\n" : inlineTags.contains(name) ? "" : String(token.source)
+        if name == "br" { return "\n" }
+        return blockTags.contains(name) ? paragraphBreak : inlineTags.contains(name) ? "" : String(token.source)
     }
 }

@@ -38,17 +38,15 @@ struct MarkdownBody {
 
                 || last.text.count >= leastWrappedLength && !endsEarly(last, before: next, width: next.text.count)
         }
-        if let above = last.shape, let own = next.shape, own.box.gap(to: above.box) < 0,
-            own.box.top - above.box.bottom > 2 * own.size
-        {
-            return false
-        }
-        // A single letter before a hyphen is more often a grade.
-        if isDivided { return last.text.dropLast(2).last?.isLetter == true }
+        if let above = last.shape, let own = next.shape, own.box.top - above.box.bottom > 2 * own.size { return false }
+        // A lone word may be a page number or a catchword.
+        guard next.beginsInLowerCase, last.text.count >= leastWrappedLength,
+            next.text.contains(" ") || next.text.last?.isPunctuation == true
+        else { return false }
+        if isDivided, next.text.count < leastWrappedLength { return false }
         // A sentence that goes on in the next column, or after a hanging indent.
         let sizes: [Double] = [last, next].compactMap(\.shape?.size)
-        return next.beginsInLowerCase && last.text.count >= leastWrappedLength
-            && (end.properties.isAlphabetic || end == ",") && sizes.max() ?? 0 <= 1.1 * (sizes.min() ?? 0)
+        return (isDivided || end.properties.isAlphabetic || end == ",") && sizes.max() ?? 0 <= 1.1 * (sizes.min() ?? 0)
     }
 
     /// Whether the next line's first word would easily have fitted. `width` is in characters.
@@ -59,12 +57,13 @@ struct MarkdownBody {
     private mutating func addParagraph(_ lines: ArraySlice<PrintedLine>) {
         func isEntry(_ index: Int) -> Bool {
             guard let first = lines[index].text.first else { return false }
-            return (first.isUppercase || first.isNumber) && !ParagraphText.endsWithHyphen(lines[index - 1].text)
+            return (first.isLetter && !first.isLowercase || first.isNumber)
+                && !ParagraphText.endsWithHyphen(lines[index - 1].text)
         }
         // The entries of a directory, an address or a poem keep their lines in the source. They still render as a paragraph.
         let entries: [Int] = lines.indices.dropFirst().filter(isEntry)
         var keepsLines: Bool = entries.count > 1 && 3 * entries.count >= 2 * (lines.count - 1)
-        if keepsLines, let width = lines.map(\.text.count).max() {
+        if keepsLines, let width = lines.map(\.text.count).max(), width > Self.leastWrappedLength / 3 {
             keepsLines =
                 4 * entries.count { Self.endsEarly(lines[$0 - 1], before: lines[$0], width: width) } >= entries.count
         }

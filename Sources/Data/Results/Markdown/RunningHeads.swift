@@ -27,7 +27,7 @@ struct MarginLine {
     private let words: [String]
     /// Its punctuation and symbols.
     private let signs: String
-    /// As they are printed.
+    /// Arabic and Roman numbers and lone signs, as they are printed.
     private let numbers: [Substring]
     /// Whether it is a page number even if no other page confirms that.
     private let isBareNumber: Bool
@@ -58,7 +58,7 @@ struct MarginLine {
         words = line.text.lowercased().split { !$0.isLetter && !$0.isNumber }.map(String.init)
         signs = line.text.filter { $0.isPunctuation || $0.isSymbol }
         numbers = line.text.split(separator: " ").filter {
-            $0.contains(where: \.isNumber) || Self.romanNumbers[$0.filter(\.isLetter).lowercased()] != nil
+            $0.contains(where: \.isNumber) || $0.lowercased().allSatisfy { !$0.isLetter || "ivxlcdm".contains($0) }
         }
         // Four digits are more often a year, and a number beside other text may be its value.
         let isAlone: Bool =
