@@ -296,7 +296,7 @@ let package = Package(
                 """
                 AdminCodec CloudMetadata ClusterModel Coordination GRPCCore ImageSources Ledger Logging Membership
                 NodeCluster NodeCore NodeEngine NodeSupport ObjectStorage Reports ResultDatabases Results SearchWords
-                ServiceLifecycle Submission SystemPackage SystemSupport Transport Wire WorkerMain WorkerPool
+                ServiceLifecycle Submission SwiftProtobuf SystemPackage SystemSupport Transport Wire WorkerMain WorkerPool
                 """),
         library(
             "Sources/Node/NodeRuntime",

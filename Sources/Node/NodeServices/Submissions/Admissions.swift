@@ -8,6 +8,7 @@ import NodeEngine
 import NodeSupport
 import ObjectStorage
 import enum Submission.SkipReason
+import SwiftProtobuf
 import SystemSupport
 import Wire
 
@@ -158,7 +159,11 @@ package struct Admissions: ClusterUser {
             answer.told.note(Admission())
         } else {
             answer.reply = loop.enqueue { .submit($0, submissions) }
+            guard submissions.contains(where: \.keepsOtherOrigin) else { return answer }
+            // Every chunk in flight keeps its entries, which take several times the memory when decoded.
+            let kept: [UInt8] = try Ocr_V1_SubmitChunk.with { $0.entries = entries }.serializedBytes()
             answer.resubmitClashes = { [self] in
+                let entries: [Ocr_V1_SubmitEntry] = try Ocr_V1_SubmitChunk(serializedBytes: kept).entries
                 let found = try await self.clashes(of: entries, in: batch.id).filter { clashes[$0.key] == nil }
                 let clashing = entries.filter { found[SourceReference(bytes: Array($0.source))] != nil }
                 return try await begin(clashing, to: batch, header, submission: submission, compared: found)

@@ -163,7 +163,18 @@ extension Admissions {
     func sinkOutputs(among entries: [Ocr_V1_SubmitEntry], for batch: Batch, _ header: Ocr_V1_SubmitHeader) async throws
         -> Set<[UInt8]>
     {
-        let sources: [[UInt8]] = entries.filter { !$0.hasFailure }.map { Array($0.source) }.filter(SinkOutputs.mayBePDF)
+        var sources: [[UInt8]] = []
+        // Neighbours mostly share their extension, and judging it would take a fifteenth of a submission's time.
+        var imageEnding: ArraySlice<UInt8>?
+        for index in entries.indices where !entries[index].hasFailure {
+            let source: [UInt8] = Array(entries[index].source)
+            if let imageEnding, source.suffix(imageEnding.count) == imageEnding { continue }
+            if SinkOutputs.mayBePDF(source) {
+                sources.append(source)
+            } else {
+                imageEnding = source.lastIndex(of: UInt8(ascii: ".")).map { source[$0...] }
+            }
+        }
         guard !sources.isEmpty else { return [] }
         let recipe: Ocr_V1_SubmitRecipe = header.recipe
         let named: [Data] = recipe.sources + header.sources
