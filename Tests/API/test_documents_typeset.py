@@ -56,6 +56,17 @@ class TypesetTests(DocumentTest):
                 ),
                 "café near the harbour",
             ),
+            "full-stop-mapped-to-a-space": (
+                pdf(
+                    "BT /F 12 Tf 12 40 Td (see harbour) Tj @ (org today) Tj @ ET".replace(
+                        "@", "/Span<</ActualText(.)>>BDC (.) Tj EMC"
+                    ),
+                    b"<</Type/Font/Subtype/Type1/BaseFont/Courier/ToUnicode 6 0 R>>",
+                    stream("", b"1 beginbfchar <2e> <0020> endbfchar"),
+                    resources="/Font<</F 5 0 R>>",
+                ),
+                "see harbour.org today.",
+            ),
             "corrected-numbers": (pdf(stated("INV1234 of 25", "(INV1235 of 25) Tj")), "INV1235 of 25"),
             "short-mask": (pdf(stated("paid Miller", "(paid XX) Tj")), "paid XX"),
             "abbreviated": (pdf(stated("paid Miller", "(paid M.) Tj")), "paid M."),

@@ -79,7 +79,14 @@ struct ActualText {
             (stated + drawn).allSatisfy({ $0.isASCII || !$0.isAlphanumeric }),
             drawn.count > 1 || stated.allSatisfy(\.isASCII)
         else { return false }
-        while let next = drawn.popFirst() {
+        // A sign's glyph may be mapped to a space. It then leaves a gap between the drawn words, or beside them.
+        let margin: Double = piece.box.height / 10
+        var gaps: Set<Int> = Set(shown.indices.dropFirst().map { spelling(shown[..<$0].flatMap(\.scalars)).count })
+        if shown.allSatisfy({ $0.box.left > piece.box.left + margin }) { gaps.insert(0) }
+        if shown.allSatisfy({ $0.box.right < piece.box.right - margin }) { gaps.insert(drawn.endIndex) }
+        while true {
+            if gaps.contains(drawn.startIndex) { stated = stated.drop { !$0.isAlphanumeric && $0 != drawn.first } }
+            guard let next = drawn.popFirst() else { return !stated.isEmpty }
             let ligature: String? = Rules.ligatures.first {
                 stated.starts(with: $0.unicodeScalars) && stated.dropFirst($0.count).first == drawn.first
             }
@@ -91,12 +98,13 @@ struct ActualText {
                 return true
             }
         }
-        return !stated.isEmpty
     }
 
     /// What `contradicts` compares.
     private static func spelling(_ scalars: [Unicode.Scalar]) -> [Unicode.Scalar] {
-        let plain: [Unicode.Scalar] = String(String.UnicodeScalarView(scalars)).normalised(.nfkc).folded.unicodeScalars
+        // A font may map its one hyphen to the soft one.
+        let text = String(String.UnicodeScalarView(scalars.map { $0 == "\u{AD}" ? "-" : $0 }))
+        let plain: [Unicode.Scalar] = text.normalised(.nfkc).folded.unicodeScalars
             .filter { ![.control, .format].contains($0.properties.generalCategory) && !$0.properties.isWhitespace }
             .map { $0.properties.isDash ? "-" : $0.properties.isQuotationMark ? "'" : $0 == "\u{2044}" ? "/" : $0 }
         return plain.enumerated().filter { index, own in
