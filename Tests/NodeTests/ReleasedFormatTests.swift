@@ -48,7 +48,7 @@ private final class Release {
 
 @Suite(.waits)
 struct ReleasedFormatTests {
-    private static let releases = ["0.1.0-dev", "0.1.0", "0.2.0", "0.3.0"]
+    private static let releases = ["0.1.0-dev", "0.1.0", "0.2.0", "0.3.0", "0.4.0"]
     /// The name that was recorded. A node with a keyring would otherwise listen on every interface.
     private static let flags = ["--name", "fixture", "--listen", "127.0.0.1:0"]
 
