@@ -65,12 +65,12 @@ reference: toolchain packages-build packages-check ## regenerate the command and
 	@scripts/generate-reference.py
 
 bench: toolchain packages-bench ## measure against other ways to do the same work
-	@[ -x .build/release/node ] || echo "Building for release: 15 to 25 minutes on two cores the first time."
+	@[ -x .build/release/node ] || echo "Building for release: half an hour on two cores at 2 GHz the first time."
 	@for product in node bare-loop compare-engine bench-engine bench-cluster; do $(RELEASE) --product $$product || exit 1; done
 	@Benchmarks/run.sh
 
 bench-membership: toolchain packages-bench-membership ## measure crash detection, load and cost beside ten agents of serf
-	@[ -x .build/release/node ] || echo "Building for release: 15 to 25 minutes on two cores the first time."
+	@[ -x .build/release/node ] || echo "Building for release: half an hour on two cores at 2 GHz the first time."
 	@$(RELEASE) --product node
 	@Benchmarks/run.sh --membership
 

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import csv
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ProcessPoolExecutor
+from functools import partial
 from pathlib import Path
 
 from harness import Failed, Report, Row, Scratch, Settings, Unavailable, median, rate_text, say
@@ -37,20 +38,23 @@ def round_of(settings: Settings, tessdata: str, images: list[Image], scratch: Pa
     return measured
 
 
+def run_seconds(settings: Settings, tessdata: str, manifest: Path, kind: str) -> float:
+    """The CPU time of `run` and of a new node that serves it."""
+    with Scratch() as output, Node(settings, 1, tessdata) as node:
+        ran = node.command("run", "--manifest", str(manifest), "--format", kind, "--to", str(output),
+                           limit_seconds=settings.limit_seconds)
+        times = node.times()
+        return ran.cpu_seconds + times.own + times.children
+
+
 def markdown_row(settings: Settings, tessdata: str, images: list[Image], scratch: Path) -> Row:
     """Markdown is written by the command, so a whole `run` counts. Both run at once, under the same load."""
     manifest = scratch / "markdown.csv"
     with manifest.open("w", newline="") as file:
         csv.writer(file).writerows([("source", "language"), *((image.path, image.language) for image in images)])
-
-    def cpu_seconds(kind: str) -> float:
-        with Scratch() as output, Node(settings, 1, tessdata) as node:
-            ran = node.command("run", "--manifest", str(manifest), "--format", kind, "--to", str(output),
-                               limit_seconds=settings.limit_seconds)
-            times = node.times()
-            return ran.cpu_seconds + times.own + times.children
-
-    with ThreadPoolExecutor(2) as pool:
+    cpu_seconds = partial(run_seconds, settings, tessdata, manifest)
+    # Threads would count each other's child processes.
+    with ProcessPoolExecutor(2) as pool:
         rounds = [list(pool.map(cpu_seconds, ("markdown", TEXT))) for _ in range(settings.rounds)]
     ratios = [ours / other for ours, other in rounds]
     ours, other = (f"{median(side):.1f} s" for side in zip(*rounds, strict=True))

@@ -61,7 +61,7 @@ class Markdown(DocumentTest):
         shown = self.ocr("show", row["job"], "--format", "markdown")
         self.assertEqual(shown.stdout, MARKDOWN.replace("# ", ""))
         said = [shown.stderr, self.ocr("export", *self.batch, "-o", "all.md.tar").stderr]
-        for path in f"/v1/jobs/{row['job']}/document", f"/v1/batches/{self.batch[1]}/export":
-            said.append(str(self.node.call("GET", path, params={"format": "markdown"}).headers))
+        paths = f"/v1/jobs/{row['job']}/document", f"/v1/batches/{self.batch[1]}/export"
+        said += [str(self.node.call("GET", path, params={"format": "markdown"}).headers) for path in paths]
         for text in said:
             self.assertIn("--outputs hocr", text)
