@@ -35,7 +35,6 @@ struct MarkdownBody {
                 return true
             }
             return own.box.left > first.box.left + own.size / 2
-
                 || last.text.count >= leastWrappedLength && !endsEarly(last, before: next, width: next.text.count)
         }
         if let above = last.shape, let own = next.shape, own.box.top - above.box.bottom > 2 * own.size { return false }

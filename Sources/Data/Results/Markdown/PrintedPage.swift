@@ -65,7 +65,7 @@ struct LineShape {
         confidence = line.words.reduce(0) { $0 + ($1.title["x_wconf"].first ?? 0) } / Double(words.count)
         // The height of a typeset line includes its superscripts and drop capitals.
         let typesetSize: Double = words.map(\.height).sorted()[(words.count - 1) / 2]
-        size = confidence == 100 ? typesetSize : line.title["x_size"].first ?? box.height
+        size = max(0, confidence == 100 ? typesetSize : line.title["x_size"].first ?? box.height)
     }
 }
 
