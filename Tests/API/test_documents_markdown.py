@@ -63,5 +63,7 @@ class Markdown(DocumentTest):
         said = [shown.stderr, self.ocr("export", *self.batch, "-o", "all.md.tar").stderr]
         paths = f"/v1/jobs/{row['job']}/document", f"/v1/batches/{self.batch[1]}/export"
         said += [str(self.node.call("GET", path, params={"format": "markdown"}).headers) for path in paths]
+        unused = self.node.call("GET", paths[0], params={"omit_running_heads": "true"})
+        self.assertIn("no effect", unused.headers["OCR-Warning"])
         for text in said:
             self.assertIn("--outputs hocr", text)

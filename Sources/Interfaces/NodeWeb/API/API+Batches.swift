@@ -93,9 +93,10 @@ extension API {
             }
         }
         let download: Download = try await answers.download(
-            batch, as: format, isPartial: isPartial, style: try call.documentStyle())
+            batch, as: format, isPartial: isPartial, style: call.documentStyle)
         return Delivery(connection: call.connection).response(
-            of: download, batch: batch, format: format, isPartial: isPartial)
+            of: download, batch: batch, format: format, isPartial: isPartial
+        ).warning(call.styleWarnings)
     }
 
     func search(_ call: Call) async throws -> Response {

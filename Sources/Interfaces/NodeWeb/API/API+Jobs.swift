@@ -81,22 +81,25 @@ extension API {
         let request = DownloadProcess.Request(
             batch: file.batch, format: format.rawValue, isPartial: call.flag("partial"),
             dataDirectory: host.facts.dataDirectory, source: source,
-            style: try call.documentStyle())
+            style: call.documentStyle)
         let download: Download = try await DownloadProcess.start(request, context, try documents.take())
         let name = String(decoding: RawPath.name(of: SourceReference(bytes: source).asUploaded.bytes), as: UTF8.self)
         return Delivery(connection: call.connection).response(
-            of: download, type: format.mediaType, fileName: name + (format.kind?.ending ?? ".json"))
+            of: download, type: format.mediaType, fileName: name + (format.kind?.ending ?? ".json")
+        ).warning(call.styleWarnings)
     }
 }
 
 extension Call {
     /// How the caller wants documents written.
-    func documentStyle() throws -> DocumentStyle {
-        let style = DocumentStyle(isForExcel: flag("excel"), omitsRunningHeads: flag("omit_running_heads"))
-        guard !style.omitsRunningHeads || text("format") == DocumentFormat.markdown.rawValue else {
-            throw OperationError.badUsage("omit_running_heads applies only to Markdown", hint: "add format=markdown")
-        }
-        return style
+    var documentStyle: DocumentStyle {
+        DocumentStyle(isForExcel: flag("excel"), omitsRunningHeads: flag("omit_running_heads"))
+    }
+
+    /// Not errors, because the schema allows these parameters with every format.
+    var styleWarnings: [String] {
+        let isUnused: Bool = documentStyle.omitsRunningHeads && text("format") != DocumentFormat.markdown.rawValue
+        return isUnused ? ["omit_running_heads has no effect without format=markdown"] : []
     }
 }
 

@@ -32,7 +32,7 @@ extension API {
         }
         let start: ContinuousClock.Instant = .now
         let format: DocumentFormat = call.text("format").flatMap(DocumentFormat.init) ?? usual
-        let style: DocumentStyle = try call.documentStyle()
+        let style: DocumentStyle = call.documentStyle
         var options: [String: String] = call.options
         options["outputs"] = (format.kind ?? .words).preferredOutput.rawValue
         let (language, profile) = try await host.recognition(language: call.language, options: options)
@@ -56,7 +56,8 @@ extension API {
         meter.noteDocument(pageCount: pageCount, taking: .now - start)
         let advice: [String] = MarkdownAdvice.notes(
             outputs: profile.outputs.map(\.rawValue), quality: profile.quality.rawValue)
-        return Response(bytes, type: format.mediaType).warning(warnings + (format == .markdown ? advice : []))
+        return Response(bytes, type: format.mediaType).warning(
+            warnings + (format == .markdown ? advice : call.styleWarnings))
     }
 
     /// Runs work that blocks, and that can ask whether the task has been cancelled.
