@@ -104,12 +104,6 @@ class METSTests(DocumentTest):
                 self.assertEqual(ran.stderr.count(message), 1, ran.stderr)
                 joined.unlink()
 
-    def test_a_leaf_whose_other_side_is_named_like_a_copy_has_a_warning(self) -> None:
-        for name in "anchor", "barrel":
-            self.write(f"{name}.png", image(name))
-        self.write("m.xml", mets({"MASTER": ["anchor.png"], "DEFAULT": ["barrel.png"]}).replace(b'"page"', b'"leaf"'))
-        self.assertIn("--file-group MASTER+DEFAULT", self.submit().stderr)
-
     def test_the_order_comes_from_a_physical_map_of_any_spelling(self) -> None:
         for name in "harbour", "garden":
             self.write(f"{name}.png", image(name))

@@ -149,7 +149,7 @@ import Testing
     @Test func `sizes and not names tell whether another structure map has a volume or a copy`() throws {
         let first: [String] = ["3000/1.png", "3000/2.png"]
         for (name, size) in [("Minutes", 3000), ("access", 1500), ("small", 150)] {
-            let second: [String] = ["\(size)/3.png", "\(size)/4.png"]
+            let second: [String] = ["\(size)/b1.png", "\(size)/b2.png"]
             let maps: [String] = [first, second].map {
                 "<structMap>\($0.map { "<div><fptr FILEID='\($0)'/></div>" }.joined())</structMap>"
             }
@@ -159,9 +159,27 @@ import Testing
         }
     }
 
+    @Test func `no single sign makes an unlisted group a copy`() throws {
+        let first = ["3000/1.png", "3000/2.png"]
+        for signs in 0..<8 {
+            let second = (signs & 1 == 0 ? [3, 4] : [1, 2]).map { "\(signs & 2 == 0 ? 3000 : 1500)/b\($0).png" }
+            let groups = group("USE='Archive'", first) + group("USE='\(signs & 4 == 0 ? "Minutes" : "MIN")'", second)
+            #expect(try chosen(groups, first.map { [$0] }).images == first + (signs.nonzeroBitCount > 1 ? [] : second))
+        }
+    }
+
+    @Test func `the sides of a leaf follow the structure map, whatever their groups are called`() throws {
+        let groups = group("USE='default back'", ["3000/2.png"]) + group("USE='master front'", ["3000/1.png"])
+        let leaf = ["3000/1.png", "3000/2.png"]
+        #expect(try chosen(groups, [leaf], type: "leaf").images == leaf)
+    }
+
     @Test func `a copy that has more images than the book is refused`() {
         let groups: String = group("USE='MAX'", ["3000/1.png"]) + group("USE='MIN'", ["1500/1.png", "1500/2.png"])
         #expect(throws: SubmissionError.self) { try chosen(groups, [["3000/1.png", "1500/1.png"]]) }
+        #expect(throws: SubmissionError.self) {
+            try chosen(groups, [["3000/1.png", "1500/1.png", "1500/2.png"]], type: "leaf")
+        }
     }
 
     @Test func `files without a type or an extension count if they turn out to be images`() throws {

@@ -5,6 +5,7 @@
 
 package import ClusterModel
 internal import Glibc
+internal import SystemSupport
 
 extension BookPages {
     /// What the header of an image says.
@@ -275,27 +276,48 @@ extension BookPages {
         pages.indices.filter { pages[$0][one] != nil && pages[$0][other] != nil }
     }
 
+    /// Unless the structure map puts both on one page, no single sign makes a group a copy.
+    ///
     /// - Parameter sides: the `Evidence.side` of each group.
     private func relation(of group: Int, to taken: Int, sides: [Double]) -> Relation {
         let (own, other): (Group, Group) = (groups[group], groups[taken])
         let isNamedCopy: Bool = own.statesRank && other.statesRank && own.rank != other.rank
         // Copies exist to offer another size or format.
-        let hasSameForm: Bool =
-            own.format == other.format
-            && max(sides[group], sides[taken]) < Self.copyFactor * min(sides[group], sides[taken])
-        let isAlike: Bool = hasSameForm && !isNamedCopy
+        let hasOtherForm: Bool =
+            own.format != other.format
+            || max(sides[group], sides[taken]) >= Self.copyFactor * min(sides[group], sides[taken])
+        let hasSameNumbers: Bool = Self.haveNumbers(versions(of: group), of: versions(of: taken))
         let excess: Int = versions(of: group).count - versions(of: taken).count
         let shared: [Int] = sharedPages(group, taken)
         if shared.isEmpty {
-            return isNamedCopy && excess <= 0 || !isAlike && excess == 0 ? .likelyCopies : .furtherPages
+            let signCount: Int = [isNamedCopy, hasOtherForm, hasSameNumbers && excess == 0].count { $0 }
+            return signCount > 1 && excess <= 0 ? .likelyCopies : .furtherPages
         }
         let areLeaves: Bool = 2 * shared.count(where: declaredPages.contains) < shared.count
-        let mayBeSide: Bool = !isNamedCopy && own.preference == other.preference
-        if mayBeSide, isAlike, areLeaves { return .furtherPages }
+        let isUndecided: Bool = own.preference == other.preference
+        if isUndecided, areLeaves, !hasOtherForm, !(isNamedCopy && hasSameNumbers) { return .furtherPages }
         if excess > 0, loose[group, default: []].count > loose[taken, default: []].count { return .surplus }
-        let hasMoreImages: Bool = shared.contains { pages[$0][group]?.count ?? 0 > pages[$0][taken]?.count ?? 0 }
-        if own.preference == other.preference, hasMoreImages || hasSameForm && areLeaves { return .likelyCopies }
-        return mayBeSide && (isAlike || areLeaves) ? .likelyCopies : .copies
+        guard isUndecided else { return .copies }
+        if let unlisted = loose[group], !Self.haveNumbers([unlisted], of: versions(of: taken)),
+            Self.haveNumbers(shared.compactMap { pages[$0][group] }, of: versions(of: taken))
+        {
+            return .surplus
+        }
+        // Further images of a page are its regions or lines, but those of a leaf may be its other side.
+        if shared.contains(where: { pages[$0][group]?.count ?? 0 > pages[$0][taken]?.count ?? 0 }) {
+            return areLeaves ? .surplus : .likelyCopies
+        }
+        return [!areLeaves, isNamedCopy, hasOtherForm].count { $0 } > 1 ? .copies : .likelyCopies
+    }
+
+    /// Whether the file name of each image has the digits of one of the originals.
+    private static func haveNumbers(_ images: [[Image]], of originals: [[Image]]) -> Bool {
+        func digits(_ image: Image) -> String {
+            let name: ArraySlice<UInt8> = RawPath.name(of: image.location)
+            let stem = String(decoding: name[..<(name.lastIndex(of: RawPath.dot) ?? name.endIndex)], as: UTF8.self)
+            return stem.contains(where: \.isNumber) ? String(stem.filter(\.isNumber).drop { $0 == "0" }) : stem
+        }
+        return Set(originals.joined().map(digits)).isSuperset(of: images.joined().map(digits))
     }
 
     // MARK: Remarks

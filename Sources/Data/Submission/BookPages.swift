@@ -31,6 +31,8 @@ package struct BookPages: Sendable {
         var format: String = ""
         /// Whether it has further pages, such as versos, so that its images are taken besides those of other groups.
         var isAdded: Bool = false
+        /// Of its first image in the structure maps, which orders sides and volumes.
+        var position: Int = .max
     }
 
     /// Images by the index of their group.
@@ -101,7 +103,7 @@ package struct BookPages: Sendable {
             // The next group may show the other side, so a missing side fails.
             let reachable: Int? = listed.first { taken.isEmpty && page[$0, default: []].contains(where: \.isReachable) }
             if let group = reachable ?? listed.first { taken.append(group) }
-            return taken.isEmpty ? [nil] : taken.sorted().map { ($0, page[$0, default: []]) }
+            return taken.isEmpty ? [nil] : inReadingOrder(taken).map { ($0, page[$0, default: []]) }
         }
         let counts: [Int: Int] = Self.pageCounts(named)
         // Without pages, a group of a few large images is a cover or a colour target.
@@ -110,10 +112,14 @@ package struct BookPages: Sendable {
             counts.isEmpty
             ? order.first { 2 * (loose[$0]?.count ?? 0) > longest }
             : order.filter { counts[$0] != nil }.max { counts[$0, default: 0] < counts[$1, default: 0] }
-        let rest: [SelectedPage] = (added + [main].compactMap(\.self)).sorted().flatMap { group in
+        let rest: [SelectedPage] = inReadingOrder(added + [main].compactMap(\.self)).flatMap { group in
             loose[group, default: []].map { (group, [$0]) }
         }
         return counts.isEmpty && rest.count >= named.count ? rest + repeatElement(nil, count: linkCount) : named + rest
+    }
+
+    private func inReadingOrder(_ numbers: [Int]) -> [Int] {
+        numbers.sorted { (groups[$0].position, $0) < (groups[$1].position, $1) }
     }
 
     /// The groups that a selection has images of, in order.

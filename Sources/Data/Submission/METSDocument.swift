@@ -33,7 +33,12 @@ struct METSDocument {
         var statedRank: Int? {
             names.lazy.compactMap { name in
                 let name: String = name.lowercased()
-                return METSDocument.uses.lastIndex { $0.contains { name.contains($0) } }
+                let words: [Substring] = name.split { !$0.isLetter }
+                return METSDocument.uses.lastIndex {
+                    $0.contains {
+                        $0.count > METSDocument.abbreviationLength ? name.contains($0) : words.contains($0[...])
+                    }
+                }
             }.first
         }
 
@@ -80,6 +85,8 @@ struct METSDocument {
         ["master", "original", "archiv", "preservation"], ["max"], ["default"], ["min", "preview"],
         ["thumb", "teaser"],
     ]
+    /// Words of this length count only by themselves, and not as in "minutes".
+    private static let abbreviationLength: Int = 3
     private static let usualRank: Int = 2
     /// Files of these kinds are not worth a request.
     private static let otherTypes: [String] = ["text/", "audio/", "video/", "xml", "json", "pdf", "zip"]
@@ -155,7 +162,8 @@ struct METSDocument {
         let all: [Int] = files.indices.filter { !files[$0].locations.isEmpty && files[$0].isImage != false }
         let byID: [String: Int] = Dictionary(all.map { (files[$0].id, $0) }) { first, _ in first }
         let (divisions, linkCount, undecidedIDs) = pages(byID)
-        let positions: [String: Int] = Dictionary(zip(undecidedIDs, 0...)) { first, _ in first }
+        let positions: [String: Int] = Dictionary(
+            zip(divisions.flatMap(\.fileIDs) + undecidedIDs, 0...), uniquingKeysWith: min)
         let pages: [[Int]] = divisions.map { $0.fileIDs.compactMap { byID[$0] } }
         var pagesOfFile: [Int: [Int]] = [:]
         for (page, members) in pages.enumerated() {
@@ -175,6 +183,7 @@ struct METSDocument {
         var images: [Int: (group: Int, image: BookPages.Image)] = [:]
         for (file, group, names) in members {
             let found: BookPages.Image = image(files[file].locations)
+            groups[group].position = min(groups[group].position, positions[files[file].id, default: .max])
             if let position = preferences?.firstIndex(where: { names.contains($0.name) }) {
                 groups[group].isAdded = preferences?[position].isAdded == true
                 groups[group].preference = min(position, groups[group].preference ?? .max)
@@ -295,13 +304,17 @@ struct METSDocument {
         )
     }
 
-    /// `ORDER` counts among siblings, and what lies inside a page belongs to it.
+    /// `ORDER` counts among siblings, and what lies inside a page belongs to it, unless it is a page itself.
     private static func pages(of division: Division) -> [Page] {
         var children: [(order: Int?, pages: [Page])] = division.children
         if children.allSatisfy({ $0.order != nil }) { children.sort { $0.order ?? 0 < $1.order ?? 0 } }
         let inner: [Page] = children.flatMap(\.pages)
         var page = Page(fileIDs: division.fileIDs, type: division.type, isExternal: division.isExternal)
-        guard inner.isEmpty || page.isDeclared && !inner.contains(where: \.isDeclared) else { return inner }
+        guard inner.isEmpty || page.isDeclared else { return inner }
+        if inner.contains(where: \.isDeclared) {
+            page.fileIDs.removeAll(where: Set(inner.flatMap(\.fileIDs)).contains)
+            return page.fileIDs.isEmpty ? inner : [page] + inner
+        }
         var seen: Set<String> = []
         page.fileIDs = (page.fileIDs + inner.flatMap(\.fileIDs)).filter { seen.insert($0).inserted }
         return [page]
