@@ -79,6 +79,7 @@ struct ActualText {
             (stated + drawn).allSatisfy({ $0.isASCII || !$0.isAlphanumeric }),
             drawn.count > 1 || stated.allSatisfy(\.isASCII)
         else { return false }
+        if joinsNumbers(piece, shown) { return true }
         // A sign's glyph may be mapped to a space. It then leaves a gap between the drawn words, or beside them.
         let margin: Double = piece.box.height / 10
         var gaps: Set<Int> = Set(shown.indices.dropFirst().map { spelling(shown[..<$0].flatMap(\.scalars)).count })
@@ -98,6 +99,15 @@ struct ActualText {
                 return true
             }
         }
+    }
+
+    /// As "11/2" does for "1 1/2", and "102" for "10²". Digits that are all set apart are letter-spaced.
+    private static func joinsNumbers(_ piece: TypesetWord, _ shown: [TypesetWord]) -> Bool {
+        func numberCount(_ word: TypesetWord) -> Int {
+            let kinds: [Unicode.NumericType?] = word.scalars.map(\.properties.numericType)
+            return zip([nil] + kinds, kinds).count { $1 != nil && $0 != $1 }
+        }
+        return shown.contains { $0.glyphs.count > 1 } && numberCount(piece) < shown.map(numberCount).reduce(0, +)
     }
 
     /// What `contradicts` compares.
