@@ -203,6 +203,8 @@ import Testing
             try await Self.text(answer, .olmOCR)
                 == "The Miller family\n\n3rd May & $5\n\n- Anna *1820, Paul *1822 <illegible> ____ a | b <a friend>")
         #expect(try await Self.text("10<sup>3</sup> <del>1</del>2", .olmOCR) == "10^3 1 2")
+        let list = "<ol start=7><li>\n<b>a</b><ol type='I'><li value=14>b</ol><li>8. c<ul><li>d</ul></ol>"
+        #expect(try await Self.text(list, .olmOCR) == "7. a\n\nXIV. b\n\n8. c\n\n- d")
         let plain = "---\n# 12 **Miller** &amp; <b>\n---\nthe <table> tag"
         #expect(try await Self.text(plain) == plain)
     }

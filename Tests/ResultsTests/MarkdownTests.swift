@@ -112,6 +112,7 @@ import Testing
         ),
         ("Group AB-\n\nHIV test", "<p>Group AB-</p><p>HIV test</p>"),
         ("Group AB-\n\n\n\nmeasured", "<p>Group AB-</p><p>measured</p>"),
+        ("ภาษา\nไทย", "<p>ภาษาไทย</p>"), ("בית־\nספר", "<p>בית־ספר</p>"),
         ("１２\n３５", "<p>１２ ３５</p>"),
         ("(a) one\n(b) two", "<ul><li>(a) one</li><li>(b) two</li></ul>"),
         ("1. Mai\n\n7. Mai", "<p>1. Mai</p><p>7. Mai</p>"), ("01. a\n\n02. b", "<p>01. a</p><p>02. b</p>"),

@@ -4,6 +4,9 @@ import ClusterModel
 import SystemSupport
 
 enum ParagraphText {
+    /// The Hebrew hyphen, which joins two words.
+    private static let maqaf: Unicode.Scalar = "\u{5BE}"
+
     /// Joins the lines of each paragraph of a page, which an empty line ends. The rows of a table stay as they are.
     static func joined(_ text: String) -> String {
         let page = PrintedPage(number: 1, text: text, hocr: nil)
@@ -20,7 +23,7 @@ enum ParagraphText {
             if dividesWord(text, line) {
                 text.unicodeScalars.removeLast()
             } else if let last = text.unicodeScalars.last, let next = line.unicodeScalars.first,
-                !endsWithHyphen(text), !(isUnspaced(last) && isUnspaced(next))
+                !endsWithHyphen(text), last != maqaf, !(isUnspaced(last) && isUnspaced(next))
             {
                 text += " "
             }
@@ -45,9 +48,10 @@ enum ParagraphText {
         return line.unicodeScalars.dropLast().last { !$0.properties.isGraphemeExtend }
     }
 
-    /// Han, kana and their punctuation stand without spaces.
+    /// Han, kana, their punctuation, and the letters of Thai, Lao, Burmese and Khmer stand without spaces.
     private static func isUnspaced(_ scalar: Unicode.Scalar) -> Bool {
         scalar.properties.isIdeographic || (0x3000...0x30FF).contains(scalar.value)
-            || (0xFF00...0xFFEF).contains(scalar.value) && scalar.properties.numericType == nil
+            || [0xE00...0xEFF, 0x1000...0x109F, 0x1780...0x17FF, 0xFF00...0xFFEF].contains { $0.contains(scalar.value) }
+                && scalar.properties.numericType == nil
     }
 }

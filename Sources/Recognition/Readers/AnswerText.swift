@@ -22,6 +22,7 @@ enum AnswerText {
     static func page(from answer: String, format: ChatDialect.AnswerFormat) throws(ReaderFailure) -> String {
         var text: String = try withoutFrontMatter(withoutSpecialTokens(answer))
         if format == .layout { text = try joinedElements(text) }
+        if format != .text { text = AnswerList.marked(text) }
         var lines: [String] = []
         var prose = ""
         var tokens: ArraySlice<MarkupToken> = MarkupToken.tokens(of: text)[...]

@@ -47,10 +47,13 @@ struct MarkupToken {
 
     /// The value of `colspan` or `rowspan`; 1 if there is none.
     func span(_ attribute: String) -> Int {
-        let text: String = source.lowercased()
-        guard let name = text.firstRange(of: attribute) else { return 1 }
-        let digits: Substring = text[name.upperBound...].drop { " =\"'".contains($0) }.prefix(while: \.isNumber)
-        return max(Int(digits) ?? 1, 1)
+        max(value(of: attribute).flatMap { Int($0.prefix(while: \.isNumber)) } ?? 1, 1)
+    }
+
+    /// The first word of an attribute's value.
+    func value(of attribute: String) -> Substring? {
+        source.split { $0.isWhitespace || "=\"'/>".contains($0) }.drop { $0.lowercased() != attribute }.dropFirst()
+            .first
     }
 
     /// Replaces character references such as `&amp;` and `&#233;`. Unknown ones stay.
