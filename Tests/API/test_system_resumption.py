@@ -65,6 +65,23 @@ class Resumption(InboxTest):
                 self.assertIn("another folder", self.ocr(*submit, status=1))
         self.ocr(*submit)
 
+    def test_a_mount_point_does_not_resume_the_watch_of_another_fleet(self) -> None:
+        watch = ("submit", "--watch", self.inbox, "--batch", "b", "--sink", self.sink)
+        self.ocr(*watch)
+        self.ocr("wait")
+        self.ocr("backup", self.folder / "backup")
+        for name, command, status in ("second", watch, 3), ("third", ("restore", self.folder / "backup"), 2):
+            self.node.kill()
+            self.node = self.start(name)
+            with self.unmounted(self.inbox):
+                (self.inbox / "not mounted.txt").touch()
+                self.assertIn("another folder", self.ocr(*command, status=status))
+            self.ocr(*watch)
+
+    def test_a_broken_link_fails_a_watch(self) -> None:
+        (self.inbox / "linked.png").symlink_to("/unmounted/linked.png")
+        self.assertIn("broken symbolic link", self.ocr("submit", "--watch", self.inbox, "--batch", "b"))
+
     def test_a_request_with_the_same_first_file_does_not_finish_another(self) -> None:
         self.submit("--sink", self.sink)
 

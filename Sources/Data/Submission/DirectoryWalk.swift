@@ -16,7 +16,7 @@ package enum FoundSource: Hashable, Sendable {
     /// Not an input.
     case skipped(path: [UInt8], reason: String)
     /// A directory that may hold images, or a file that may be one, and that cannot be read.
-    /// `persists`: false for a file that has just vanished, and for a link to nothing.
+    /// `persists`: false for a file that has just vanished.
     case unreadable(path: [UInt8], reason: String, persists: Bool)
 }
 
@@ -88,9 +88,7 @@ package struct DirectoryWalk {
     private func visit(_ name: [UInt8], in directory: CInt, path: [UInt8], depth: Int) -> Bool {
         let full = path.isEmpty ? name : RawPath.join(path, name)
         func skip(_ reason: String) -> Bool { found(.skipped(path: full, reason: reason)) }
-        func fail(_ reason: String, persists: Bool = true) -> Bool {
-            found(.unreadable(path: full, reason: reason, persists: persists))
-        }
+        func fail(_ reason: String) -> Bool { found(.unreadable(path: full, reason: reason, persists: true)) }
         // What was deleted during the walk is not an input.
         func fail(code: CInt) -> Bool {
             code == ENOENT ? skip(FileSystem.reason(code)) : found(.unreadable(full, code))
@@ -113,7 +111,7 @@ package struct DirectoryWalk {
             guard let target = FileFacts.examine(at: name, in: directory, followLinks: true) else {
                 let code = errno
                 let reason = code == ENOENT ? "a broken symbolic link" : FileSystem.reason(code)
-                return ImageFormat.hasExtension(name) ? fail(reason, persists: code != ENOENT) : skip(reason)
+                return ImageFormat.hasExtension(name) ? fail(reason) : skip(reason)
             }
             if target.kind == .directory { return skip("a symbolic link to a directory is not followed") }
             facts = target

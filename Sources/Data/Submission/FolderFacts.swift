@@ -31,6 +31,12 @@ package enum FolderFacts {
         return try? identity(of: isFolder ? path : RawPath.folder(of: path))
     }
 
+    /// Whether a path names a folder without any scan, as the mount point of a dropped mount is. Blocks.
+    package static func lacksScans(_ path: [UInt8]) -> Bool {
+        FileFacts.examine(at: path, followLinks: true)?.kind == .directory
+            && DirectoryWalk.walk(path) { if case .file = $0 { false } else { true } }
+    }
+
     /// When a file was last written, moved or linked, in nanoseconds since 1970; nil when it is not there. Unlike the
     /// modification time, this is not preserved by `cp -p`, `rsync` or `mv`.
     package static func statusChangeNanoseconds(of path: [UInt8]) -> Int64? {

@@ -61,6 +61,9 @@ package struct WaitCommand: AsyncParsableCommand {
                 let subject = last.watches == 1 ? "1 watch is" : "\(HumanText.count(last.watches)) watches are"
                 Output.message("note: \(subject) running: more jobs may arrive (node watch ls)")
             }
+            if last.watches == 0, last.done + last.failed + last.cancelled == 0 {
+                Output.show(.warning("there are no jobs to wait for"))
+            }
             Output.resultLine(json ? JSONValue.object(Self.members(last, result.files)).line : last.summary)
             let quality: String? =
                 json || last.lowConfidencePages ?? 0 == 0

@@ -87,7 +87,7 @@ extension AdminService {
         where !known.contains(watch.source) {
             let records = WatchRecords(watch, among: [])
             var record: SubmissionRecord = records.nextRun(after: stored[records.id], owner: facts.id, boot: facts.boot)
-            record.state = .interrupted
+            (record.state, record.recipe) = (.interrupted, Ocr_V1_SubmitRecipe(watch).bytes)
             try await changes.announce(record, in: batch)
         }
     }

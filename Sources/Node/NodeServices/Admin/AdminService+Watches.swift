@@ -49,7 +49,7 @@ extension AdminService {
         let watches = drafts.map { $0.placed(in: batch, by: facts.id, among: before) }
         // Read before the watches start, so that the records of their runners supersede those written here.
         let stored: [UInt64: SubmissionRecord] = try await changes.inventory(of: batch.id).submissions
-        for watch in watches { try Self.requireSameFolder(watch, among: before, stored) }
+        for watch in watches { try await requireSameFolder(watch, among: before, stored) }
         switch try await changes.reply({ .startWatches($0, watches) }) {
         case .watches(let started):
             let opened: [SubmissionRecord] = started.compactMap { watch in
@@ -66,17 +66,33 @@ extension AdminService {
         }
     }
 
-    /// Refuses to resume an interrupted watch on another folder, which need not have the files that it missed.
-    private static func requireSameFolder(_ watch: Watch, among known: [Watch], _ stored: [UInt64: SubmissionRecord])
-        throws
+    /// Refuses to resume a watch on what may be a bare mount point, which does not have the files that it missed.
+    private func requireSameFolder(_ watch: Watch, among known: [Watch], _ stored: [UInt64: SubmissionRecord])
+        async throws
     {
-        guard let stopped = known.first(where: { $0.id == watch.id && !$0.isRunning }), let folder = watch.folder,
-            stopped.folder?.matches(folder) == false,
-            stored[WatchRecords(stopped, among: known).id]?.isUnfinished == true
-        else { return }
+        let earlier: Watch? = known.first { $0.id == watch.id }
+        guard let folder = watch.folder, earlier?.folder?.matches(folder) != true else { return }
+        let id: UInt64 = WatchRecords(earlier ?? watch, among: known).id
+        var command: String = "`node batch accept \(watch.batch.name)`"
+        if let earlier, earlier.isRunning {
+            // A folder that was made again is younger than the watch.
+            guard folder.madeNanoseconds < earlier.createdSeconds &* 1_000_000_000 else { return }
+            command = "`node watch stop` and " + command
+        } else {
+            guard try await admissions.history(of: id, after: stored[id], in: watch.batch).isUnfinished else { return }
+        }
+        if earlier?.isRunning != false {
+            // A backup records the folder, and a sink does not.
+            let recorded: Ocr_V1_SubmitRecipe? = stored[id].flatMap { SubmissionCodec.recipe($0.recipe) }
+            let mayBeMountPoint: Bool = await admissions.tasks.files.run {
+                (recorded?.hasPaths != true || recorded?.displacedSource() != nil)
+                    && FolderFacts.lacksScans(watch.source.bytes)
+            }
+            guard mayBeMountPoint else { return }
+        }
         throw OperationError.refused(
-            "watch-refused", "the interrupted watch of \(watch.source.text) was reading another folder",
-            hint: "mount that again, or give up its files with `node batch accept \(watch.batch.name)`")
+            "watch-refused", "the unfinished watch of \(watch.source.text) may have been reading another folder",
+            hint: "mount that again, or give up its files with \(command)")
     }
 
     /// The identity of the folder that a source names; nil for a prefix. Throws if the source cannot be watched, before

@@ -7,6 +7,7 @@ import Ledger
 import NodeEngine
 import NodeSupport
 import Results
+import enum Submission.FolderFacts
 import Synchronization
 import SystemSupport
 import Transport
@@ -45,9 +46,12 @@ extension Admissions {
             let id: UInt64? =
                 watches.isEmpty ? WatchRecords.id(of: source) : same.map { WatchRecords($0, among: all).id }
             guard var watched = id.flatMap({ stored[$0] }), watched.state == .interrupted else { continue }
+            if source.isPath, await tasks.files.run({ (try? FolderFacts.identity(of: source.bytes)) == nil }) {
+                continue
+            }
             if let same {
                 guard await tasks.files.run({ Ocr_V1_SubmitRecipe(same).displacedSource() }) == nil else { continue }
-            } else if source.isPath, Resumption(after: nil).problem(received: record.count) != nil {
+            } else if source.isPath, await tasks.files.run({ FolderFacts.lacksScans(source.bytes) }) {
                 continue
             }
             watched.state = .finished

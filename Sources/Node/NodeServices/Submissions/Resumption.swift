@@ -3,7 +3,7 @@
 // The same command may find other inputs: a mount is down, or a manifest was rewritten.
 
 import ClusterModel
-import SystemSupport
+import enum Submission.FolderFacts
 import Wire
 
 /// The evidence that an unfinished run has left about its inputs. The default demands nothing.
@@ -38,7 +38,7 @@ extension Resumption {
         if let recipe = earlier.flatMap({ SubmissionCodec.recipe($0.recipe) }), recipe.hasPaths {
             displaced = recipe.displacedSource()
         } else {
-            displaced = current?.named.first { $0.isPath && (try? Files.names(in: $0.text)) == [] }
+            displaced = current?.named.first { $0.isPath && FolderFacts.lacksScans($0.bytes) }
         }
     }
 }
