@@ -44,6 +44,21 @@ class Queries(DocumentTest):
         for words in "keep their priority", "--null has no", "--pdfa has no", "--strip-extension has no", "on .gz":
             self.assertIn(words, said)
 
+    def test_every_way_to_submit_names_what_it_does_not_apply(self) -> None:
+        self.write("in/a.pdf", typeset("anchor"))
+        self.write("list.csv", b"source,priority\nin/a.pdf,7\n")
+        patterns = ["--include=*.pdf", "--include=*.tif", "--exclude=thumbs/", "--language-for=*/de/*=eng"]
+        said = self.ocr("submit", "in", *self.batch, "--pdfa", "--coordinates", "source", *patterns).stderr
+        self.assertEqual((said.count("applies to no file"), said.count("has no effect")), (3, 2), said)
+        for arguments in ["in", "--priority", "0"], ["--manifest", "list.csv"]:
+            self.assertIn("keep their priority", self.ocr("submit", *arguments, *self.batch).stderr)
+        self.assertNotIn("warning", self.ocr("submit", "in", *self.batch).stderr)
+        self.ocr("wait", *self.batch)
+        self.assertIn("no other text", self.ocr("show", "in/a.pdf", "--other-text", *self.batch).stderr)
+        upload = {"params": {"batch": self.batch[1], "priority": 3}, "data": typeset("anchor")}
+        warnings = [self.node.call("POST", "/v1/jobs", **upload).json()["warnings"] for _ in range(2)]
+        self.assertEqual(warnings, [[], ["jobs that were already submitted keep their priority"]])
+
     def test_a_word_with_one_dash_does_not_ask_for_help(self) -> None:
         self.assertIn("two dashes", self.ocr("wait", "-batch", "letters", status=64).stderr)
         self.assertIn("quote", self.ocr("search", "lists", "-anchor", status=64).stderr)

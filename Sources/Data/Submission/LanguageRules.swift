@@ -45,7 +45,15 @@ package struct LanguageRules: Sendable {
     package var languages: [String] { Array(Set(rules.map(\.language))).sorted() }
 
     /// The language of the first rule that matches a path.
-    package func language(for path: [UInt8]) -> String? {
-        rules.first { rule in rule.patterns.contains { $0.matches(path) } }?.language
+    package func language(for path: [UInt8]) -> String? { firstRule(for: path).map { rules[$0].language } }
+
+    var options: [PatternOption] {
+        sources.enumerated().map { index, text in
+            PatternOption(flag: "--language-for", value: text) { firstRule(for: $0.bytes) == index }
+        }
+    }
+
+    private func firstRule(for path: [UInt8]) -> Int? {
+        rules.firstIndex { rule in rule.patterns.contains { $0.matches(path) } }
     }
 }

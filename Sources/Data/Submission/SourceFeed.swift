@@ -128,8 +128,21 @@ package struct SourceFeed: Sendable {
     }
 
     /// Calls `body` with everything that is found, in order; it returns false to end.
-    package func read(_ body: (FeedItem) -> Bool) throws(SubmissionError) {
-        try readAll { body(filter.applied(to: $0)) }
+    ///
+    /// - Returns: a warning for each pattern that applied to nothing of what was found.
+    @discardableResult
+    package func read(_ body: (FeedItem) -> Bool) throws(SubmissionError) -> [String] {
+        var unused: [PatternOption] = filter.options + rules.options
+        var hasReadAll: Bool = false
+        try readAll { item in
+            if !unused.isEmpty {
+                if let source = item.source { unused.removeAll { $0.applies(source) } }
+                if case .skipped(let source, _) = item { unused.removeAll { $0.applies(source) } }
+            }
+            hasReadAll = body(filter.applied(to: item))
+            return hasReadAll
+        }
+        return hasReadAll ? unused.map(\.warning) : []
     }
 
     private func readAll(_ body: (FeedItem) -> Bool) throws(SubmissionError) {
@@ -195,8 +208,10 @@ package struct SourceFeed: Sendable {
         }
         switch facts.kind {
         case .directory where walksDirectories:
-            return DirectoryWalk.walk(path) { found in
-                switch found {
+            var hasInputs: Bool = false
+            let goesOn: Bool = DirectoryWalk.walk(path) { found in
+                if case .skipped = found {} else { hasInputs = true }
+                return switch found {
                 case .skipped(let path, let reason):
                     body(.skipped(source: SourceReference(bytes: path), reason: reason))
                 case .unreadable(let path, let reason, _): fail(path, .sourceUnreadable, reason)
@@ -204,6 +219,9 @@ package struct SourceFeed: Sendable {
                     body(.entry(entry(path, fingerprint, language: language, priority: priority)))
                 }
             }
+            // A single source without inputs fails the submission.
+            guard goesOn, !hasInputs, sources.count > 1 || manifest != nil || listed != nil else { return goesOn }
+            return body(.note("the folder \(SourceReference(bytes: path).text) has no scans; is it mounted?"))
         case .directory:
             return fail(path, .notARegularFile, "is a directory")
         case .symbolicLink, .other:

@@ -44,6 +44,11 @@ package struct SourceFilter: Sendable {
     /// Whether it lets everything pass.
     package var isEmpty: Bool { include.isEmpty && exclude.isEmpty }
 
+    var options: [PatternOption] {
+        zip(include, including).map { PatternOption(flag: "--include", value: $0, applies: $1.matches) }
+            + zip(exclude, excluding).map { PatternOption(flag: "--exclude", value: $0, applies: $1.matches) }
+    }
+
     /// Whether `--include` names a file, which is then taken whatever its extension.
     func names(_ source: SourceReference) -> Bool { including.contains { $0.matches(source) } }
 

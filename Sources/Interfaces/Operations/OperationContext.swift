@@ -108,6 +108,18 @@ package struct RecognitionRequest: Sendable {
         self.options = options
     }
 
+    /// A warning for each option that changes none of these outputs.
+    package func warnings(forOutputs outputs: [Profile.Output]) -> [String] {
+        var warnings: [String] = []
+        if options["pdfa"] == "true", !outputs.contains(.pdf), !outputs.contains(.pdfLayer) {
+            warnings.append("--pdfa has no effect without a PDF output")
+        }
+        if options["coordinates"] != nil, Set(outputs).isDisjoint(with: [.hocr, .alto, .tsv, .words]) {
+            warnings.append("--coordinates has no effect without an output with boxes")
+        }
+        return warnings
+    }
+
     package func header(_ rules: LanguageRules) -> SubmitHeader {
         var header = SubmitHeader(language: language, options: options)
         header.ruleLanguages = rules.languages

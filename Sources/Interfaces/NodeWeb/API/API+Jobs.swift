@@ -98,8 +98,8 @@ extension Call {
 
     /// Not errors, because the schema allows these parameters with every format.
     var styleWarnings: [String] {
-        let isUnused: Bool = documentStyle.omitsRunningHeads && text("format") != DocumentFormat.markdown.rawValue
-        return isUnused ? ["omit_running_heads has no effect without format=markdown"] : []
+        let formats: KeyValuePairs<String, String> = ["omit_running_heads": "markdown", "excel": "tables"]
+        return formats.filter { flag($0) && text("format") != $1 }.map { "\($0) has no effect without format=\($1)" }
     }
 }
 

@@ -56,8 +56,11 @@ extension API {
         meter.noteDocument(pageCount: pageCount, taking: .now - start)
         let advice: [String] = MarkdownAdvice.notes(
             outputs: profile.outputs.map(\.rawValue), quality: profile.quality.rawValue)
+        let unused: [String] = RecognitionRequest(options: options).warnings(forOutputs: [
+            (format.kind ?? .words).output
+        ])
         return Response(bytes, type: format.mediaType).warning(
-            warnings + (format == .markdown ? advice : call.styleWarnings))
+            warnings + (format == .markdown ? advice : []) + call.styleWarnings + unused.map(call.spell))
     }
 
     /// Runs work that blocks, and that can ask whether the task has been cancelled.

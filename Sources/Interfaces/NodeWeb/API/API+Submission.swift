@@ -128,7 +128,7 @@ extension API {
             SourceList(sources.map(\.bytes), rules: try LanguageRules([[UInt8]]())),
             RecognitionRequest(language: call.language, options: call.options))
         request.batch = call.text("batch") ?? receipt.batch
-        request.priority = Int32(clamping: call.integer("priority") ?? 0)
+        request.priority = call.integer("priority").map { Int32(clamping: $0) }
         request.sink = call.text("sink")
         if let sink = request.sink { try await rules.check(sink: sink) }
         let tally: SubmissionTally = try await context.submit(request, filter: filter)
@@ -194,7 +194,7 @@ private final class Receipt: Sendable {
     func response(to call: Call, warnings more: [String], skippedCount: Int = 0) -> Response {
         let state: State = state.withLock { $0 }
         func sum(_ count: (SubmissionTally) -> UInt64) -> JSONValue { .unsigned(state.tallies.map(count).reduce(0, +)) }
-        let warnings: [String] = state.tallies.compactMap(\.languageWarning).map(call.spell) + more
+        let warnings: [String] = state.tallies.flatMap(\.warnings).map(call.spell) + more
         return JSONValue.object([
             ("batch", JSONValue(batch)), ("new", sum(\.new)), ("changed", sum(\.changed)), ("known", sum(\.known)),
             ("failed", sum(\.failed)), ("skipped", sum { $0.skippedTotal + UInt64(skippedCount) }),

@@ -23,8 +23,10 @@ package struct SubmissionTally: Sendable {
     package var delivered: UInt64 = 0
     /// Of the known ones, those whose jobs keep another language than the submitted one.
     package var otherLanguage: UInt64 = 0
-    /// Says that a language was asked for and not applied; nil if it was.
-    package var languageWarning: String?
+    /// Whether a manifest gave any source a priority.
+    package var listsPriorities: Bool = false
+    /// The first notes, and what was asked for and not applied.
+    package var warnings: [String] = []
     package var changed: UInt64 = 0
     /// The first 1,000; all of them went to standard error.
     package var skipped: [(source: String, reason: String)] = []
@@ -51,6 +53,8 @@ package struct SubmissionTally: Sendable {
     static let skippedLimit = 1_000
     /// Notes that are printed; further ones are counted.
     static let noteLimit: UInt64 = 10
+
+    package init() {}
 
     /// Jobs that this submission added or raised.
     package var submitted: UInt64 { new + changed }
@@ -295,13 +299,18 @@ package final class SubmissionSession: Sendable {
                         guard terms.recordsSubmissions else { return true }
                         filling.add(.rejected(source, failure), byteLimit: Self.chunkByteLimit)
                     case .entry(let entry):
+                        if entry.priority != nil { tally.withLock { $0.listsPriorities = true } }
                         filling.add(.input(entry), weight: weight(of: entry), byteLimit: Self.chunkByteLimit)
                     }
                     if isFirst { filling.send() }
                     isFirst = false
                     return !isStopped.withLock { $0 }
                 }
-                try feed.read { inspect($0).allSatisfy(submit) }
+                let unused: [String] = try feed.read { inspect($0).allSatisfy(submit) }
+                // A pattern may have matched in the cluster's listing.
+                if feed.sources.count == self.feed.sources.count {
+                    for text in unused { report(.warning(HumanText.printable(text))) }
+                }
                 let isComplete = !isStopped.withLock { $0 }
                 isRead.withLock { $0 = isComplete }
             } catch {
@@ -331,6 +340,7 @@ package final class SubmissionSession: Sendable {
     private func note(_ text: String) {
         let count = tally.withLock { tally in
             tally.noteCount += 1
+            if tally.noteCount <= SubmissionTally.noteLimit { tally.warnings.append(text) }
             return tally.noteCount
         }
         if count <= SubmissionTally.noteLimit { report(.note(HumanText.printable(text))) }

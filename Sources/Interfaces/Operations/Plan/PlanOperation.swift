@@ -9,6 +9,7 @@ import OCR
 import OCRClient
 import ObjectStorage
 import Readers
+import Results
 import Submission
 import SystemSupport
 
@@ -98,7 +99,7 @@ private struct PlanOperation {
         var inS3 = S3Sources()
         inS3.prefixCount = feed.sources.filter { SourceReference(bytes: $0).remoteScheme == .s3 }.count
         var shown = ContinuousClock.now
-        try feed.read { item in
+        let unused: [String] = try feed.read { item in
             inS3.add(item)
             switch item {
             case .skipped(let source, let reason):
@@ -124,6 +125,7 @@ private struct PlanOperation {
             }
             return true
         }
+        for text in unused { context.report(.warning(HumanText.printable(text))) }
         for line in leftOut.summary { context.report(.detail(line)) }
         guard found.count > 0 else { throw OperationError("no images were found") }
         let pairs = try folder?.pairs(limit: request.sampleCount) { context.report(.warning($0)) }

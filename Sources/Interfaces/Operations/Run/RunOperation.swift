@@ -296,7 +296,7 @@ private final class RunOperation: Sendable {
         do {
             try await withTaskCancellationHandler {
                 try await BlockingQueue("run-listing").run { [listing, selection] in
-                    try listing.read { item in
+                    _ = try listing.read { item in
                         _ = selection.inspect(item)
                         return !isStopped.value.load(ordering: .relaxed)
                     }

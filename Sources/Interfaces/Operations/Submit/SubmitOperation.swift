@@ -15,7 +15,7 @@ package struct SubmitRequest: Sendable {
     package let recognition: RecognitionRequest
     /// Nil: the batch with the same sources and options, or a new one.
     package var batch: String?
-    package var priority: Int32 = 0
+    package var priority: Int32?
     /// A folder or `s3://` URL that takes the results.
     package var sink: String?
     /// Counts without submitting.
@@ -36,7 +36,7 @@ package struct SubmitRequest: Sendable {
             }
             if named.reduce(0, { $0 + $1.count }) <= SubmissionSession.namedByteLimit { header.sources = named }
         }
-        header.priority = priority
+        header.priority = priority ?? 0
         header.sink = try sink.map { try SinkResults.absolute($0) }
         header.dryRun = isDryRun
         return header
@@ -78,12 +78,8 @@ extension OperationContext {
             }
             let chosen: SourceFeed = try await choosingImages(of: feed, held: held)
             var tally: SubmissionTally = try await session(header, chosen, filter: filter).run(admin)
-            if request.isDryRun, tally.known > 0 { try await warnOfLanguage(request, in: tally.batch, admin) }
-            guard tally.otherLanguage > 0 else { return tally }
-            let files: String = "\(HumanText.count(tally.otherLanguage)) file\(tally.otherLanguage == 1 ? "" : "s")"
-            tally.languageWarning = request.languageWarning(
-                for: "\(files) that the batch already has in another language", in: tally.batch)
-            if let warning = tally.languageWarning { report(.warning(warning)) }
+            let unapplied = try await warnOfUnapplied(request, tally, countsLanguages: !request.isDryRun, admin)
+            tally.warnings += unapplied
             return tally
         }
     }
@@ -98,13 +94,37 @@ extension OperationContext {
         return try await quiet.session(header, feed, filter: filter).run(admin).batch
     }
 
-    /// For a watch or a dry run with known files. Their languages are not counted, so that of the batch stands for them.
-    func warnOfLanguage(_ request: SubmitRequest, in batch: String, _ admin: AdminClient) async throws {
-        guard let asked = request.recognition.language,
-            let usual = try await admin.batches().batch(named: batch)?.language, !RunBatch.means(asked, usual),
-            let warning = request.languageWarning(for: "the files that the batch already has", in: batch)
-        else { return }
-        report(.warning(warning))
+    /// Reports and returns what a request asked for in vain.
+    ///
+    /// - Parameter countsLanguages: false for a watch or a dry run, where the batch's language stands for its known files.
+    @discardableResult
+    func warnOfUnapplied(
+        _ request: SubmitRequest, _ tally: SubmissionTally, countsLanguages: Bool, _ admin: AdminClient
+    )
+        async throws -> [String]
+    {
+        var warnings: [String] = request.recognition.warnings(forOutputs: [])
+        if !warnings.isEmpty {
+            // A dry run creates no batch.
+            let asked: [String]? = request.recognition.options["outputs"]?.split(separator: ",").map(String.init)
+            let outputs: [String] = try await admin.batches().batch(named: tally.batch)?.outputs ?? asked ?? []
+            warnings = request.recognition.warnings(forOutputs: outputs.compactMap(Profile.Output.init))
+        }
+        if tally.known > 0, request.priority != nil || tally.listsPriorities {
+            warnings.append("jobs that were already submitted keep their priority")
+        }
+        var kept: String?
+        if tally.otherLanguage > 0 {
+            let files: String = "\(HumanText.count(tally.otherLanguage)) file\(tally.otherLanguage == 1 ? "" : "s")"
+            kept = "\(files) that the batch already has in another language"
+        } else if !countsLanguages, tally.known > 0, let asked = request.recognition.language,
+            let usual = try await admin.batches().batch(named: tally.batch)?.language, !RunBatch.means(asked, usual)
+        {
+            kept = "the files that the batch already has"
+        }
+        if let kept, let warning = request.languageWarning(for: kept, in: tally.batch) { warnings.append(warning) }
+        for warning in warnings { report(.warning(warning)) }
+        return warnings
     }
 
     /// A submission to this context's node; to a remote one it uploads local files.

@@ -40,14 +40,19 @@ extension OperationContext {
                             "the watch was already running: counts may include earlier scans, and new options apply only to new files"
                         ))
                 }
-                if let batch = header.batch, isUpdate || watches.contains(where: { $0.progress?.knownCount ?? 0 > 0 }) {
-                    try await warnOfLanguage(request, in: batch, admin)
+                var tally = SubmissionTally()
+                tally.batch = header.batch ?? ""
+                tally.known = watches.compactMap(\.progress).reduce(0) {
+                    $0 + $1.knownCount + (isUpdate ? $1.newCount : 0)
                 }
+                try await warnOfUnapplied(request, tally, countsLanguages: false, admin)
             }
             guard request.list.readsInput else { return nil }
             var input: SourceList = request.list
             input.sources = [SourceList.standardInput]
-            return try await session(header, try await feed(input), isLive: true).run(admin)
+            let tally: SubmissionTally = try await session(header, try await feed(input), isLive: true).run(admin)
+            try await warnOfUnapplied(request, tally, countsLanguages: true, admin)
+            return tally
         }
     }
 

@@ -180,13 +180,8 @@ package struct RunCommand: AsyncParsableCommand {
 
     private func warnOfUnusedOptions(_ destination: RunRequest.Destination, _ kinds: [TreeKind]) {
         let isFolder: Bool = if case .folder = destination { true } else { false }
-        let asked: [String: String] = recognition.profile.asked
+        for text in recognition.request.warnings(forOutputs: kinds.map(\.output)) { Output.show(.warning(text)) }
         let rules: [(isUnused: Bool, flag: String, need: String)] = [
-            (asked["pdfa"] == "true" && !kinds.contains(.pdf), "--pdfa", "--format pdf"),
-            (
-                asked["coordinates"] != nil && kinds.allSatisfy { $0.output == .text }, "--coordinates",
-                "a format with boxes"
-            ),
             (documents.stripExtension && !isFolder, "--strip-extension", "an output folder"),
             (overwrite && destination == .stream, "--overwrite", "an output path"),
         ]

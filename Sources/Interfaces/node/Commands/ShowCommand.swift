@@ -55,6 +55,7 @@ package struct ShowCommand: AsyncParsableCommand {
             let files: [ShownFile] = try await client.context().show(
                 try JobTarget(job), in: batch, withTexts: printsText || format != nil)
             if let kind = format.flatMap(TreeKind.init(typed:)) { return try await write(kind, of: files) }
+            if otherText { warnOfKeptText(in: files) }
             if printsText, !json { return writeTexts(of: files) }
             for (index, job) in files.flatMap({ file in file.jobs.map { (file, $0.detail, $0.record) } }).enumerated() {
                 let (file, detail, record) = job
@@ -69,6 +70,12 @@ package struct ShowCommand: AsyncParsableCommand {
             }
             return 0
         }
+    }
+
+    private func warnOfKeptText(in files: [ShownFile]) {
+        guard !json else { return Output.show(.warning("--other-text has no effect with --json; use --text")) }
+        let count: Int = files.flatMap(\.records).flatMap { $0.result?.pages ?? [] }.count { $0.notes.readings.isEmpty }
+        if count > 0 { Output.show(.warning("pages that have no other text, and show their only one: \(count)")) }
     }
 
     /// Returns the exit status.

@@ -54,8 +54,9 @@ package struct SubmitCommand: AsyncParsableCommand {
     package var isNullSeparated = false
 
     @Option(
-        parsing: .unconditional, help: ArgumentHelp("Priority from -1000 to 1000; higher runs first.", valueName: "n"))
-    package var priority: Int32 = 0
+        parsing: .unconditional,
+        help: ArgumentHelp("Priority from -1000 to 1000; higher runs first (default: 0).", valueName: "n"))
+    package var priority: Int32?
 
     @Option(
         name: [.long, .customLong("to")],
@@ -98,7 +99,9 @@ package struct SubmitCommand: AsyncParsableCommand {
             throw ValidationError("--interval must be 1s to 1d.")
         }
         if let sink, sink.isEmpty { throw ValidationError("--sink must be a folder or s3://bucket/prefix.") }
-        if !Limits.priorityRange.contains(Int(priority)) { throw ValidationError("--priority must be -1000 to 1000.") }
+        if !Limits.priorityRange.contains(Int(priority ?? 0)) {
+            throw ValidationError("--priority must be -1000 to 1000.")
+        }
         if let batch, batch.isEmpty || batch.utf8.count > Limits.batchNameByteCount {
             throw ValidationError("A batch name must have 1 to \(Limits.batchNameByteCount) bytes.")
         }
@@ -119,15 +122,8 @@ package struct SubmitCommand: AsyncParsableCommand {
                     ? context.watch(request, intervalSeconds: seconds, queueURL: queue) : context.submit(request)
             else { return 0 }
             if tally.isEmpty { Output.message("note: no sources found: the folder or the list is empty") }
-            warnOfPriority(knownCount: tally.known)
             report(tally)
             return try tally.shortfall(isDryRun: dryRun)?.exitStatus ?? 0
-        }
-    }
-
-    private func warnOfPriority(knownCount: UInt64) {
-        if priority != 0, knownCount > 0 {
-            Output.show(.warning("jobs that were already submitted keep their priority"))
         }
     }
 
@@ -136,7 +132,6 @@ package struct SubmitCommand: AsyncParsableCommand {
         let new = scanned.reduce(0) { $0 + $1.newCount }
         let changed = scanned.reduce(0) { $0 + $1.changedCount }
         let known = scanned.reduce(0) { $0 + $1.knownCount }
-        warnOfPriority(knownCount: known)
         let batch = watches.first?.batch ?? ""
         if json {
             // With standard input the document of its end is the one; this says meanwhile what runs.
