@@ -140,20 +140,21 @@ import Testing
         let volumes: [[String]] = [("3000/a", 2), ("1500/a", 2), ("3000/b", 3), ("1500/b", 3)].map { folder, count in
             (1...count).map { "\(folder)\($0).png" }
         }
-        let groups: String = volumes.enumerated().map { group("USE='g\($0)'", $1) }.joined()
+        let groups: String = volumes.enumerated().map { group("USE='\($0 % 2 == 0 ? "max" : "min")\($0)'", $1) }
+            .joined()
         for pages in [[], zip(volumes[0], volumes[1]).map { [$0, $1] }] {
             #expect(try chosen(groups, pages).images == volumes[0] + volumes[2])
         }
     }
 
-    @Test func `sizes and not names tell whether another structure map has a volume or a copy`() throws {
+    @Test func `another structure map has a volume or a copy`() throws {
         let first: [String] = ["3000/1.png", "3000/2.png"]
-        for (name, size) in [("Minutes", 3000), ("access", 1500), ("small", 150)] {
+        for (name, size) in [("Minutes", 3000), ("default", 1500), ("small", 150)] {
             let second: [String] = ["\(size)/b1.png", "\(size)/b2.png"]
             let maps: [String] = [first, second].map {
                 "<structMap>\($0.map { "<div><fptr FILEID='\($0)'/></div>" }.joined())</structMap>"
             }
-            let groups: String = group("USE='Letters'", first) + group("USE='\(name)'", second.reversed())
+            let groups: String = group("USE='Master'", first) + group("USE='\(name)'", second.reversed())
             #expect(
                 try chosen(groups + maps.joined(), first.map { [$0] }).images == first + (size == 3000 ? second : []))
         }
@@ -164,7 +165,8 @@ import Testing
         for signs in 0..<8 {
             let second = (signs & 1 == 0 ? [3, 4] : [1, 2]).map { "\(signs & 2 == 0 ? 3000 : 1500)/b\($0).png" }
             let groups = group("USE='Archive'", first) + group("USE='\(signs & 4 == 0 ? "Minutes" : "MIN")'", second)
-            #expect(try chosen(groups, first.map { [$0] }).images == first + (signs.nonzeroBitCount > 1 ? [] : second))
+            let expected = signs.nonzeroBitCount < 2 ? first + second : signs & 5 == 5 ? first : nil
+            #expect((try? chosen(groups, first.map { [$0] }).images) == expected)
         }
     }
 
@@ -172,6 +174,17 @@ import Testing
         let groups = group("USE='default back'", ["3000/2.png"]) + group("USE='master front'", ["3000/1.png"])
         let leaf = ["3000/1.png", "3000/2.png"]
         #expect(try chosen(groups, [leaf], type: "leaf").images == leaf)
+        let sides =
+            group("USE='r'", ["3000/1.png", "3000/3.png", "3000/5.png"])
+            + group("USE='v'", ["3000/2.jpg", "3000/4.jpg"])
+        let openings = [["3000/1.png"], ["3000/2.jpg", "3000/3.png"], ["3000/4.jpg", "3000/5.png"]]
+        #expect(try chosen(sides, openings, type: "opening").images == openings.flatMap(\.self))
+    }
+
+    @Test func `larger originals are taken although the structure map lists only their copies`() throws {
+        let (copies, originals) = (["1500/1.png", "1500/2.png"], ["3000/1.png", "3000/2.png"])
+        let found = try chosen(group("USE='MIN'", copies) + group("USE='MAX'", originals), copies.map { [$0] })
+        #expect(found.images == originals && found.warnings.contains("out of order"))
     }
 
     @Test func `a copy that has more images than the book is refused`() {

@@ -5,7 +5,6 @@
 
 package import ClusterModel
 internal import Glibc
-internal import SystemSupport
 
 extension BookPages {
     /// What the header of an image says.
@@ -32,9 +31,7 @@ extension BookPages {
     /// Images that are looked up in a batch.
     private static let witnessLimit: Int = 18
     /// Groups whose sides differ by less than this factor tie. Cropping or deskewing adds no detail.
-    private static let tieFactor: Double = 1.1
-    /// A reduced copy is smaller by at least this factor. The sides of a leaf, and the volumes of a work, differ by less.
-    private static let copyFactor: Double = 1.3
+    static let tieFactor: Double = 1.1
     /// An image with no longer side is a thumbnail.
     private static let thumbnailPixels: Int = 400
     /// A page of 40 lines that is shorter has an x-height of under 10 pixels.
@@ -87,7 +84,7 @@ extension BookPages {
         }
     }
 
-    private func versions(of group: Int) -> [[Image]] {
+    func versions(of group: Int) -> [[Image]] {
         pages.compactMap { $0[group] } + loose[group, default: []].map { [$0] }
     }
 
@@ -150,6 +147,11 @@ extension BookPages {
         return evidence
     }
 
+    /// The typical side of each group's images.
+    func sides(_ measurements: Measurements) -> [Double] {
+        groups.indices.map { evidence(of: $0, measurements)?.side ?? 1 }
+    }
+
     /// The groups that may be used, the best first.
     func ranking(by measurements: Measurements) -> [Int] {
         let known: [Evidence?] = groups.indices.map { evidence(of: $0, measurements) }
@@ -187,6 +189,7 @@ extension BookPages {
     {
         order = ranking(by: measurements)
         try requireImages()
+        preferUnlistedOriginals(measurements)
         let best: Int? = used(in: selection).first
         let earlier: [Int] = groups.indices.filter { !held.isDisjoint(with: witnesses(of: $0)) }
         if groups.allSatisfy({ $0.preference == nil }) {
@@ -219,110 +222,9 @@ extension BookPages {
         throw SubmissionError("the manifest \(name) names no image", hint: "pass the manifest of a single volume")
     }
 
-    // MARK: Further pages
-
-    /// What the images of a group are to those of a group that is taken; the best explanation first.
-    private enum Relation: Comparable {
-        case copies
-        case likelyCopies
-        /// Some are copies and others are not, so the group can be neither added nor left out.
-        case surplus
-        case furtherPages
-    }
-
-    /// Adds each group that is no copy of one that is taken, because a repeated page does less harm than a lost one.
-    ///
-    /// - Returns: warnings about what had to be assumed.
-    private mutating func addFurtherPages(_ measurements: Measurements) throws(SubmissionError) -> [String] {
-        let (selection, sides) = (selection, groups.indices.map { evidence(of: $0, measurements)?.side ?? 1 })
-        let sources: Set<SourceReference> = Set(selection.flatMap { $0?.images ?? [] }.map(\.source))
-        var taken: [Int] = used(in: selection)
-        guard let main = taken.first else { return [] }
-        var found: [Relation: [Int]] = [:]
-        for group in order
-        where group != main && !versions(of: group).joined().allSatisfy({ sources.contains($0.source) }) {
-            let others: [Int] = taken.filter { $0 != group }
-            let sharing: [Int] = others.filter { !sharedPages(group, $0).isEmpty }
-            let relation: Relation =
-                (sharing.isEmpty ? others : sharing).map { self.relation(of: group, to: $0, sides: sides) }.min()
-                ?? .furtherPages
-            found[relation, default: []].append(group)
-            guard relation == .furtherPages else { continue }
-            groups[group].isAdded = true
-            taken.append(group)
-        }
-        let pageCount: Int = self.selection.count
-        let surplus: [Int] =
-            found[.surplus, default: []]
-            + groups.indices.filter { groups[$0].isDeclaredImage && loose[$0, default: []].count > pageCount }
-        guard surplus.isEmpty else {
-            throw SubmissionError(
-                "the METS file \(name) has images in the file group \(names(surplus)) "
-                    + "that neither its structure map nor \(names([main])) accounts for",
-                hint: "add them to the structure map, or choose one group with --file-group")
-        }
-        return [
-            found[.furtherPages].map {
-                "the file group \(names($0)) is taken as further pages; if it has copies, use --file-group \(names([main]))"
-            },
-            found[.likelyCopies].map {
-                "the file group \(names($0)) is left out as a copy; "
-                    + "if it has other pages, use --file-group \(names([main]))+\(names([$0[0]]))"
-            },
-        ].compactMap(\.self)
-    }
-
-    private func sharedPages(_ one: Int, _ other: Int) -> [Int] {
-        pages.indices.filter { pages[$0][one] != nil && pages[$0][other] != nil }
-    }
-
-    /// Unless the structure map puts both on one page, no single sign makes a group a copy.
-    ///
-    /// - Parameter sides: the `Evidence.side` of each group.
-    private func relation(of group: Int, to taken: Int, sides: [Double]) -> Relation {
-        let (own, other): (Group, Group) = (groups[group], groups[taken])
-        let isNamedCopy: Bool = own.statesRank && other.statesRank && own.rank != other.rank
-        // Copies exist to offer another size or format.
-        let hasOtherForm: Bool =
-            own.format != other.format
-            || max(sides[group], sides[taken]) >= Self.copyFactor * min(sides[group], sides[taken])
-        let hasSameNumbers: Bool = Self.haveNumbers(versions(of: group), of: versions(of: taken))
-        let excess: Int = versions(of: group).count - versions(of: taken).count
-        let shared: [Int] = sharedPages(group, taken)
-        if shared.isEmpty {
-            let signCount: Int = [isNamedCopy, hasOtherForm, hasSameNumbers && excess == 0].count { $0 }
-            return signCount > 1 && excess <= 0 ? .likelyCopies : .furtherPages
-        }
-        let areLeaves: Bool = 2 * shared.count(where: declaredPages.contains) < shared.count
-        let isUndecided: Bool = own.preference == other.preference
-        if isUndecided, areLeaves, !hasOtherForm, !(isNamedCopy && hasSameNumbers) { return .furtherPages }
-        if excess > 0, loose[group, default: []].count > loose[taken, default: []].count { return .surplus }
-        guard isUndecided else { return .copies }
-        if let unlisted = loose[group], !Self.haveNumbers([unlisted], of: versions(of: taken)),
-            Self.haveNumbers(shared.compactMap { pages[$0][group] }, of: versions(of: taken))
-        {
-            return .surplus
-        }
-        // Further images of a page are its regions or lines, but those of a leaf may be its other side.
-        if shared.contains(where: { pages[$0][group]?.count ?? 0 > pages[$0][taken]?.count ?? 0 }) {
-            return areLeaves ? .surplus : .likelyCopies
-        }
-        return [!areLeaves, isNamedCopy, hasOtherForm].count { $0 } > 1 ? .copies : .likelyCopies
-    }
-
-    /// Whether the file name of each image has the digits of one of the originals.
-    private static func haveNumbers(_ images: [[Image]], of originals: [[Image]]) -> Bool {
-        func digits(_ image: Image) -> String {
-            let name: ArraySlice<UInt8> = RawPath.name(of: image.location)
-            let stem = String(decoding: name[..<(name.lastIndex(of: RawPath.dot) ?? name.endIndex)], as: UTF8.self)
-            return stem.contains(where: \.isNumber) ? String(stem.filter(\.isNumber).drop { $0 == "0" }) : stem
-        }
-        return Set(originals.joined().map(digits)).isSuperset(of: images.joined().map(digits))
-    }
-
     // MARK: Remarks
 
-    private func names(_ numbers: [Int], _ suffix: (Int) -> String = { _ in "" }) -> String {
+    func names(_ numbers: [Int], _ suffix: (Int) -> String = { _ in "" }) -> String {
         let more: Int = numbers.count - Self.namedGroupLimit
         return numbers.prefix(Self.namedGroupLimit).map { groups[$0].name + suffix($0) }.joined(separator: ", ")
             + (more > 0 ? " and \(more) more" : "")
@@ -384,13 +286,12 @@ extension BookPages {
                 "divisions that fail because they link to a PDF, an archive or a METS file instead of an image: "
                     + "\(linkCount); submit those files separately")
         }
-        let unnamed: Set<SourceReference> = Set(loose.values.joined().map(\.source))
-        let count: Int = selection.dropFirst(pages.count).flatMap { $0?.images ?? [] }.count {
-            unnamed.contains($0.source)
-        }
-        if count > 0, pages.contains(where: { !$0.isEmpty }) {
+        let count: Int = selection.flatMap { $0?.images ?? [] }.count { $0.position == .max }
+        if count > 0,
+            (pages + [loose, unwanted]).contains(where: { $0.values.joined().contains { $0.position < .max } })
+        {
             warnings.append(
-                "pages may be out of order: images that come last, because the main structure map omits them: "
+                "pages may be out of order: images that come last, because no page of a structure map has them: "
                     + "\(count)")
         }
         return warnings

@@ -12,6 +12,8 @@ package struct BookPages: Sendable {
         let source: SourceReference
         /// As far as is known without asking a server.
         let isReachable: Bool
+        /// Among the images that the structure maps list, which orders sides and volumes.
+        var position: Int = .max
     }
 
     /// One version of the pages, such as the masters or the thumbnails.
@@ -27,12 +29,10 @@ package struct BookPages: Sendable {
         var preference: Int?
         /// Whether `rank` comes from its name.
         var statesRank: Bool = false
-        /// The media type and extension of its first file.
+        /// The media type of its first file, or else the extension.
         var format: String = ""
         /// Whether it has further pages, such as versos, so that its images are taken besides those of other groups.
         var isAdded: Bool = false
-        /// Of its first image in the structure maps, which orders sides and volumes.
-        var position: Int = .max
     }
 
     /// Images by the index of their group.
@@ -57,6 +57,8 @@ package struct BookPages: Sendable {
     var linkCount: Int = 0
     /// The `pages` that the structure map calls a page. Any other may be a leaf with two sides.
     var declaredPages: Set<Int> = []
+    /// Whether a batch has all these images, so that groups of one size and format were submitted together on purpose.
+    private(set) var isRestricted: Bool = false
 
     init(name: String, groups: [Group] = [Group()], pages: [Versions], loose: Versions = [:], unwanted: Versions = [:])
     {
@@ -103,7 +105,7 @@ package struct BookPages: Sendable {
             // The next group may show the other side, so a missing side fails.
             let reachable: Int? = listed.first { taken.isEmpty && page[$0, default: []].contains(where: \.isReachable) }
             if let group = reachable ?? listed.first { taken.append(group) }
-            return taken.isEmpty ? [nil] : inReadingOrder(taken).map { ($0, page[$0, default: []]) }
+            return taken.isEmpty ? [nil] : Self.inReadingOrder(taken, page).map { ($0, page[$0, default: []]) }
         }
         let counts: [Int: Int] = Self.pageCounts(named)
         // Without pages, a group of a few large images is a cover or a colour target.
@@ -112,14 +114,14 @@ package struct BookPages: Sendable {
             counts.isEmpty
             ? order.first { 2 * (loose[$0]?.count ?? 0) > longest }
             : order.filter { counts[$0] != nil }.max { counts[$0, default: 0] < counts[$1, default: 0] }
-        let rest: [SelectedPage] = inReadingOrder(added + [main].compactMap(\.self)).flatMap { group in
+        let rest: [SelectedPage] = Self.inReadingOrder(added + [main].compactMap(\.self), loose).flatMap { group in
             loose[group, default: []].map { (group, [$0]) }
         }
         return counts.isEmpty && rest.count >= named.count ? rest + repeatElement(nil, count: linkCount) : named + rest
     }
 
-    private func inReadingOrder(_ numbers: [Int]) -> [Int] {
-        numbers.sorted { (groups[$0].position, $0) < (groups[$1].position, $1) }
+    private static func inReadingOrder(_ groups: [Int], _ images: Versions) -> [Int] {
+        groups.sorted { (images[$0]?.first?.position ?? .max, $0) < (images[$1]?.first?.position ?? .max, $1) }
     }
 
     /// The groups that a selection has images of, in order.
@@ -146,7 +148,7 @@ package struct BookPages: Sendable {
             if Set(own.values.map { $0.map(\.source) }).count > 1 { hasChoice = true }
             return own.isEmpty ? versions.filter { present.contains($0.key) } : own
         }
-        (pages, loose) = (pages.map(restricted), restricted(loose))
+        (pages, loose, isRestricted) = (pages.map(restricted), restricted(loose), true)
         order = order.filter(present.contains) + present.subtracting(order).sorted()
         return hasChoice || present.count > 1 && !loose.isEmpty
     }

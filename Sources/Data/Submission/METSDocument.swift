@@ -182,8 +182,8 @@ struct METSDocument {
         var (loose, unwanted) = (BookPages.Versions(), BookPages.Versions())
         var images: [Int: (group: Int, image: BookPages.Image)] = [:]
         for (file, group, names) in members {
-            let found: BookPages.Image = image(files[file].locations)
-            groups[group].position = min(groups[group].position, positions[files[file].id, default: .max])
+            var found: BookPages.Image = image(files[file].locations)
+            found.position = positions[files[file].id, default: .max]
             if let position = preferences?.firstIndex(where: { names.contains($0.name) }) {
                 groups[group].isAdded = preferences?[position].isAdded == true
                 groups[group].preference = min(position, groups[group].preference ?? .max)
@@ -260,7 +260,7 @@ struct METSDocument {
                     ?? "\(shared.first ?? "")#\(number + 1)",
                 rank: first.rank, isNamedThumbnail: first.rank == Self.uses.count - 1,
                 isDeclaredImage: first.isImage == true, statesRank: first.statedRank != nil,
-                format: first.mediaType + first.fileExtension)
+                format: first.mediaType.hasPrefix("image/") ? first.mediaType : first.fileExtension)
         }
     }
 
@@ -288,7 +288,7 @@ struct METSDocument {
             seen.formUnion(further.flatMap(\.fileIDs))
             let own: [File] = further.flatMap(images)
             // Some libraries write a map for each version, and others one for each volume. Only the images can tell.
-            let mayBeVersion: Bool = areEquallyLong || own.allSatisfy { $0.rank == Self.uses.count - 1 }
+            let mayBeVersion: Bool = areEquallyLong || own.allSatisfy { $0.statedRank != nil }
             if mayBeVersion, further.allSatisfy({ images($0).count == 1 }), families.isDisjoint(with: own.map(\.family))
             {
                 undecidedIDs += own.map(\.id)
