@@ -43,18 +43,19 @@ struct ActualText {
                 && 2 * words.count > drawn.count { $0.glyphs[0].font == font && Self.isComparable($0) }
         }
         for (index, piece) in stated.enumerated() {
+            let contradicts: Bool? = shown[index].isEmpty ? false : Self.contradicts(piece, shown[index])
             if differing[index].contains(where: { wrongFonts[$0.glyphs[0].font] == nil && !Self.respells(piece, $0) }) {
                 pieces += shown[index]
                 ignoredCount += differing[index].count
             } else if shown[index].allSatisfy({ wrongFonts[$0.glyphs[0].font] == nil })
-                && Self.contradicts(piece, shown[index])
+                && contradicts == true
                 || differing[index].isEmpty && Self.isShortened(piece, to: shown[index])
             {
                 pieces += shown[index]
                 ignoredCount += 1
             } else {
                 pieces.append(piece)
-                usedCount += differing[index].count
+                usedCount += max(differing[index].count, contradicts == nil ? 1 : 0)
             }
         }
     }
@@ -70,16 +71,22 @@ struct ActualText {
         }
     }
 
-    /// Whether both are plain Latin text, and differ in more than case, accents, spacing, leaders, hyphenation and ligatures.
-    private static func contradicts(_ piece: TypesetWord, _ shown: [TypesetWord]) -> Bool {
+    /// Whether both differ in more than case, accents, spacing, leaders, hyphenation and ligatures. Nil if they differ in letters
+    /// beyond ASCII, which a font's map may lack.
+    private static func contradicts(_ piece: TypesetWord, _ shown: [TypesetWord]) -> Bool? {
         let glyphs: [Unicode.Scalar] = Array(shown.map(\.scalars).joined(separator: [" "]))
         var (stated, drawn) = (spelling(piece.scalars)[...], spelling(glyphs)[...])
-        // Symbol fonts map their glyphs to any letter, and other scripts reorder theirs.
+        // Symbol fonts map a glyph to any letter.
         guard !stated.isEmpty, !drawn.isEmpty, !glyphs.contains(where: \.isMeaningless),
-            (stated + drawn).allSatisfy({ $0.isASCII || !$0.isAlphanumeric }),
             drawn.count > 1 || stated.allSatisfy(\.isASCII)
         else { return false }
-        if joinsNumbers(piece, shown) { return true }
+        // Other scripts reorder and compose their letters.
+        func isOtherLetter(_ scalar: Unicode.Scalar) -> Bool { !scalar.isASCII && scalar.isAlphanumeric }
+        guard stated.filter(isOtherLetter) == drawn.filter(isOtherLetter) else {
+            return (stated + drawn).allSatisfy { !isOtherLetter($0) || $0.properties.isCased }
+                || stated.filter(\.isASCII).sorted() != drawn.filter(\.isASCII).sorted() ? nil : false
+        }
+        if regroupsDigits(piece, shown) { return true }
         // A sign's glyph may be mapped to a space. It then leaves a gap between the drawn words, or beside them.
         let margin: Double = piece.box.height / 10
         var gaps: Set<Int> = Set(shown.indices.dropFirst().map { spelling(shown[..<$0].flatMap(\.scalars)).count })
@@ -102,12 +109,13 @@ struct ActualText {
     }
 
     /// As "11/2" does for "1 1/2", and "102" for "10²". Digits that are all set apart are letter-spaced.
-    private static func joinsNumbers(_ piece: TypesetWord, _ shown: [TypesetWord]) -> Bool {
-        func numberCount(_ word: TypesetWord) -> Int {
-            let kinds: [Unicode.NumericType?] = word.scalars.map(\.properties.numericType)
-            return zip([nil] + kinds, kinds).count { $1 != nil && $0 != $1 }
+    private static func regroupsDigits(_ piece: TypesetWord, _ shown: [TypesetWord]) -> Bool {
+        func numbers(_ word: TypesetWord) -> [String] {
+            word.scalars.split { $0.properties.numericType == nil }.map { String(String.UnicodeScalarView($0)) }
         }
-        return shown.contains { $0.glyphs.count > 1 } && numberCount(piece) < shown.map(numberCount).reduce(0, +)
+        let (stated, drawn) = (numbers(piece), shown.flatMap(numbers))
+        return stated != drawn && stated.joined() == drawn.joined().normalised(.nfkc).filter(\.isNumber)
+            && shown.contains { $0.glyphs.count > 1 }
     }
 
     /// What `contradicts` compares.
@@ -121,7 +129,8 @@ struct ActualText {
             let (before, after) = (plain[..<index].last, plain[(index + 1)...].first)
             let isLeader: Bool = ".-_·".unicodeScalars.contains(own) && (before == own || after == own)
             let isHyphen: Bool =
-                own == "-" && before?.properties.isAlphabetic == true && after?.properties.isAlphabetic != false
+                own == "-" && before?.properties.isAlphabetic == true
+                && after?.properties.isAlphabetic ?? (index > Rules.leastLength)
             return !isLeader && !isHyphen
         }.map(\.element)
     }
