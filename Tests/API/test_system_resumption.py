@@ -75,7 +75,9 @@ class Resumption(InboxTest):
             self.node = self.start(name)
             with self.unmounted(self.inbox):
                 (self.inbox / "not mounted.txt").touch()
+                (self.inbox / "barrel.png.part").write_bytes(image("barrel"))
                 self.assertIn("another folder", self.ocr(*command, status=status))
+                self.ocr("backup", self.folder / "later", status=2)
             self.ocr(*watch)
 
     def test_a_broken_link_fails_a_watch(self) -> None:

@@ -31,10 +31,12 @@ package enum FolderFacts {
         return try? identity(of: isFolder ? path : RawPath.folder(of: path))
     }
 
-    /// Whether a path names a folder without any scan, as the mount point of a dropped mount is. Blocks.
+    /// Whether a path names a folder without any scan other than hidden and partial ones, as a bare mount point is. Blocks.
     package static func lacksScans(_ path: [UInt8]) -> Bool {
         FileFacts.examine(at: path, followLinks: true)?.kind == .directory
-            && DirectoryWalk.walk(path) { if case .file = $0 { false } else { true } }
+            && DirectoryWalk.walk(path) {
+                if case .file(let file, _) = $0 { FolderWatch.isTemporary(file, below: path) } else { true }
+            }
     }
 
     /// When a file was last written, moved or linked, in nanoseconds since 1970; nil when it is not there. Unlike the

@@ -90,6 +90,8 @@ extension AdminService {
             }
             guard mayBeMountPoint else { return }
         }
+        // The batch may be new here, and must inherit the watch before anything judges or accepts it.
+        if stored[id] == nil { try await sinks.openSink(of: watch.batch) }
         throw OperationError.refused(
             "watch-refused", "the unfinished watch of \(watch.source.text) may have been reading another folder",
             hint: "mount that again, or give up its files with \(command)")
