@@ -41,7 +41,7 @@ class Queries(DocumentTest):
         for _ in range(2):
             said += self.ocr("submit", watched, "--watch", *self.batch).stderr
         self.assertEqual((said.count("ignored: bach"), said.count("already running")), (1, 1))
-        for words in "keep their priority", "--null has no", "--pdfa has no", "--strip-extension has no", "on .gz":
+        for words in "keep their priority", "--null has no", "pdfa has no", "--strip-extension has no", "on .gz":
             self.assertIn(words, said)
 
     def test_every_way_to_submit_names_what_it_does_not_apply(self) -> None:
@@ -58,6 +58,20 @@ class Queries(DocumentTest):
         upload = {"params": {"batch": self.batch[1], "priority": 3}, "data": typeset("anchor")}
         warnings = [self.node.call("POST", "/v1/jobs", **upload).json()["warnings"] for _ in range(2)]
         self.assertEqual(warnings, [[], ["jobs that were already submitted keep their priority"]])
+
+    def test_relabel_takes_a_relative_pattern_and_names_one_that_matches_nothing(self) -> None:
+        self.rows(self.write("de/a.pdf", typeset("anchor")))
+        relabel = ("relabel", *self.batch, "--language", "deu", "--redo", "--match")
+        self.assertIn("selects no job", self.ocr(*relabel, "e/*").stderr)
+        self.assertIn("1 job relabelled", self.ocr(*relabel, "de/*").stdout)
+
+    def test_a_folder_that_may_be_unmounted_is_named_and_not_pruned(self) -> None:
+        scans = [self.write(f"{name}/a.pdf", typeset(name)) for name in ("anchor", "barrel")]
+        run = ("run", "-q", "anchor", "barrel", "--to", "out", "--prune")
+        self.ocr(*run)
+        scans[1].unlink()
+        self.assertIn("is it mounted", self.ocr(*run).stderr)
+        self.assertEqual(len(list((self.folder / "out").rglob("*.txt"))), 2)
 
     def test_a_word_with_one_dash_does_not_ask_for_help(self) -> None:
         self.assertIn("two dashes", self.ocr("wait", "-batch", "letters", status=64).stderr)

@@ -49,7 +49,10 @@ package struct LanguageRules: Sendable {
 
     var options: [PatternOption] {
         sources.enumerated().map { index, text in
-            PatternOption(flag: "--language-for", value: text) { firstRule(for: $0.bytes) == index }
+            PatternOption(flag: "--language-for", value: text) { item in
+                guard case .entry(let entry) = item else { return false }
+                return entry.language == rules[index].language && firstRule(for: entry.source.bytes) == index
+            }
         }
     }
 

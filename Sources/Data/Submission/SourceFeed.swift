@@ -129,20 +129,28 @@ package struct SourceFeed: Sendable {
 
     /// Calls `body` with everything that is found, in order; it returns false to end.
     ///
-    /// - Returns: a warning for each pattern that applied to nothing of what was found.
+    /// - Returns: a warning for each pattern that applied to nothing.
     @discardableResult
     package func read(_ body: (FeedItem) -> Bool) throws(SubmissionError) -> [String] {
         var unused: [PatternOption] = filter.options + rules.options
         var hasReadAll: Bool = false
         try readAll { item in
-            if !unused.isEmpty {
-                if let source = item.source { unused.removeAll { $0.applies(source) } }
-                if case .skipped(let source, _) = item { unused.removeAll { $0.applies(source) } }
-            }
+            unused.removeAll { $0.applies(item) }
             hasReadAll = body(filter.applied(to: item))
             return hasReadAll
         }
         return hasReadAll ? unused.map(\.warning) : []
+    }
+
+    /// A warning for each of `emptyFolders`, unless it is the only source and so fails the submission. Blocks.
+    package func folderWarnings() -> [String] {
+        guard sources.count > 1 || manifest != nil else { return [] }
+        return emptyFolders().map { "the folder \(SourceReference(bytes: $0).text) has no scans; is it mounted?" }
+    }
+
+    /// The absolute paths of the sources that are folders without scans. Blocks.
+    package func emptyFolders() -> [[UInt8]] {
+        sources.filter { !Self.isRemote($0) }.map { RawPath.absolute($0, base: base) }.filter(FolderFacts.lacksScans)
     }
 
     private func readAll(_ body: (FeedItem) -> Bool) throws(SubmissionError) {
@@ -208,10 +216,8 @@ package struct SourceFeed: Sendable {
         }
         switch facts.kind {
         case .directory where walksDirectories:
-            var hasInputs: Bool = false
-            let goesOn: Bool = DirectoryWalk.walk(path) { found in
-                if case .skipped = found {} else { hasInputs = true }
-                return switch found {
+            return DirectoryWalk.walk(path) { found in
+                switch found {
                 case .skipped(let path, let reason):
                     body(.skipped(source: SourceReference(bytes: path), reason: reason))
                 case .unreadable(let path, let reason, _): fail(path, .sourceUnreadable, reason)
@@ -219,9 +225,6 @@ package struct SourceFeed: Sendable {
                     body(.entry(entry(path, fingerprint, language: language, priority: priority)))
                 }
             }
-            // A single source without inputs fails the submission.
-            guard goesOn, !hasInputs, sources.count > 1 || manifest != nil || listed != nil else { return goesOn }
-            return body(.note("the folder \(SourceReference(bytes: path).text) has no scans; is it mounted?"))
         case .directory:
             return fail(path, .notARegularFile, "is a directory")
         case .symbolicLink, .other:

@@ -16,6 +16,10 @@ package struct SourceFilter: Sendable {
             pattern = PathPattern(start + text + end, brackets: .sets)
         }
 
+        func applies(to item: FeedItem) -> Bool {
+            if case .skipped(let source, _) = item { matches(source) } else { item.source.map(matches) ?? false }
+        }
+
         func matches(_ source: SourceReference) -> Bool {
             let isWeb: Bool = source.remoteScheme != nil && !source.isInBucket
             let path: [UInt8] = isWeb ? Array(source.bytes.prefix { $0 != UInt8(ascii: "?") }) : source.bytes
@@ -45,8 +49,8 @@ package struct SourceFilter: Sendable {
     package var isEmpty: Bool { include.isEmpty && exclude.isEmpty }
 
     var options: [PatternOption] {
-        zip(include, including).map { PatternOption(flag: "--include", value: $0, applies: $1.matches) }
-            + zip(exclude, excluding).map { PatternOption(flag: "--exclude", value: $0, applies: $1.matches) }
+        zip(include, including).map { PatternOption(flag: "--include", value: $0, applies: $1.applies) }
+            + zip(exclude, excluding).map { PatternOption(flag: "--exclude", value: $0, applies: $1.applies) }
     }
 
     /// Whether `--include` names a file, which is then taken whatever its extension.

@@ -112,10 +112,10 @@ package struct RecognitionRequest: Sendable {
     package func warnings(forOutputs outputs: [Profile.Output]) -> [String] {
         var warnings: [String] = []
         if options["pdfa"] == "true", !outputs.contains(.pdf), !outputs.contains(.pdfLayer) {
-            warnings.append("--pdfa has no effect without a PDF output")
+            warnings.append("the option pdfa has no effect without a PDF output")
         }
         if options["coordinates"] != nil, Set(outputs).isDisjoint(with: [.hocr, .alto, .tsv, .words]) {
-            warnings.append("--coordinates has no effect without an output with boxes")
+            warnings.append("the option coordinates has no effect without an output with boxes")
         }
         return warnings
     }

@@ -98,8 +98,11 @@ extension Call {
 
     /// Not errors, because the schema allows these parameters with every format.
     var styleWarnings: [String] {
-        let formats: KeyValuePairs<String, String> = ["omit_running_heads": "markdown", "excel": "tables"]
-        return formats.filter { flag($0) && text("format") != $1 }.map { "\($0) has no effect without format=\($1)" }
+        let formats: KeyValuePairs<String, [String]> = [
+            "omit_running_heads": ["markdown"], "excel": ["tables", "csv"],
+        ]
+        return formats.filter { flag($0) && !$1.contains(text("format") ?? "") }
+            .map { "\($0) has no effect without format=\($1[0])" }
     }
 }
 

@@ -25,7 +25,7 @@ package struct SubmissionTally: Sendable {
     package var otherLanguage: UInt64 = 0
     /// Whether a manifest gave any source a priority.
     package var listsPriorities: Bool = false
-    /// The first notes, and what was asked for and not applied.
+    /// What was asked for and not applied.
     package var warnings: [String] = []
     package var changed: UInt64 = 0
     /// The first 1,000; all of them went to standard error.
@@ -308,9 +308,10 @@ package final class SubmissionSession: Sendable {
                 }
                 let unused: [String] = try feed.read { inspect($0).allSatisfy(submit) }
                 // A pattern may have matched in the cluster's listing.
-                if feed.sources.count == self.feed.sources.count {
-                    for text in unused { report(.warning(HumanText.printable(text))) }
-                }
+                let isAll: Bool = feed.sources.count == self.feed.sources.count
+                let warnings: [String] = (isAll ? unused : []) + self.feed.folderWarnings()
+                for text in warnings { report(.warning(HumanText.printable(text))) }
+                tally.withLock { $0.warnings += warnings }
                 let isComplete = !isStopped.withLock { $0 }
                 isRead.withLock { $0 = isComplete }
             } catch {
@@ -340,7 +341,6 @@ package final class SubmissionSession: Sendable {
     private func note(_ text: String) {
         let count = tally.withLock { tally in
             tally.noteCount += 1
-            if tally.noteCount <= SubmissionTally.noteLimit { tally.warnings.append(text) }
             return tally.noteCount
         }
         if count <= SubmissionTally.noteLimit { report(.note(HumanText.printable(text))) }

@@ -249,7 +249,10 @@ private final class RunOperation: Sendable {
             if summary.lowConfidencePages > 0 {
                 summary.quality = await admin.qualityOfLowConfidencePages(in: tally.batch)
             }
-            if obstacle == nil { try writer.findStale(prunes: request.prunes, prefixes: input.prefixes) }
+            if obstacle == nil {
+                let empty: [[UInt8]] = await BlockingQueue("run-folders").run { feed.emptyFolders() }
+                try writer.findStale(prunes: request.prunes, prefixes: input.prefixes, emptyFolders: empty)
+            }
             return RunResult(
                 submission: tally, summary: summary, node: worker.node, written: writer.written, folder: writer.report,
                 lacksTables: writer.lacksTables,

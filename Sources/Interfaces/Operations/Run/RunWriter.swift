@@ -94,9 +94,11 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     /// Finds the outdated documents of a folder, after the last pass.
     ///
     /// - Parameter prefixes: the S3 prefixes that the run has listed.
-    func findStale(prunes: Bool, prefixes: [[UInt8]]) throws {
+    /// - Parameter emptyFolders: its folders without scans. They may be unmounted, so their files do not count as gone.
+    func findStale(prunes: Bool, prefixes: [[UInt8]], emptyFolders: [[UInt8]]) throws {
         guard case .folder(let folder) = target else { return }
         try folder.findStale(prunes: prunes) { source in
+            if emptyFolders.contains(where: { source.bytes.starts(with: $0 + "/".utf8) }) { return false }
             if source.isPath { return RunInput.isMissing(source.bytes) }
             return selection.role(of: source) == .foreign && prefixes.contains { source.bytes.starts(with: $0) }
         }

@@ -106,7 +106,8 @@ extension OperationContext {
         var warnings: [String] = request.recognition.warnings(forOutputs: [])
         if !warnings.isEmpty {
             // A dry run creates no batch.
-            let asked: [String]? = request.recognition.options["outputs"]?.split(separator: ",").map(String.init)
+            let asked: [String]? = request.recognition.options["outputs"]?.split(separator: ",")
+                .map { TreeKind(typed: String($0))?.preferredOutput.rawValue ?? String($0) }
             let outputs: [String] = try await admin.batches().batch(named: tally.batch)?.outputs ?? asked ?? []
             warnings = request.recognition.warnings(forOutputs: outputs.compactMap(Profile.Output.init))
         }
@@ -117,10 +118,13 @@ extension OperationContext {
         if tally.otherLanguage > 0 {
             let files: String = "\(HumanText.count(tally.otherLanguage)) file\(tally.otherLanguage == 1 ? "" : "s")"
             kept = "\(files) that the batch already has in another language"
-        } else if !countsLanguages, tally.known > 0, let asked = request.recognition.language,
-            let usual = try await admin.batches().batch(named: tally.batch)?.language, !RunBatch.means(asked, usual)
-        {
-            kept = "the files that the batch already has"
+        } else if !countsLanguages, tally.known > 0 {
+            let (asked, usual) = (request.recognition.language, try await admin.batches().batch(named: tally.batch))
+            if let asked, let usual, !RunBatch.means(asked, usual.language) {
+                kept = "the files that the batch already has"
+            } else if !request.isDryRun, asked != nil || !request.list.rules.languages.isEmpty {
+                report(.note("the files that the batch already has keep their languages; see `node relabel`"))
+            }
         }
         if let kept, let warning = request.languageWarning(for: kept, in: tally.batch) { warnings.append(warning) }
         for warning in warnings { report(.warning(warning)) }

@@ -106,7 +106,7 @@ package struct RelabelCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Pattern that must match the whole source: * matches anything, ? matches one byte.",
+            "Pattern that must match the source, from its start or any folder: * matches anything, ? matches one byte.",
             valueName: "pattern"))
     package var match: String
 
@@ -128,13 +128,23 @@ package struct RelabelCommand: AsyncParsableCommand {
 
     package func run() async throws {
         try await runCommand {
-            let pattern = RawArguments.process.bytes(of: match)
+            let pattern = (isRelative ? Array("*/".utf8) : []) + RawArguments.process.bytes(of: match)
             let response = try await client.withNode {
                 let pinned = try await client.context().uploadModels(of: language, $0)
                 return try await $0.relabel(pattern, in: batch, as: pinned, redo: redo)
             }
+            if response.count == 0 {
+                let advice: String = redo ? "" : "; finished jobs change only with --redo"
+                Output.show(.warning("--match selects no job to change" + advice))
+            }
             return CountText.report(response, name: "relabelled", verb: "relabelled", json: json)
         }
+    }
+
+    /// Whether no source can begin as the pattern does.
+    private var isRelative: Bool {
+        let start: String = match.prefix { !"*?".contains($0) }.lowercased()
+        return !["/", "s3://", "gs://", "http://", "https://"].contains { $0.hasPrefix(start) || start.hasPrefix($0) }
     }
 }
 

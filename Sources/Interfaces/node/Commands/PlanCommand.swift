@@ -3,6 +3,7 @@ import ClusterConfiguration
 import ClusterModel
 import Glibc
 import OCR
+import OCRClient
 import Operations
 import Readers
 import Results
@@ -87,6 +88,7 @@ package struct PlanCommand: AsyncParsableCommand {
                 sample, workers, machines, costPerHour
             )
             request.truth = truth
+            for text in recognition.request.warnings(forOutputs: []) { Output.show(.warning(text)) }
             let report = try await context.plan(request)
             Output.result(json ? report.json.line + "\n" : report.text)
             return report.hasForecast ? 0 : 1

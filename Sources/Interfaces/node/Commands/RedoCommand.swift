@@ -55,6 +55,9 @@ package struct RedoCommand: AsyncParsableCommand {
 
     package func run() async throws {
         try await runCommand {
+            if profile.asked["pdfa"] != nil || profile.asked["coordinates"] != nil {
+                Output.show(.warning("--pdfa and --coordinates change only the outputs of pages whose text improves"))
+            }
             let passes: [RedoProgress]
             do {
                 passes = try await client.withNode { try await follow($0) }
