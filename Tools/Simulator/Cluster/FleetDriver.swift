@@ -50,6 +50,9 @@ final class FleetDriver {
         checkRestoredFromSinks()
         // What was interrupted is resumed first, and then the repair lists everything again.
         for submission in submissions.filter({ !$0.isConfirmed }) + submissions { repeatToEnd(submission) }
+        if world.settings.writesToSinks, let node = world.open.first {
+            for batch in batches { world.restoreParts(of: batch, through: node) }
+        }
         guard settle(within: healingBound) else { return outcome }
         checkRestored(healingBound)
         world.checkRest()

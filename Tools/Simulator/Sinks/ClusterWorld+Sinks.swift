@@ -212,6 +212,23 @@ extension ClusterWorld {
             .contains { !file(of: $0).missingParts.isEmpty }
     }
 
+    /// As `RepairRun.restoreParts`, for the files that the sink cannot restore because it has lost their first part.
+    func restoreParts(of batch: BatchID, through node: ClusterNode) {
+        let (records, location) = (answer(about: batch, from: node)?.records ?? [], store[batch.name])
+        let segments = location.jobFiles(of: location.label).values.filter { $0.isSegment && $0.isWhole }
+        let (held, delivered) = (Set(records.map(\.key)), Set(segments.flatMap { $0.entries.map(\.record.key) }))
+        for first in records where first.outcome == .done && !delivered.contains(first.key) {
+            guard first.specification.pages == .all, let count = jobs[first.key]?.filePageCount else { continue }
+            let parts: [Submission] = PageSplit.furtherParts(pageCount: count).map { pages in
+                var part: JobSpecification = first.specification
+                part.pages = pages
+                return Submission(
+                    key: JobRegistry.key(batch, part.source, pages), specification: part, fileEpoch: first.epoch)
+            }.filter { !held.contains($0.key) }
+            if !parts.isEmpty { ask(node, .change) { .submit($0, parts) } }
+        }
+    }
+
     private func file(of jobs: [Record]) -> FileResult {
         FileResult(
             jobs.sorted { $0.specification.pages.firstPage < $1.specification.pages.firstPage }.map { record in
