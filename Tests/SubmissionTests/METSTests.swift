@@ -183,8 +183,12 @@ import Testing
 
     @Test func `larger originals are taken although the structure map lists only their copies`() throws {
         let (copies, originals) = (["1500/1.png", "1500/2.png"], ["3000/1.png", "3000/2.png"])
-        let found = try chosen(group("USE='MIN'", copies) + group("USE='MAX'", originals), copies.map { [$0] })
-        #expect(found.images == originals && found.warnings.contains("out of order"))
+        for name in ["MIN", "THUMBS"] {
+            let groups = group("USE='\(name)'", copies) + group("USE='MAX'", originals.reversed())
+            #expect(try chosen(groups, copies.map { [$0] }).images == originals)
+        }
+        let groups = group("USE='MIN'", copies) + group("USE='MAX'", [originals[0], "3000/gone2.png"])
+        #expect(try chosen(groups, copies.map { [$0] }).images == [originals[0], copies[1]])
     }
 
     @Test func `a copy that has more images than the book is refused`() {

@@ -189,7 +189,6 @@ extension BookPages {
     {
         order = ranking(by: measurements)
         try requireImages()
-        preferUnlistedOriginals(measurements)
         let best: Int? = used(in: selection).first
         let earlier: [Int] = groups.indices.filter { !held.isDisjoint(with: witnesses(of: $0)) }
         if groups.allSatisfy({ $0.preference == nil }) {

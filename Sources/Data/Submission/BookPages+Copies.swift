@@ -15,19 +15,6 @@ extension BookPages {
         case furtherPages
     }
 
-    /// Leaves out the groups of the structure map if they are all copies of a better one that it does not list.
-    mutating func preferUnlistedOriginals(_ measurements: Measurements) {
-        let listed: [Int] = order.filter { group in pages.contains { $0[group] != nil } }
-        let sides: [Double] = sides(measurements)
-        guard let best = order.first, !listed.contains(best), loose[best, default: []].count >= pages.count,
-            listed.allSatisfy({
-                sides[best] > Self.tieFactor * sides[$0] && relation(of: $0, to: best, sides: sides) == .likelyCopies
-            })
-        else { return }
-        for group in listed { loose[group] = versions(of: group).flatMap(\.self) }
-        pages = pages.map { _ in [:] }
-    }
-
     /// Adds each group that is no copy of one that is taken, because a repeated page does less harm than a lost one.
     ///
     /// - Returns: warnings about what had to be assumed.
@@ -99,7 +86,8 @@ extension BookPages {
             guard signCount > 1, isNamedCopy || excess == 0 else { return .furtherPages }
             // Another volume may have the same length and numbers, and another size.
             let isEvident: Bool = hasSameNumbers && (isNamedCopy || signCount > 2) || own.preference != other.preference
-            return excess <= 0 && isEvident ? .likelyCopies : .surplus
+            let isLarger: Bool = sides[group] > Self.tieFactor * sides[taken] && own.preference == other.preference
+            return excess <= 0 && isEvident && !isLarger ? .likelyCopies : .surplus
         }
         let areLeaves: Bool = 2 * shared.count(where: declaredPages.contains) < shared.count
         let isUndecided: Bool = own.preference == other.preference
@@ -117,28 +105,15 @@ extension BookPages {
         if shared.contains(where: { pages[$0][group]?.count ?? 0 > pages[$0][taken]?.count ?? 0 }) {
             return areLeaves ? .surplus : .likelyCopies
         }
+        if own.isLinkedByNumber || other.isLinkedByNumber { return .likelyCopies }
         return (areLeaves ? signCount > 2 : isNamedCopy || hasOtherForm) ? .copies : .likelyCopies
     }
 
     /// Whether some images of a group are each numbered like one of another group.
     private func haveNumbers(_ images: [[Image]], in group: Int, of other: Int) -> Bool {
-        Set(numbers(of: versions(of: other), in: other)).isSuperset(of: numbers(of: images, in: group))
-    }
-
-    /// The numbers in each location, apart from those that the whole group has; without any, the file's name.
-    private func numbers(of images: [[Image]], in group: Int) -> [[ArraySlice<UInt8>]] {
-        func numbers(_ image: Image) -> [ArraySlice<UInt8>] {
-            image.location.split { !(UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }
-                .map { $0.drop { $0 == UInt8(ascii: "0") } }
-        }
-        let all: [[ArraySlice<UInt8>]] = versions(of: group).joined().map(numbers)
-        let fixed: [Int] = (all.first ?? []).indices.filter { index in
-            all.allSatisfy { $0.dropFirst(index).first == all[0][index] }
-        }
-        return images.joined().map { image in
-            let own: [ArraySlice<UInt8>] = numbers(image).enumerated().filter { !fixed.contains($0.offset) }.map(
-                \.element)
-            return own.isEmpty ? [RawPath.name(of: image.location).prefix { $0 != RawPath.dot }] : own
-        }
+        let others: [[UInt8]] = versions(of: other).joined().map(\.location)
+        let own = FileNumbering(of: versions(of: group).joined().map(\.location))
+        return Set(others.map(FileNumbering(of: others).key)).isSuperset(
+            of: images.joined().map { own.key($0.location) })
     }
 }

@@ -33,6 +33,8 @@ package struct BookPages: Sendable {
         var format: String = ""
         /// Whether it has further pages, such as versos, so that its images are taken besides those of other groups.
         var isAdded: Bool = false
+        /// Whether only its file numbers put its images on pages, and not the structure map.
+        var isLinkedByNumber: Bool = false
     }
 
     /// Images by the index of their group.

@@ -164,7 +164,7 @@ struct METSDocument {
         let (divisions, linkCount, undecidedIDs) = pages(byID)
         let positions: [String: Int] = Dictionary(
             zip(divisions.flatMap(\.fileIDs) + undecidedIDs, 0...), uniquingKeysWith: min)
-        let pages: [[Int]] = divisions.map { $0.fileIDs.compactMap { byID[$0] } }
+        var pages: [[Int]] = divisions.map { $0.fileIDs.compactMap { byID[$0] } }
         var pagesOfFile: [Int: [Int]] = [:]
         for (page, members) in pages.enumerated() {
             for file in members { pagesOfFile[file, default: []].append(page) }
@@ -178,12 +178,22 @@ struct METSDocument {
         let preferences: [(name: String, isAdded: Bool)]? = try wanted.map { wanted throws(SubmissionError) in
             try self.preferences(wanted, among: Set(members.flatMap(\.names)), groups)
         }
+        var originals: [Int: Int] = [:]
+        let added: [String] = preferences?.filter(\.isAdded).map(\.name) ?? []
+        for (group, pairs) in unlistedCopies(among: versions, groups, pagesOfFile)
+        where !members.contains(where: { $0.group == group && $0.names.contains(where: added.contains) }) {
+            groups[group].isLinkedByNumber = true
+            for (file, listed) in pairs {
+                (originals[file], pagesOfFile[file]) = (listed, pagesOfFile[listed])
+                for page in pagesOfFile[listed] ?? [] { pages[page].append(file) }
+            }
+        }
         var named = [BookPages.Versions](repeating: [:], count: pages.count)
         var (loose, unwanted) = (BookPages.Versions(), BookPages.Versions())
         var images: [Int: (group: Int, image: BookPages.Image)] = [:]
         for (file, group, names) in members {
             var found: BookPages.Image = image(files[file].locations)
-            found.position = positions[files[file].id, default: .max]
+            found.position = positions[files[originals[file] ?? file].id, default: .max]
             if let position = preferences?.firstIndex(where: { names.contains($0.name) }) {
                 groups[group].isAdded = preferences?[position].isAdded == true
                 groups[group].preference = min(position, groups[group].preference ?? .max)
@@ -245,6 +255,32 @@ struct METSDocument {
         // One page with a JPEG and a PNG may have an insert; all pages with both have copies.
         split(by: { $0.mediaType + $0.fileExtension }, if: { $1.count > 1 && $1.allSatisfy { $0 > 1 } })
         return versions.sorted { $0[0] < $1[0] }
+    }
+
+    /// The versions outside the main structure map that are named and numbered like copies of a listed one. Each has its files
+    /// with their listed counterparts, in the order of those.
+    private func unlistedCopies(among versions: [[Int]], _ groups: [BookPages.Group], _ pagesOfFile: [Int: [Int]])
+        -> [(group: Int, pairs: [(file: Int, listed: Int)])]
+    {
+        func numbered(_ group: Int) -> [FileNumbering.Key: [Int]] {
+            let numbering = FileNumbering(of: versions[group].map { files[$0].locations[0] })
+            return Dictionary(grouping: versions[group]) { numbering.key(files[$0].locations[0]) }
+        }
+        let listed: [Int] = versions.indices.filter { versions[$0].contains { pagesOfFile[$0] != nil } }
+        let hasOnlyThumbnails: Bool = listed.allSatisfy { groups[$0].isNamedThumbnail }
+        guard let main = listed.first(where: { groups[$0].statesRank }) else { return [] }
+        let counterparts: [FileNumbering.Key: [Int]] = numbered(main)
+        return versions.indices.compactMap { group in
+            // Two groups of one rank are volumes or sides.
+            guard !listed.contains(group), groups[group].statesRank || hasOnlyThumbnails,
+                groups.count(where: { $0.rank == groups[group].rank }) == 1
+            else { return nil }
+            let pairs: [(file: Int, listed: Int)] = numbered(group).compactMap { key, own in
+                guard let others = counterparts[key], own.count == 1, others.count == 1 else { return nil }
+                return (own[0], others[0])
+            }
+            return 2 * pairs.count > versions[group].count ? (group, pairs.sorted { $0.listed < $1.listed }) : nil
+        }
     }
 
     private func groups(_ versions: [[Int]]) -> [BookPages.Group] {
