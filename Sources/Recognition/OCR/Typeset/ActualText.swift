@@ -76,15 +76,22 @@ struct ActualText {
     private static func contradicts(_ piece: TypesetWord, _ shown: [TypesetWord]) -> Bool? {
         let glyphs: [Unicode.Scalar] = Array(shown.map(\.scalars).joined(separator: [" "]))
         var (stated, drawn) = (spelling(piece.scalars)[...], spelling(glyphs)[...])
-        // Symbol fonts map a glyph to any letter.
-        guard !stated.isEmpty, !drawn.isEmpty, !glyphs.contains(where: \.isMeaningless),
-            drawn.count > 1 || stated.allSatisfy(\.isASCII)
-        else { return false }
-        // Other scripts reorder and compose their letters.
+        guard !stated.isEmpty, !drawn.isEmpty, !glyphs.contains(where: \.isMeaningless) else { return false }
+        // Other scripts reorder and compose their letters, and symbol fonts map a glyph to any letter.
         func isOtherLetter(_ scalar: Unicode.Scalar) -> Bool { !scalar.isASCII && scalar.isAlphanumeric }
-        guard stated.filter(isOtherLetter) == drawn.filter(isOtherLetter) else {
-            return (stated + drawn).allSatisfy { !isOtherLetter($0) || $0.properties.isCased }
-                || stated.filter(\.isASCII).sorted() != drawn.filter(\.isASCII).sorted() ? nil : false
+        let isSymbol: Bool = drawn.count == 1 && !stated.allSatisfy(\.isASCII)
+        guard stated.filter(isOtherLetter) == drawn.filter(isOtherLetter), !isSymbol else {
+            let numbers: [Set<ArraySlice<Unicode.Scalar>>] = [stated, drawn].map {
+                Set(
+                    $0.split { !$0.isASCII || $0.properties.isAlphabetic }.filter {
+                        $0.contains(where: \.isAlphanumeric)
+                    })
+            }
+            if !numbers.contains([]), numbers[0] != numbers[1] { return true }
+            let isComposed: Bool =
+                (stated + drawn).contains { isOtherLetter($0) && !$0.properties.isCased }
+                && stated.filter(\.isASCII).sorted() == drawn.filter(\.isASCII).sorted()
+            return isSymbol || isComposed ? false : nil
         }
         if regroupsDigits(piece, shown) { return true }
         // A sign's glyph may be mapped to a space. It then leaves a gap between the drawn words, or beside them.
