@@ -47,6 +47,17 @@ class RecordTests(DocumentTest):
             self.write(f"in/{name}.pdf", pdf(drawing, size="520 240"))
         self.assertEqual(["ambiguous" in (row.get("remark") or "") for row in self.rows("in")], [True, True])
 
+    def test_a_date_that_is_not_repeated_keeps_its_rows_together(self) -> None:
+        grooms = "Adam Baker,Carl Dunn,Emil Frost,Gus Hale,Ivan Jones,Karl Lowe,Max Noble,Otto Price".split(",")
+        brides = "Ann Reed,Clara Stone,Edith Todd,Grace Vale,Ida West,Kate Young,Mary Abbot,Olga Birch".split(",")
+        for step in 2, 3, 4:
+            dates = ["" if row % step else f"{row + 3} May 187{row}" for row in range(8)]
+            rows = list(zip(dates, grooms, brides, strict=True))
+            drawing = " ".join(f"BT /F 10 Tf {20 + 135 * x} {140 - 16 * y} Td ({text}) Tj ET"
+                               for y, row in enumerate(rows) for x, text in enumerate(row))
+            text = self.ocr("run", self.write(f"{step}.pdf", pdf(drawing, size="400 160"))).stdout
+            self.assertEqual(text.split(), " ".join(map(" ".join, rows)).split())
+
     def test_an_ambiguous_layout_is_listed_for_review(self) -> None:
         page = RecordPage("couples", 1)
         document = self.write("in.pdf", page.document())

@@ -103,6 +103,11 @@ package struct RecordLayout {
             }
             guard division.allSatisfy({ division.allSatisfy($0.resembles) }) else { continue }
             let fields: [[PhraseColumn]] = groups.map { $0.filter(\.isSubstantial) }
+            // The dates of a register are on one side only, even if most of its rows leave them out.
+            let dated: Int = fields.count { $0.count > 1 && $0.contains { $0.hasValues && $0.isDated } }
+            if dated == 1, fields.count(where: { $0.count > 1 }) == 1, division.allSatisfy(division[0].pairsOff) {
+                continue
+            }
             let areRegisters: Bool = fields.allSatisfy { own in
                 own.contains(where: \.hasValues) && own.contains { !$0.hasValues && !$0.isRunningText }
                     && own.map(\.hasValues) == fields[0].map(\.hasValues) && own[0].lines.count >= RecordRows.leastKeys
