@@ -80,6 +80,24 @@ class Resumption(InboxTest):
                 self.ocr("backup", self.folder / "later", status=2)
             self.ocr(*watch)
 
+    def test_a_mount_below_a_watch_is_missed_by_the_next_process_too(self) -> None:
+        share, point, program = scratch(self.addCleanup), self.inbox / "share", self.folder / "mounted.sh"
+        point.mkdir()
+        mount = f'mount --bind "{share}" "{point}" && exec "$0" "$@"'
+        program.write_text(f"#!/bin/sh\nexec unshare -m sh -c '{mount}' '{BINARY}' \"$@\"\n")
+        program.chmod(0o755)
+        self.node = Node(self.folder / "own", self.addCleanup, program=program)
+        self.ocr("submit", "--watch", self.inbox, "--batch", "b")
+        self.ocr("wait")
+        self.node.kill()
+        self.node = self.start("own")
+        until("the watch fails", lambda: "has lost the mount" in self.ocr("watch", "ls"))
+        self.ocr("watch", "stop", "--batch", "b", status=2)
+        self.ocr("submit", self.inbox, "--batch", "b")
+        self.ocr("wait", status=2)
+        point.rmdir()
+        self.submit()
+
     def test_a_broken_link_fails_a_watch(self) -> None:
         (self.inbox / "linked.png").symlink_to("/unmounted/linked.png")
         self.assertIn("broken symbolic link", self.ocr("submit", "--watch", self.inbox, "--batch", "b"))

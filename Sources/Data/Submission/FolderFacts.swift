@@ -31,12 +31,24 @@ package enum FolderFacts {
         return try? identity(of: isFolder ? path : RawPath.folder(of: path))
     }
 
-    /// Whether a path names a folder without any scan other than hidden and partial ones, as a bare mount point is. Blocks.
-    package static func lacksScans(_ path: [UInt8]) -> Bool {
+    /// Whether a path names a folder without any scan that a watch would take, as a bare mount point is. Blocks.
+    package static func lacksWatchedScans(_ path: [UInt8]) -> Bool {
+        lacksScans(path) { FolderWatch.isTemporary($0, below: path) }
+    }
+
+    /// The same for a submission, which also takes hidden and partial files. Blocks.
+    package static func lacksScans(_ path: [UInt8]) -> Bool { lacksScans(path) { _ in false } }
+
+    private static func lacksScans(_ path: [UInt8], ignoring isIgnored: ([UInt8]) -> Bool) -> Bool {
         FileFacts.examine(at: path, followLinks: true)?.kind == .directory
             && DirectoryWalk.walk(path) {
-                if case .file(let file, _) = $0 { FolderWatch.isTemporary(file, below: path) } else { true }
+                if case .file(let file, _) = $0 { isIgnored(file) } else { true }
             }
+    }
+
+    /// Whether something is mounted on each of some folders below `root`.
+    package static func areMounted(_ points: Set<[UInt8]>, below root: [UInt8]) -> Bool {
+        points.isSubset(of: MountLocation.points(below: root))
     }
 
     /// When a file was last written, moved or linked, in nanoseconds since 1970; nil when it is not there. Unlike the

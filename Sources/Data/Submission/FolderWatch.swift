@@ -68,6 +68,7 @@ package final class FolderWatch: @unchecked Sendable {
     private let root: [UInt8]
     private let interval: Int64
     private let listens: Bool
+    private let earlierMountPoints: () -> Set<[UInt8]>?
     private weak var target: (any FolderWatchTarget)?
     /// The reading end wakes `run`; the writing end is closed to stop it.
     private let wakeUp: CInt
@@ -104,17 +105,18 @@ package final class FolderWatch: @unchecked Sendable {
 
     /// - Parameters:
     ///   - listens: whether the kernel is asked for events. If not, files are found only by scans.
-    ///   - mountPoints: those that an earlier run of the same watch has found.
+    ///   - mountPoints: those that an earlier run of the same watch has found; nil while they are unknown. May block.
     ///   - target: kept by the caller.
     /// Throws when the process has no more descriptors.
     package init(
-        root: [UInt8], intervalSeconds: UInt32, listens: Bool = true, mountPoints: Set<[UInt8]> = [],
+        root: [UInt8], intervalSeconds: UInt32, listens: Bool = true,
+        mountPoints: @escaping () -> Set<[UInt8]>? = { [] },
         target: any FolderWatchTarget
     ) throws(SubmissionError) {
         self.root = root
         interval = Int64(intervalSeconds) * Self.second
         self.listens = listens
-        state.mountPoints = mountPoints
+        earlierMountPoints = mountPoints
         self.target = target
         var ends: [CInt] = [-1, -1]
         guard pipe(&ends) == 0 else { throw SubmissionError("cannot create a pipe: \(FileSystem.reason(errno))") }
@@ -201,6 +203,10 @@ package final class FolderWatch: @unchecked Sendable {
         let folder: FolderIdentity
         do throws(SubmissionError) {
             folder = try FolderFacts.identity(of: root)
+            if state.scanCount == 0 {
+                guard let points = earlierMountPoints() else { throw SubmissionError("has no readable record yet") }
+                state.mountPoints = points
+            }
             guard target?.accepts(folder) != false else {
                 throw SubmissionError(
                     "is not the folder that was watched; mount that again, or repeat `node submit --watch` for this one"

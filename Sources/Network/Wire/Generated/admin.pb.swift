@@ -1866,6 +1866,12 @@ package nonisolated struct Ocr_V1_SubmissionCursor: @unchecked Sendable {
     set {_uniqueStorage()._drained = newValue}
   }
 
+  /// Of a folder's watch: the folders below it on which a scan has found something mounted, relative to it.
+  package var mountPoints: [Data] {
+    get {_storage._mountPoints}
+    set {_uniqueStorage()._mountPoints = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -7208,7 +7214,7 @@ nonisolated extension Ocr_V1_FolderMessage: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_SubmissionCursor: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmissionCursor"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}may_have_failures\0\u{1}totals\0\u{1}lanes\0\u{1}repair\0\u{1}drained\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}may_have_failures\0\u{1}totals\0\u{1}lanes\0\u{1}repair\0\u{1}drained\0\u{3}mount_points\0")
 
   fileprivate class _StorageClass {
     var _mayHaveFailures: Bool = false
@@ -7216,6 +7222,7 @@ nonisolated extension Ocr_V1_SubmissionCursor: SwiftProtobuf.Message, SwiftProto
     var _lanes: [Ocr_V1_ListingLane] = []
     var _repair: Ocr_V1_RepairCursor? = nil
     var _drained: Bool = false
+    var _mountPoints: [Data] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -7231,6 +7238,7 @@ nonisolated extension Ocr_V1_SubmissionCursor: SwiftProtobuf.Message, SwiftProto
       _lanes = source._lanes
       _repair = source._repair
       _drained = source._drained
+      _mountPoints = source._mountPoints
     }
   }
 
@@ -7254,6 +7262,7 @@ nonisolated extension Ocr_V1_SubmissionCursor: SwiftProtobuf.Message, SwiftProto
         case 3: try { try decoder.decodeRepeatedMessageField(value: &_storage._lanes) }()
         case 4: try { try decoder.decodeSingularMessageField(value: &_storage._repair) }()
         case 5: try { try decoder.decodeSingularBoolField(value: &_storage._drained) }()
+        case 6: try { try decoder.decodeRepeatedBytesField(value: &_storage._mountPoints) }()
         default: break
         }
       }
@@ -7281,6 +7290,9 @@ nonisolated extension Ocr_V1_SubmissionCursor: SwiftProtobuf.Message, SwiftProto
       if _storage._drained != false {
         try visitor.visitSingularBoolField(value: _storage._drained, fieldNumber: 5)
       }
+      if !_storage._mountPoints.isEmpty {
+        try visitor.visitRepeatedBytesField(value: _storage._mountPoints, fieldNumber: 6)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -7295,6 +7307,7 @@ nonisolated extension Ocr_V1_SubmissionCursor: SwiftProtobuf.Message, SwiftProto
         if _storage._lanes != rhs_storage._lanes {return false}
         if _storage._repair != rhs_storage._repair {return false}
         if _storage._drained != rhs_storage._drained {return false}
+        if _storage._mountPoints != rhs_storage._mountPoints {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -86,7 +86,7 @@ extension AdminService {
             let recorded: Ocr_V1_SubmitRecipe? = stored[id].flatMap { SubmissionCodec.recipe($0.recipe) }
             let mayBeMountPoint: Bool = await admissions.tasks.files.run {
                 (recorded?.hasPaths != true || recorded?.displacedSource() != nil)
-                    && FolderFacts.lacksScans(watch.source.bytes)
+                    && FolderFacts.lacksWatchedScans(watch.source.bytes)
             }
             guard mayBeMountPoint else { return }
         }

@@ -50,8 +50,13 @@ extension Admissions {
                 continue
             }
             if let same {
-                guard await tasks.files.run({ Ocr_V1_SubmitRecipe(same).displacedSource() }) == nil else { continue }
-            } else if source.isPath, await tasks.files.run({ FolderFacts.lacksScans(source.bytes) }) {
+                let isSame: Bool = await tasks.files.run { [watched] in
+                    let points: Set<[UInt8]> = WatchRecords(same, among: all).emptyMountPoints(of: watched)
+                    return Ocr_V1_SubmitRecipe(same).displacedSource() == nil
+                        && FolderFacts.areMounted(points, below: source.bytes)
+                }
+                guard isSame else { continue }
+            } else if source.isPath, await tasks.files.run({ FolderFacts.lacksWatchedScans(source.bytes) }) {
                 continue
             }
             watched.state = .finished

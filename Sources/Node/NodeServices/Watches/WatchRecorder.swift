@@ -8,6 +8,7 @@ import Logging
 import NodeEngine
 import NodeSupport
 import Synchronization
+import SystemSupport
 import Wire
 
 /// The recorder of one runner.
@@ -18,6 +19,8 @@ final class WatchRecorder: ClusterUser {
         var isAnnounced: Bool = false
         /// A hash of each of the batch's other submissions, when they were last compared.
         var others: Set<Int> = []
+        /// Those of the runner; nil before its first scan.
+        var mountPoints: Set<[UInt8]>?
         /// Nil while a write that `poll` has started is in progress.
         var nextPoll: ContinuousClock.Instant? = .now
     }
@@ -60,6 +63,13 @@ final class WatchRecorder: ClusterUser {
         return !others.isSubset(of: state.withLock { exchange(&$0.others, with: others) }) || isShared
     }
 
+    /// See `WatchRecords.emptyMountPoints`; nil if the record cannot be read. Blocks.
+    func emptyMountPoints() -> Set<[UInt8]>? {
+        let records = WatchRecords(watch, among: loop.snapshot?.watches ?? [])
+        let stored = BlockingCall.wait { [self] in try? await changes.inventory(of: watch.batch).submissions }
+        return stored.map { records.emptyMountPoints(of: $0[records.id]) }
+    }
+
     /// The submissions and watches that may have the same files.
     private func others(in stored: [UInt64: SubmissionRecord]) -> [SubmissionRecord] {
         let all: [Watch] = admissions.sinks.watches(of: watch.batch)
@@ -73,9 +83,14 @@ final class WatchRecorder: ClusterUser {
     /// Brings the record up to date with the runner, without waiting.
     func poll(_ runner: any WatchRunner) {
         let isDue: Bool = state.withLock { state in
-            guard let next = state.nextPoll, next <= .now,
-                !state.isAnnounced || state.record?.state != runner.metrics.state(after: state.record?.state)
-            else { return false }
+            guard let next = state.nextPoll, next <= .now else { return false }
+            let metrics: WatchMetrics = runner.metrics
+            if metrics.scanCount > 0, state.mountPoints != metrics.mountPoints {
+                (state.mountPoints, state.isAnnounced) = (metrics.mountPoints, false)
+            }
+            guard !state.isAnnounced || state.record?.state != metrics.state(after: state.record?.state) else {
+                return false
+            }
             state.nextPoll = nil
             return true
         }
@@ -122,7 +137,9 @@ final class WatchRecorder: ClusterUser {
             let copies: [SubmissionRecord] = [stored[records.id], state.record].compactMap(\.self)
                 .filter { $0.id == records.id }
             let known: SubmissionRecord? = copies.first.map { copies.reduce($0, SubmissionRecord.merge) }
-            let next = records.record(decide(state.record?.state), after: known, owner: facts.id, boot: facts.boot)
+            let next = records.record(
+                decide(state.record?.state), after: known, owner: facts.id, boot: facts.boot,
+                mountPoints: state.mountPoints)
             guard next != known || !state.isAnnounced || next.state != state.record?.state else { return nil }
             (state.record, state.isAnnounced) = (next, false)
             return next

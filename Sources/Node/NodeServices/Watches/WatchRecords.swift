@@ -14,6 +14,7 @@ import ClusterModel
 import Coordination
 import FoundationEssentials
 import Reports
+import enum Submission.FolderFacts
 import Wire
 
 /// The record of one watch.
@@ -26,6 +27,8 @@ struct WatchRecords: Sendable {
         case silent
         case reporting(NodeID, Boot, Ocr_V1_WatchProgress)
     }
+
+    private static let mountPointByteLimit: Int = SubmissionRecord.cursorByteCount / 2
 
     let watch: Watch
     let id: UInt64
@@ -55,19 +58,46 @@ struct WatchRecords: Sendable {
         if !watch.queueURL.isEmpty { options.append("--queue \(ShellWord.quoted(watch.queueURL))") }
         let command: String = Ocr_V1_SubmitRecipe(watch).command(
             batch: watch.batch.name, beginning: [SubmissionRecord.watchCommand] + options)
-        return SubmissionRecord(id: id, run: earlier?.nextRun ?? 1, owner: owner, boot: boot, command: command)
+        var record = SubmissionRecord(id: id, run: earlier?.nextRun ?? 1, owner: owner, boot: boot, command: command)
+        if let earlier, earlier.state != .accepted { record.position.mountPoints = earlier.position.mountPoints }
+        return record
+    }
+
+    /// The recorded mount points that have no scans here, and so must be mounted to count as read. Blocks.
+    func emptyMountPoints(of record: SubmissionRecord?) -> Set<[UInt8]> {
+        guard let record, record.state != .accepted else { return [] }
+        return Set(record.position.mountPoints.map { watch.source.bytes + $0 }.filter(FolderFacts.lacksWatchedScans))
+    }
+
+    /// Mount points as a record stores them, as many as fit.
+    func encoded(_ mountPoints: Set<[UInt8]>) -> [Data] {
+        var room: Int = Self.mountPointByteLimit
+        return mountPoints.sorted { $0.lexicographicallyPrecedes($1) }.map {
+            Data($0.dropFirst(watch.source.bytes.count))
+        }
+        .prefix { name in
+            room -= name.count
+            return room >= 0
+        }
     }
 
     /// The record with which the node that runs the watch moves `known` to `state`; `known` if it is there already.
-    func record(_ state: SubmissionRecord.State, after known: SubmissionRecord?, owner: NodeID, boot: Boot)
+    ///
+    /// - Parameter mountPoints: nil keeps the recorded ones.
+    func record(
+        _ state: SubmissionRecord.State, after known: SubmissionRecord?, owner: NodeID, boot: Boot,
+        mountPoints: Set<[UInt8]>? = nil
+    )
         -> SubmissionRecord
     {
         let own: SubmissionRecord? = known.flatMap { $0.isWritten(by: owner, boot) ? $0 : nil }
-        if let own, own.state == state { return own }
+        let points: [Data]? = mountPoints.map(encoded)
+        if let own, own.state == state, points == nil || points == own.position.mountPoints { return own }
         var record: SubmissionRecord =
             own.flatMap { $0.state == .open ? $0 : nil } ?? nextRun(after: known, owner: owner, boot: boot)
         record.state = state
         record.step += 1
+        if let points { record.position.mountPoints = points }
         return record
     }
 

@@ -117,11 +117,12 @@ final class FolderRunner: WatchRunner, FolderWatchTarget {
     private let folder = Mutex<FolderWatch?>(nil)
 
     /// - Parameters:
+    ///   - mountPoints: as of `FolderWatch`.
     ///   - submit: submits at most `Limits.submissionChunkCount` entries.
     ///   - recordedFolder: the folder that the catalogue has for the watch now.
     ///   - onFolder: told of the folder after each scan, from the watch's thread.
     init(
-        _ watch: Watch, mountPoints: Set<[UInt8]>,
+        _ watch: Watch, mountPoints: @escaping @Sendable () -> Set<[UInt8]>?,
         submit: @escaping @Sendable ([Ocr_V1_SubmitEntry]) async -> WatchSubmission,
         recordedFolder: @escaping @Sendable () -> FolderIdentity?,
         onFolder: @escaping @Sendable (FolderIdentity) -> Void
