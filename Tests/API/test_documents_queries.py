@@ -71,6 +71,8 @@ class Queries(DocumentTest):
         self.ocr(*run)
         scans[1].unlink()
         self.assertIn("is it mounted", self.ocr(*run).stderr)
+        scans[1].parent.rmdir()
+        self.ocr(*run, status=1)
         self.assertEqual(len(list((self.folder / "out").rglob("*.txt"))), 2)
 
     def test_a_word_with_one_dash_does_not_ask_for_help(self) -> None:

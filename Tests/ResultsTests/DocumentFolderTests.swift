@@ -170,7 +170,7 @@ import Testing
             try folder.write(failed)
         }
         try folder.endPass()
-        try folder.findStale(prunes: true) { $0.text == "/scans/gone" }
+        try folder.findStale(prunes: true, isSpared: { _ in false }) { $0.text == "/scans/gone" }
         #expect(scratch.names == ["away.txt", "other.txt"] && folder.report.stale.names == ["away.txt"])
         #expect(scratch.text(".ocr-sources")?.contains("torn") == false)
     }

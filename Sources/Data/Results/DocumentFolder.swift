@@ -150,8 +150,11 @@ package final class DocumentFolder {
     ///
     /// - Parameters:
     ///   - prunes: removes them, unless they were edited or their source is only unavailable.
+    ///   - isSpared: whether a source that is gone may come back, so that its documents are only reported.
     ///   - isGone: whether a source that has no document in this pass no longer exists.
-    package func findStale(prunes: Bool, isGone: (SourceReference) -> Bool) throws(ExportError) {
+    package func findStale(prunes: Bool, isSpared: (SourceReference) -> Bool, isGone: (SourceReference) -> Bool)
+        throws(ExportError)
+    {
         let others = origins.byDocument.filter { !current.contains(WrittenDocuments.key($0.key)) }
         for (document, origin) in others.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
             guard FileStatus(path + [Self.slash] + document, followsLinks: false) != nil else {
@@ -168,10 +171,10 @@ package final class DocumentFolder {
                 guard isAsked || content != origin.content else { continue }
                 mayRemove = true
             case .corrupt: mayRemove = true
-            case .unavailable: mayRemove = isGone(origin.source)
+            case .unavailable: mayRemove = prunes && isGone(origin.source) && !isSpared(origin.source)
             case nil:
                 guard isGone(origin.source) else { continue }
-                mayRemove = true
+                mayRemove = prunes && !isSpared(origin.source)
             }
             if prunes, mayRemove, try remove(document) {
                 report.pruned += 1

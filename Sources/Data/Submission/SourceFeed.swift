@@ -142,15 +142,17 @@ package struct SourceFeed: Sendable {
         return hasReadAll ? unused.map(\.warning) : []
     }
 
-    /// A warning for each of `emptyFolders`, unless it is the only source and so fails the submission. Blocks.
+    /// A warning for each named folder without scans, unless it is the only source and so fails the submission. Blocks.
     package func folderWarnings() -> [String] {
         guard sources.count > 1 || manifest != nil else { return [] }
-        return emptyFolders().map { "the folder \(SourceReference(bytes: $0).text) has no scans; is it mounted?" }
+        return sources.filter { !Self.isRemote($0) }.compactMap {
+            Self.warning(about: RawPath.absolute($0, base: base))
+        }
     }
 
-    /// The absolute paths of the sources that are folders without scans. Blocks.
-    package func emptyFolders() -> [[UInt8]] {
-        sources.filter { !Self.isRemote($0) }.map { RawPath.absolute($0, base: base) }.filter(FolderFacts.lacksScans)
+    private static func warning(about folder: [UInt8]) -> String? {
+        FolderFacts.lacksScans(folder)
+            ? "the folder \(SourceReference(bytes: folder).text) has no scans; is it mounted?" : nil
     }
 
     private func readAll(_ body: (FeedItem) -> Bool) throws(SubmissionError) {
@@ -216,6 +218,7 @@ package struct SourceFeed: Sendable {
         }
         switch facts.kind {
         case .directory where walksDirectories:
+            if listed != nil, let text = Self.warning(about: path), !body(.note(text)) { return false }
             return DirectoryWalk.walk(path) { found in
                 switch found {
                 case .skipped(let path, let reason):

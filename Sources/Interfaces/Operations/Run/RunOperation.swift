@@ -250,8 +250,9 @@ private final class RunOperation: Sendable {
                 summary.quality = await admin.qualityOfLowConfidencePages(in: tally.batch)
             }
             if obstacle == nil {
-                let empty: [[UInt8]] = await BlockingQueue("run-folders").run { feed.emptyFolders() }
-                try writer.findStale(prunes: request.prunes, prefixes: input.prefixes, emptyFolders: empty)
+                try await BlockingQueue("run-stale").run { [prunes = request.prunes] in
+                    try writer.findStale(prunes: prunes, prefixes: input.prefixes)
+                }
             }
             return RunResult(
                 submission: tally, summary: summary, node: worker.node, written: writer.written, folder: writer.report,

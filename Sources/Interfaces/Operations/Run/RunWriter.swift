@@ -91,14 +91,25 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         if case .folder(let folder) = target { folder.report } else { nil }
     }
 
-    /// Finds the outdated documents of a folder, after the last pass.
+    /// Finds the outdated documents of a folder, after the last pass. Blocks.
     ///
     /// - Parameter prefixes: the S3 prefixes that the run has listed.
-    /// - Parameter emptyFolders: its folders without scans. They may be unmounted, so their files do not count as gone.
-    func findStale(prunes: Bool, prefixes: [[UInt8]], emptyFolders: [[UInt8]]) throws {
+    func findStale(prunes: Bool, prefixes: [[UInt8]]) throws {
         guard case .folder(let folder) = target else { return }
-        try folder.findStale(prunes: prunes) { source in
-            if emptyFolders.contains(where: { source.bytes.starts(with: $0 + "/".utf8) }) { return false }
+        var known: [[UInt8]: Bool] = [:]
+        // A dropped mount leaves a folder without scans, or takes a named one with it.
+        func mayBeUnmounted(_ path: [UInt8]) -> Bool {
+            guard let slash = path.lastIndex(of: UInt8(ascii: "/")), slash > 0 else { return false }
+            let parent: [UInt8] = Array(path[..<slash])
+            if let answer = known[parent] { return answer }
+            let isNamed: Bool =
+                selection.role(of: SourceReference(bytes: parent)) != .foreign
+            let answer: Bool =
+                RunInput.isMissing(parent) ? isNamed || mayBeUnmounted(parent) : FolderFacts.lacksScans(parent)
+            known[parent] = answer
+            return answer
+        }
+        try folder.findStale(prunes: prunes, isSpared: { $0.isPath && mayBeUnmounted($0.bytes) }) { source in
             if source.isPath { return RunInput.isMissing(source.bytes) }
             return selection.role(of: source) == .foreign && prefixes.contains { source.bytes.starts(with: $0) }
         }

@@ -141,11 +141,8 @@ package struct RelabelCommand: AsyncParsableCommand {
         }
     }
 
-    /// Whether no source can begin as the pattern does.
-    private var isRelative: Bool {
-        let start: String = match.prefix { !"*?".contains($0) }.lowercased()
-        return !["/", "s3://", "gs://", "http://", "https://"].contains { $0.hasPrefix(start) || start.hasPrefix($0) }
-    }
+    /// Whether the pattern begins neither as a path or a URL does, nor with a star.
+    private var isRelative: Bool { match.lowercased().prefixMatch(of: #/[\/*]|(s3|gs|http[s?]?)[:*]/#) == nil }
 }
 
 extension JobSelection {

@@ -21,7 +21,7 @@ extension RunResult {
     func staleNotes(prunes: Bool) -> [String] {
         folder?.stale.lines(
             prunes
-                ? "stale documents kept, because they were edited or their sources are unavailable"
+                ? "stale documents kept, because they were edited, or their sources are unavailable or may be unmounted"
                 : "stale documents, whose sources are gone, changed or unreadable",
             advice: prunes ? nil : "--prune removes them") ?? []
     }
