@@ -261,6 +261,7 @@ extension ClusterWorld {
             let replicas = first.placement.replicas(of: settings.layout.shard(of: job.key))
             for node in running where replicas.contains(node.id) {
                 guard record(job.key, on: node)?.outcome ?? .pending == .pending else { continue }
+                if now < rolledBack[node.id] ?? now, node.id != replicas.first { continue }
                 return violate(.wait, "all is done, and \(node.name) has no result of \(ClusterText.text(job.key))")
             }
         }

@@ -176,6 +176,7 @@ extension ClusterWorld {
         crash(node)
         checker.allowDuplicates(onlyDone(at: node, known: false))
         node.disk.restore(image)
+        rolledBack[node.id] = now + settings.timing.comparison * 2
         lossCount += 1
         // On one side of a cut it does not hear what has ended on the other.
         if checker.openWindows > 0 { checker.allowDuplicates(forgottenCount(at: node)) }

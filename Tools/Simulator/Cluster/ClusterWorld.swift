@@ -41,6 +41,8 @@ package final class ClusterWorld {
     var silentUntil: [Int: Instant] = [:]
     /// Ids that two processes have, or have had lately.
     var doubles: [NodeID: Instant] = [:]
+    /// Until when a node whose disk was rolled back may lack results that it had acknowledged. Routine comparisons find them.
+    var rolledBack: [NodeID: Instant] = [:]
     /// Disks lost so far, apart from those of drained nodes.
     var lossCount = 0
     /// A blocked connection fails at once instead of timing out.

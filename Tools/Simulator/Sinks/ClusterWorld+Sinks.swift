@@ -119,8 +119,13 @@ extension ClusterWorld {
             node.planner[id].noteWritten(owed)
             guard !receipts.isEmpty else { return end() }
             shell.label { [unowned self] label in
-                // Only the lost label knew the journal's name, so these receipts may never be read.
-                for receipt in receipts where label == nil { jobs.edit(receipt.record.key) { $0.hasLostLine = true } }
+                // Only the label that was lost or rolled back knew the journal's name, so these receipts may never be read.
+                let isStale: Bool =
+                    store[id.name].damageCount > 0
+                    && !removedIdentities(of: id.name, at: node).isSubset(of: label?.removed ?? [])
+                for receipt in receipts where label == nil || isStale {
+                    jobs.edit(receipt.record.key) { $0.hasLostLine = true }
+                }
                 shell.append(receipts, of: delivery.batch, to: label, then: end)
             }
         }

@@ -97,7 +97,9 @@ extension ClusterWorld {
         if settings.sinkScript == .model, !AdaptedModel.all(in: Self.adaptedLanguage).allSatisfy(location.has) {
             complain("the sink lacks the model")
         }
-        if let problem = problem(of: export, runs) { complain(problem) }
+        // The verdict does not cover the PDFs of jobs that were restarted after its survey.
+        let hasRestarted: Bool = sinkSurvey(of: id, from: question.shell.node)?.epochs ?? 0 > survey.epochs ?? .max
+        if let problem = problem(of: export, runs, needsPDFs: !hasRestarted) { complain(problem) }
         guard changes.allSatisfy({ $0 == question.shell.author }) else { return }
         if !export.identities.isDisjoint(with: removedIdentities(of: id.name, at: question.shell.node)) {
             complain("the export has a segment of a removed batch")
