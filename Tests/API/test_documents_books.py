@@ -108,13 +108,17 @@ class BookTests(DocumentTest):
             "type": "Image",
             "service": [{"id": f"{server.url}/three", "type": "ImageService3"}],
         }
+        first = {"width": 900, "service": {"@id": f"{server.url}/one", "@type": "ImageService1"}}
+        choice = {"type": "Choice", "items": [{"id": f"{server.url}/small.jpg", "width": 90}, first]}
         manifests = {
+            1: {"type": "Manifest", "items": [{"type": "Canvas", "items": [{"items": [{"body": choice}]}]}]},
             2: {"@type": "sc:Manifest", "sequences": [{"canvases": [{"images": [{"resource": old}]}]}]},
             3: {"type": "Manifest", "items": [{"type": "Canvas", "items": [{"items": [{"body": new}]}]}]},
         }
         for version, manifest in manifests.items():
             path = self.write(f"{version}.json", json.dumps({"@context": context.format(version)} | manifest).encode())
             self.assertIn(SCAN_WORD, self.rows("--manifest", path)[0]["text"])
+        self.assertEqual(server.paths.pop(0), "/one/full/full/0/native.jpg")
         self.assertEqual(server.paths, ["/two/full/full/0/default.jpg", "/three/full/max/0/default.jpg"])
 
     def test_further_image_formats_are_read(self) -> None:

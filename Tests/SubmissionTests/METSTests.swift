@@ -187,6 +187,10 @@ import Testing
             let groups = group("USE='\(name)'", copies) + group("USE='MAX'", originals.reversed())
             #expect(try chosen(groups, copies.map { [$0] }).images == originals)
         }
+        let (listed, shifted) = ((1...4).map { "1500/\($0).png" }, (0...3).map { "3000/\($0).png" })
+        #expect(throws: SubmissionError.self) {
+            try chosen(group("USE='MIN'", listed) + group("USE='MAX'", shifted), listed.map { [$0] })
+        }
         let groups = group("USE='MIN'", copies) + group("USE='MAX'", [originals[0], "3000/gone2.png"])
         #expect(try chosen(groups, copies.map { [$0] }).images == [originals[0], copies[1]])
     }

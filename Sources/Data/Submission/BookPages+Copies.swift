@@ -4,7 +4,7 @@ internal import ClusterModel
 
 extension BookPages {
     /// A reduced copy is smaller by at least this factor. The sides of a leaf, and the volumes of a work, differ by less.
-    private static let copyFactor: Double = 1.3
+    static let copyFactor: Double = 1.3
 
     /// What the images of a group are to those of a group that is taken; the best explanation first.
     private enum Relation: Comparable {
@@ -31,7 +31,7 @@ extension BookPages {
             let relation: Relation =
                 (sharing.isEmpty ? others : sharing).map { self.relation(of: group, to: $0, sides: sides) }.min()
                 ?? .furtherPages
-            found[relation, default: []].append(group)
+            if relation != .likelyCopies || !taken.contains(group) { found[relation, default: []].append(group) }
             guard relation == .furtherPages else { continue }
             groups[group].isAdded = true
             taken.append(group)

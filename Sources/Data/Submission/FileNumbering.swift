@@ -19,9 +19,13 @@ struct FileNumbering {
         return own.isEmpty ? [RawPath.name(of: location).prefix { $0 != RawPath.dot }] : own
     }
 
+    /// Each number, and the letters that follow it, as in "12v".
     private static func numbers(_ location: [UInt8]) -> Key {
-        location.split { !(UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }.map {
-            $0.drop { $0 == UInt8(ascii: "0") }
+        location.split { !(UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }.flatMap { digits in
+            [
+                digits.drop { $0 == UInt8(ascii: "0") },
+                location[digits.endIndex...].prefix { (UInt8(ascii: "a")...UInt8(ascii: "z")).contains($0 | 0x20) },
+            ]
         }
     }
 }

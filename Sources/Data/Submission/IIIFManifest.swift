@@ -7,6 +7,7 @@ enum IIIFManifest {
     /// As much of JSON as matters here.
     private enum Node: Decodable {
         case text(String)
+        case number(Double)
         case list([Node])
         case object([String: Node])
         case other
@@ -17,6 +18,8 @@ enum IIIFManifest {
                 self = .object(members)
             } else if let elements = try? value.decode([Node].self) {
                 self = .list(elements)
+            } else if let number = try? value.decode(Double.self) {
+                self = .number(number)
             } else {
                 self = (try? value.decode(String.self)).map(Node.text) ?? .other
             }
@@ -30,6 +33,13 @@ enum IIIFManifest {
         }
 
         func text(_ name: String) -> String? { if case .text(let text)? = self[name].first { text } else { nil } }
+
+        /// The pixels that an image declares for itself or its service.
+        var width: Double? {
+            ([self] + self["service"]).flatMap { $0["width"] }.compactMap {
+                if case .number(let width) = $0 { width } else { nil }
+            }.max()
+        }
     }
 
     /// The URLs of the images on each canvas.
@@ -57,7 +67,12 @@ enum IIIFManifest {
 
     /// The image in full size: a resource itself is often a smaller copy.
     private static func url(of body: Node) -> String? {
-        if let inner = (body["default"] + body["items"] + body["source"] + body["full"]).first { return url(of: inner) }
+        let choices: [Node] = body["default"] + body["item"] + body["items"] + body["source"] + body["full"]
+        if let first = choices.first {
+            // Alternatives of about the same size show the page in other light.
+            let larger: [Node] = choices.filter { $0.width ?? 0 > BookPages.copyFactor * (first.width ?? .infinity) }
+            return url(of: larger.max { $0.width ?? 0 < $1.width ?? 0 } ?? first)
+        }
         if case .text(let url) = body { return url }
         guard body.text("type")?.hasSuffix("Image") ?? true else { return nil }
         for service in body["service"] {
@@ -66,6 +81,9 @@ enum IIIFManifest {
             while base.hasSuffix("/") { base.removeLast() }
             if kind.contains("ImageService3") || kind.contains("image/3") { return base + "/full/max/0/default.jpg" }
             if kind.contains("ImageService2") || kind.contains("image/2") { return base + "/full/full/0/default.jpg" }
+            if ["ImageService1", "image/1", "image-api/"].contains(where: kind.contains) {
+                return base + "/full/full/0/native.jpg"
+            }
         }
         return body.text("id")
     }

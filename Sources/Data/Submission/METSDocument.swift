@@ -279,7 +279,10 @@ struct METSDocument {
                 guard let others = counterparts[key], own.count == 1, others.count == 1 else { return nil }
                 return (own[0], others[0])
             }
-            return 2 * pairs.count > versions[group].count ? (group, pairs.sorted { $0.listed < $1.listed }) : nil
+            // Numbers that are shifted, or that close a gap, pair the wrong pages.
+            let isAligned: Bool =
+                pairs.count == versions[group].count && pairs.contains { $0.listed == versions[main].last }
+            return isAligned ? (group, pairs.sorted { $0.listed < $1.listed }) : nil
         }
     }
 
