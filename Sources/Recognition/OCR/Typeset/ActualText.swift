@@ -81,17 +81,23 @@ struct ActualText {
         func isOtherLetter(_ scalar: Unicode.Scalar) -> Bool { !scalar.isASCII && scalar.isAlphanumeric }
         let isSymbol: Bool = drawn.count == 1 && !stated.allSatisfy(\.isASCII)
         guard stated.filter(isOtherLetter) == drawn.filter(isOtherLetter), !isSymbol else {
-            let numbers: [Set<ArraySlice<Unicode.Scalar>>] = [stated, drawn].map {
-                Set(
-                    $0.split { !$0.isASCII || $0.properties.isAlphabetic }.filter {
-                        $0.contains(where: \.isAlphanumeric)
-                    })
+            let isCased: Bool = (stated + drawn).allSatisfy { !isOtherLetter($0) || $0.properties.isCased }
+            let numbers: [[String]] = [stated, drawn].map { text in
+                let runs = text.split { !$0.isASCII || $0.properties.isAlphabetic }
+                let own = runs.filter { $0.contains(where: \.isAlphanumeric) }.map {
+                    String(String.UnicodeScalarView($0))
+                }
+                return isCased ? own : own.sorted()
             }
-            if !numbers.contains([]), numbers[0] != numbers[1] { return true }
-            let isComposed: Bool =
-                (stated + drawn).contains { isOtherLetter($0) && !$0.properties.isCased }
-                && stated.filter(\.isASCII).sorted() == drawn.filter(\.isASCII).sorted()
-            return isSymbol || isComposed ? false : nil
+            if !numbers[0].isEmpty, numbers[0] != numbers[1] { return true }
+            guard isCased, !isSymbol else {
+                return isSymbol || stated.filter(\.isASCII).sorted() == drawn.filter(\.isASCII).sorted() ? false : nil
+            }
+            // Each such letter may be a ligature, or be drawn as a letter and an accent.
+            let lengths: ClosedRange<Int> =
+                -(stated + drawn).count(where: isOtherLetter)...(Rules.ligatureLength - 1)
+                * drawn.count(where: isOtherLetter) + 1
+            return lengths.contains(stated.count - drawn.count) ? nil : true
         }
         if regroupsDigits(piece, shown) { return true }
         // A sign's glyph may be mapped to a space. It then leaves a gap between the drawn words, or beside them.

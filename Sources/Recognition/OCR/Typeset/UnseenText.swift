@@ -88,7 +88,11 @@ struct UnseenText {
         let details: [Double] = fits.values.map(\.detail).sorted()
         for (index, fit) in fits {
             let isMosaic: Bool = fit.detail < Self.mosaicDetail * details[details.count / 2]
-            if isInexact ? fit.isLoose : fit.isExact && !isMosaic { words[index].ground = .strokes }
+            // In tight type, words touch each other. Names and numbers, which may have been redacted, must still fit exactly.
+            let isTight: Bool =
+                fit.isLoose && words[index].typeset.scalars.allSatisfy(\.properties.isLowercase)
+                && [index - 1, index + 1].allSatisfy { fits[$0]?.isLoose == true }
+            if isInexact ? fit.isLoose : (fit.isExact || isTight) && !isMosaic { words[index].ground = .strokes }
         }
         // A part of a label may fit one word by chance.
         let judged: [Word] = words
