@@ -87,7 +87,7 @@ class Node:
     ) -> None:
         self.folder, self.name = folder, folder.name
         self.data = folder / "data"
-        self.data.mkdir(parents=True)
+        self.data.mkdir(parents=True, exist_ok=True)
         (self.data / "cluster.key").touch(0o600)
         (self.data / "cluster.key").write_text("5a" * 32 + "\n")
         self.peer, self.port = f"127.0.0.1:{free_port()}", free_port()

@@ -90,13 +90,15 @@ class Resumption(InboxTest):
         self.ocr("submit", "--watch", self.inbox, "--batch", "b")
         self.ocr("wait")
         self.node.kill()
+        (point / "stray.png").write_bytes(image("barrel"))
         self.node = self.start("own")
         until("the watch fails", lambda: "has lost the mount" in self.ocr("watch", "ls"))
-        self.ocr("watch", "stop", "--batch", "b", status=2)
+        self.ocr("watch", "stop", "--batch", "b")
         self.ocr("submit", self.inbox, "--batch", "b")
         self.ocr("wait", status=2)
-        point.rmdir()
-        self.submit()
+        self.ocr("batch", "accept", "b", "--yes")
+        self.ocr("submit", "--watch", self.inbox, "--batch", "b")
+        self.ocr("wait")
 
     def test_a_broken_link_fails_a_watch(self) -> None:
         (self.inbox / "linked.png").symlink_to("/unmounted/linked.png")

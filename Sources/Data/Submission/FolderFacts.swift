@@ -46,9 +46,18 @@ package enum FolderFacts {
             }
     }
 
-    /// Whether something is mounted on each of some folders below `root`.
-    package static func areMounted(_ points: Set<[UInt8]>, below root: [UInt8]) -> Bool {
-        points.isSubset(of: MountLocation.points(below: root))
+    /// The mount points below a folder, and the expected ones on which nothing is mounted. One that was removed is neither,
+    /// unless it was inside a lost mount.
+    package static func mounts(below root: [UInt8], expecting expected: Set<[UInt8]>) -> (
+        present: Set<[UInt8]>, lost: Set<[UInt8]>
+    ) {
+        let present: Set<[UInt8]> = MountLocation.points(below: root)
+        let absent: Set<[UInt8]> = expected.subtracting(present)
+        let bare: Set<[UInt8]> = absent.filter { CPath.with($0) { access($0, F_OK) == 0 || errno != ENOENT } }
+        return (
+            present,
+            absent.filter { point in bare.contains { (point + [RawPath.slash]).starts(with: $0 + [RawPath.slash]) } }
+        )
     }
 
     /// When a file was last written, moved or linked, in nanoseconds since 1970; nil when it is not there. Unlike the

@@ -237,9 +237,10 @@ package final class FolderWatch: @unchecked Sendable {
         current = nil
         flush()
         guard isWhole else { return }
-        let mounted: Set<[UInt8]> = MountLocation.points(below: root).filter(isWatched)
-        state.mountPoints = mounted.union(state.mountPoints.filter { CPath.with($0) { access($0, F_OK) } == 0 })
-        if let dropped = state.mountPoints.subtracting(mounted).map(SourceReference.init(bytes:)).min() {
+        let mounts = FolderFacts.mounts(below: root, expecting: state.mountPoints)
+        state.mountPoints = mounts.present.filter(isWatched).union(mounts.lost)
+        if let dropped = mounts.lost.map(SourceReference.init(bytes:)).min() {
+            nextScan = start + min(interval, Self.retryNanoseconds)
             state.error = "has lost the mount at \(dropped.text); mount it again, or remove that folder"
         }
         state.scanCount += 1

@@ -17,30 +17,30 @@ package enum MountLocation {
         // As the C library's macros take a device number apart.
         let number = UInt64(facts.st_dev)
         let device = "\(number >> 8 & 0xFFF | number >> 32 & ~0xFFF):\(number & 0xFF | number >> 12 & ~0xFF)"
-        return lines().lazy.compactMap { text(ofLine: $0, device: device) }.first
+        return lines().lazy.compactMap { text(ofLine: String(decoding: $0, as: UTF8.self), device: device) }.first
     }
 
     /// The mount points below a folder, as paths that begin with it.
     static func points(below folder: [UInt8]) -> Set<[UInt8]> {
         guard let real = CPath.with(folder, { realpath($0, nil) }) else { return [] }
         defer { free(real) }
-        let prefix: String = String(cString: real) + "/"
-        let points: [String] = lines().compactMap { $0.split(separator: " ").dropFirst(4).first }.map { field in
-            [("\\040", " "), ("\\011", "\t"), ("\\012", "\n"), ("\\134", "\\")].reduce(String(field)) {
-                $0.replacing($1.0, with: $1.1)
+        let prefix: [UInt8] = UnsafeRawBufferPointer(start: real, count: strlen(real)) + [RawPath.slash]
+        let points: [[UInt8]] = lines().compactMap { $0.split(separator: 0x20).dropFirst(4).first }.map { field in
+            [("\\040", " "), ("\\011", "\t"), ("\\012", "\n"), ("\\134", "\\")].reduce(Array(field)) {
+                $0.replacing($1.0.utf8, with: $1.1.utf8)
             }
         }
-        return Set(points.filter { $0.hasPrefix(prefix) }.map { folder + $0.utf8.dropFirst(prefix.utf8.count - 1) })
+        return Set(points.filter { $0.starts(with: prefix) }.map { folder + $0.dropFirst(prefix.count - 1) })
     }
 
-    private static func lines() -> [String] {
+    private static func lines() -> [[UInt8]] {
         let list = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC)
         guard list >= 0 else { return [] }
         defer { close(list) }
-        var found: [String] = []
+        var found: [[UInt8]] = []
         let source = ByteSource(descriptor: list, name: "mountinfo")
         _ = try? RecordReader.read(source, separator: 0x0A, limit: lineByteLimit) { line, _ in
-            if let line { found.append(String(decoding: line, as: UTF8.self)) }
+            if let line { found.append(Array(line)) }
             return true
         }
         return found

@@ -102,8 +102,8 @@ extension LedgerReader {
         let submissions = inventory.orderedSubmissions.map { record in
             var outline = record
             outline.recipe = []
-            // That of an open listing says why it is failing.
-            if record.state != .open || record.kind != .listing { outline.cursor = [] }
+            // That of an open listing says why it is failing, and that of a watch has its mount points.
+            if record.kind == .repair || record.kind == .listing && record.state != .open { outline.cursor = [] }
             return outline
         }
         return AccountCache.Entry(

@@ -51,9 +51,9 @@ extension Admissions {
             }
             if let same {
                 let isSame: Bool = await tasks.files.run { [watched] in
-                    let points: Set<[UInt8]> = WatchRecords(same, among: all).emptyMountPoints(of: watched)
+                    let points: Set<[UInt8]> = WatchRecords(same, among: all).mountPoints(of: watched)
                     return Ocr_V1_SubmitRecipe(same).displacedSource() == nil
-                        && FolderFacts.areMounted(points, below: source.bytes)
+                        && FolderFacts.mounts(below: source.bytes, expecting: points).lost.isEmpty
                 }
                 guard isSame else { continue }
             } else if source.isPath, await tasks.files.run({ FolderFacts.lacksWatchedScans(source.bytes) }) {

@@ -63,11 +63,11 @@ final class WatchRecorder: ClusterUser {
         return !others.isSubset(of: state.withLock { exchange(&$0.others, with: others) }) || isShared
     }
 
-    /// See `WatchRecords.emptyMountPoints`; nil if the record cannot be read. Blocks.
-    func emptyMountPoints() -> Set<[UInt8]>? {
+    /// See `WatchRecords.mountPoints`; nil if the record cannot be read. Blocks.
+    func mountPoints() -> Set<[UInt8]>? {
         let records = WatchRecords(watch, among: loop.snapshot?.watches ?? [])
         let stored = BlockingCall.wait { [self] in try? await changes.inventory(of: watch.batch).submissions }
-        return stored.map { records.emptyMountPoints(of: $0[records.id]) }
+        return stored.map { records.mountPoints(of: $0[records.id]) }
     }
 
     /// The submissions and watches that may have the same files.

@@ -14,7 +14,6 @@ import ClusterModel
 import Coordination
 import FoundationEssentials
 import Reports
-import enum Submission.FolderFacts
 import Wire
 
 /// The record of one watch.
@@ -63,10 +62,10 @@ struct WatchRecords: Sendable {
         return record
     }
 
-    /// The recorded mount points that have no scans here, and so must be mounted to count as read. Blocks.
-    func emptyMountPoints(of record: SubmissionRecord?) -> Set<[UInt8]> {
+    /// The folders that must be mounted for the watch to have seen everything.
+    func mountPoints(of record: SubmissionRecord?) -> Set<[UInt8]> {
         guard let record, record.state != .accepted else { return [] }
-        return Set(record.position.mountPoints.map { watch.source.bytes + $0 }.filter(FolderFacts.lacksWatchedScans))
+        return Set(record.position.mountPoints.map { watch.source.bytes + $0 })
     }
 
     /// Mount points as a record stores them, as many as fit.

@@ -241,7 +241,7 @@ package final class WatchSupervisor: Sendable {
     private func makeRunner(_ watch: Watch, _ recorder: WatchRecorder) throws(SubmissionError) -> any WatchRunner {
         guard watch.source.isPath else { return try makePrefixRunner(watch, recorder) }
         return try FolderRunner(
-            watch, mountPoints: { recorder.emptyMountPoints() },
+            watch, mountPoints: { recorder.mountPoints() },
             submit: { await recorder.submit($0) },
             recordedFolder: { [loop] in loop.snapshot?.watches.first { $0.id == watch.id }?.folder },
             onFolder: { [loop] folder in
