@@ -250,7 +250,8 @@ private final class RunOperation: Sendable {
                 summary.quality = await admin.qualityOfLowConfidencePages(in: tally.batch)
             }
             if obstacle == nil {
-                try await BlockingQueue("run-stale").run { [prunes = request.prunes] in
+                // The queue's thread must not be the last owner: the writer cleans up when it is released.
+                try await BlockingQueue("run-stale").run { [unowned writer, prunes = request.prunes] in
                     try writer.findStale(prunes: prunes, prefixes: input.prefixes)
                 }
             }

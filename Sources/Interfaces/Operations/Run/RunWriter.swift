@@ -97,20 +97,17 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     func findStale(prunes: Bool, prefixes: [[UInt8]]) throws {
         guard case .folder(let folder) = target else { return }
         var known: [[UInt8]: Bool] = [:]
-        // A dropped mount leaves a folder without scans, or takes a named one with it.
+        // A dropped mount leaves a folder without scans, or takes with it what this run has named or found.
         func mayBeUnmounted(_ path: [UInt8]) -> Bool {
-            guard let slash = path.lastIndex(of: UInt8(ascii: "/")), slash > 0 else { return false }
-            let parent: [UInt8] = Array(path[..<slash])
-            if let answer = known[parent] { return answer }
-            let isNamed: Bool =
-                selection.role(of: SourceReference(bytes: parent)) != .foreign
-            let answer: Bool =
-                RunInput.isMissing(parent) ? isNamed || mayBeUnmounted(parent) : FolderFacts.lacksScans(parent)
-            known[parent] = answer
-            return answer
+            guard RunInput.isMissing(path) else {
+                if known[path] == nil { known[path] = FolderFacts.lacksScans(path) }
+                return known[path] == true
+            }
+            if selection.role(of: SourceReference(bytes: path)) != .foreign { return true }
+            return path.lastIndex(of: UInt8(ascii: "/")).map { $0 > 0 && mayBeUnmounted(Array(path[..<$0])) } ?? false
         }
         try folder.findStale(prunes: prunes, isSpared: { $0.isPath && mayBeUnmounted($0.bytes) }) { source in
-            if source.isPath { return RunInput.isMissing(source.bytes) }
+            if source.isPath { return RunInput.isMissing(source.bytes) || FolderFacts.lacksScans(source.bytes) }
             return selection.role(of: source) == .foreign && prefixes.contains { source.bytes.starts(with: $0) }
         }
     }

@@ -142,7 +142,7 @@ package struct RelabelCommand: AsyncParsableCommand {
     }
 
     /// Whether the pattern begins neither as a path or a URL does, nor with a star.
-    private var isRelative: Bool { match.lowercased().prefixMatch(of: #/[\/*]|(s3|gs|http[s?]?)[:*]/#) == nil }
+    private var isRelative: Bool { match.prefixMatch(of: #/[\/*]|(s3|gs|http[s?]?)[:*]/#) == nil }
 }
 
 extension JobSelection {
