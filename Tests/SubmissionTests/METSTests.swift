@@ -187,7 +187,7 @@ import Testing
             let groups = group("USE='\(name)'", copies) + group("USE='MAX'", originals.reversed())
             #expect(try chosen(groups, copies.map { [$0] }).images == originals)
         }
-        let (listed, shifted) = ((1...4).map { "1500/\($0).png" }, (0...3).map { "3000/\($0).png" })
+        let (listed, shifted) = ((1...4).map { "1500/\($0).png" }, (2...4).map { "3000/\($0).png" })
         #expect(throws: SubmissionError.self) {
             try chosen(group("USE='MIN'", listed) + group("USE='MAX'", shifted), listed.map { [$0] })
         }

@@ -7,7 +7,6 @@ enum IIIFManifest {
     /// As much of JSON as matters here.
     private enum Node: Decodable {
         case text(String)
-        case number(Double)
         case list([Node])
         case object([String: Node])
         case other
@@ -19,7 +18,7 @@ enum IIIFManifest {
             } else if let elements = try? value.decode([Node].self) {
                 self = .list(elements)
             } else if let number = try? value.decode(Double.self) {
-                self = .number(number)
+                self = .text(String(number))
             } else {
                 self = (try? value.decode(String.self)).map(Node.text) ?? .other
             }
@@ -34,11 +33,16 @@ enum IIIFManifest {
 
         func text(_ name: String) -> String? { if case .text(let text)? = self[name].first { text } else { nil } }
 
-        /// The pixels that an image declares for itself or its service.
-        var width: Double? {
-            ([self] + self["service"]).flatMap { $0["width"] }.compactMap {
-                if case .number(let width) = $0 { width } else { nil }
-            }.max()
+        /// The alternatives of a choice, or the image that a resource is a part of.
+        var inner: [Node] { ["default", "item", "items", "source", "full"].flatMap { self[$0] } }
+
+        /// The longer of the sides that it declares.
+        var side: Double? { ["width", "height"].compactMap { text($0).flatMap(Double.init) }.max() }
+
+        /// That of what would be fetched. A service that declares no size is taken to have at least that of the canvas.
+        func side(on canvas: Node) -> Double? {
+            let served: [Double?] = self["service"].map { $0.side ?? canvas.side ?? .infinity }
+            return (inner.map { $0.side(on: canvas) } + served + [side]).compactMap(\.self).max()
         }
     }
 
@@ -61,17 +65,17 @@ enum IIIFManifest {
             let bodies: [Node] =
                 canvas["images"].flatMap { $0["resource"] }
                 + canvas["items"].flatMap { $0["items"] }.flatMap { $0["body"] }
-            return bodies.compactMap(url).map { Array($0.utf8) }
+            return bodies.compactMap { url(of: $0, on: canvas) }.map { Array($0.utf8) }
         }
     }
 
     /// The image in full size: a resource itself is often a smaller copy.
-    private static func url(of body: Node) -> String? {
-        let choices: [Node] = body["default"] + body["item"] + body["items"] + body["source"] + body["full"]
-        if let first = choices.first {
+    private static func url(of body: Node, on canvas: Node) -> String? {
+        if let first = body.inner.first {
+            func side(_ choice: Node) -> Double { choice.side(on: canvas) ?? canvas.side ?? .infinity }
             // Alternatives of about the same size show the page in other light.
-            let larger: [Node] = choices.filter { $0.width ?? 0 > BookPages.copyFactor * (first.width ?? .infinity) }
-            return url(of: larger.max { $0.width ?? 0 < $1.width ?? 0 } ?? first)
+            let larger: [Node] = body.inner.filter { side($0) > BookPages.copyFactor * side(first) }
+            return url(of: larger.max { side($0) < side($1) } ?? first, on: canvas)
         }
         if case .text(let url) = body { return url }
         guard body.text("type")?.hasSuffix("Image") ?? true else { return nil }

@@ -279,9 +279,8 @@ struct METSDocument {
                 guard let others = counterparts[key], own.count == 1, others.count == 1 else { return nil }
                 return (own[0], others[0])
             }
-            // Numbers that are shifted, or that close a gap, pair the wrong pages.
-            let isAligned: Bool =
-                pairs.count == versions[group].count && pairs.contains { $0.listed == versions[main].last }
+            // Where one has a number that the other lacks, either may be shifted.
+            let isAligned: Bool = pairs.count == versions[group].count && pairs.count == versions[main].count
             return isAligned ? (group, pairs.sorted { $0.listed < $1.listed }) : nil
         }
     }
