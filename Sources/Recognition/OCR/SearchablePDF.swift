@@ -124,15 +124,16 @@ package final class SearchablePDF {
         warn("the result is not PDF/A: --pdfa applies to images, and a PDF is not converted")
     }
 
-    private func add(_ layer: PageLayer, toPage number: Int, of document: PDFDocument) throws(Failure) {
+    /// - Parameter page: its number in the file, which may be an archive of documents.
+    private func add(_ layer: PageLayer, toPage number: Int, of document: PDFDocument, page: Int) throws(Failure) {
         guard try document.add(layer, toPage: number, straightens: straightens, limits: limits) else { return }
         keptCount += 1
-        let pages: String = keptCount <= Self.namedPageLimit ? "page \(number) keeps its" : "further pages keep their"
+        let pages: String = keptCount <= Self.namedPageLimit ? "page \(page) keeps its" : "further pages keep their"
         warn("\(pages) hidden text, because removing it would change what is shown")
     }
 
     private func update(_ document: PDFDocument, _ layers: [PageLayer]) throws(Failure) {
-        for (number, layer) in zip(1..., layers) { try add(layer, toPage: number, of: document) }
+        for (number, layer) in zip(1..., layers) { try add(layer, toPage: number, of: document, page: number) }
         if let first = layers.first(where: \.isArchival) { warnUnlessArchival(document, first) }
         if document.isSigned,
             layers.contains(where: { !$0.operators.isEmpty || $0.replacesHiddenText || $0.quarterTurns != 0 })
@@ -162,7 +163,7 @@ package final class SearchablePDF {
                 }
                 // A file that qpdf cannot read is rendered.
                 if !rendersPages, try fits(page: number, of: document, in: byteLimit),
-                    (try? add(layer, toPage: number, of: document)) != nil
+                    (try? add(layer, toPage: number, of: document, page: page)) != nil
                 {
                     warnUnlessArchival(document, layer)
                     try writer.copy(page: number, of: document)

@@ -89,7 +89,10 @@ struct ActualText {
                 }
                 return isCased ? own : own.sorted()
             }
-            if !numbers[0].isEmpty, numbers[0] != numbers[1] { return true }
+            // A ligature may be mapped to a digit, but not to a whole word.
+            let showsNumber: Bool =
+                isCased && !isSymbol && shown.contains { $0.scalars.allSatisfy { ("0"..."9").contains($0) } }
+            if !numbers[0].isEmpty || showsNumber, numbers[0] != numbers[1] { return true }
             guard isCased, !isSymbol else {
                 return isSymbol || stated.filter(\.isASCII).sorted() == drawn.filter(\.isASCII).sorted() ? false : nil
             }
