@@ -80,13 +80,25 @@ class Resumption(InboxTest):
                 self.ocr("backup", self.folder / "later", status=2)
             self.ocr(*watch)
 
-    def test_a_mount_below_a_watch_is_missed_by_the_next_process_too(self) -> None:
-        share, point, program = scratch(self.addCleanup), self.inbox / "share", self.folder / "mounted.sh"
-        point.mkdir()
+    def start_with_mount(self, point: Path, seed: Node | None = None) -> Node:
+        """A node that alone has an empty folder mounted there."""
+        share, program = scratch(self.addCleanup), self.folder / "mounted.sh"
         mount = f'mount --bind "{share}" "{point}" && exec "$0" "$@"'
         program.write_text(f"#!/bin/sh\nexec unshare -m sh -c '{mount}' '{BINARY}' \"$@\"\n")
         program.chmod(0o755)
-        self.node = Node(self.folder / "own", self.addCleanup, program=program)
+        return Node(self.folder / "own", self.addCleanup, seed=seed, program=program)
+
+    def test_the_only_node_that_has_a_sink_is_not_safe_to_terminate(self) -> None:
+        self.submit("--sink", self.sink)
+        self.start_with_mount(self.sink, seed=self.node)
+        self.ocr("wait")
+        for option, status in ("--dry-run", 3), ("--allow-fewer-replicas", 3), ("--force", 2):
+            self.assertIn("no remaining node can read it", self.ocr("drain", option, status=status))
+
+    def test_a_mount_below_a_watch_is_missed_by_the_next_process_too(self) -> None:
+        point = self.inbox / "share"
+        point.mkdir()
+        self.node = self.start_with_mount(point)
         self.ocr("submit", "--watch", self.inbox, "--batch", "b")
         self.ocr("wait")
         self.node.kill()

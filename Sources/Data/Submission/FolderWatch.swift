@@ -158,7 +158,9 @@ package final class FolderWatch: @unchecked Sendable {
     package func stopAndVerify() -> Bool {
         stop()
         return owner.withLock { _ in
-            guard let scanned = state.folder, (try? FolderFacts.identity(of: root)) == scanned else { return false }
+            guard let scanned = state.folder, (try? FolderFacts.identity(of: root)) == scanned,
+                FolderFacts.mounts(below: root, expecting: state.mountPoints).lost.isEmpty
+            else { return false }
             return DirectoryWalk.walk(root, entering: isWatched) { found in
                 switch found {
                 case .file(let path, let fingerprint):

@@ -167,6 +167,10 @@ extension AdminService {
                 "this is the last node: \(left.pending) jobs and \(left.total - left.pending) results exist only on this node",
                 hint: "export them and use --force, or use `node stop` to keep them on this disk")
         }
+        if let problem = try await LocalSinks(questions).unshared() {
+            return OperationError.refused(
+                "sink-not-shared", problem, hint: "move it to shared storage, or export and remove its batch")
+        }
         return replicaRefusal(request, remaining: remaining)
     }
 
@@ -276,6 +280,7 @@ extension AdminService {
         progress.safe = verdict.isProved
         progress.exitCode = request.restart ? 0 : verdict.dryRunExitCode
         progress.message = Self.summary(progress, verdict, files)
+        if verdict.isProved { progress.message += try await LocalSinks(questions).exception }
         if remaining > 0 { progress.message += "; " + remainderText(remaining) }
         if !silent.isEmpty {
             progress.message +=
@@ -375,6 +380,7 @@ extension AdminService {
             return last
         }
         last.message = Self.summary(last, verdict, departure.spooling)
+        if last.safe { last.message += try await LocalSinks(questions).exception }
         last.exitCode = last.safe ? 0 : 2
         return last
     }

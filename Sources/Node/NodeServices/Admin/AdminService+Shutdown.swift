@@ -77,9 +77,12 @@ extension AdminService {
         let failedCount: Int = fleet.survey.total.failed
         let failures: String =
             failedCount == 0 ? "" : "; keep the sources of the jobs that have failed (\(failedCount))"
+        let damagedCount: Int = fleet.survey.damaged.values.reduce(0, +)
+        let damage: String =
+            damagedCount == 0 ? "" : "; keep the sources of the jobs with damage or no PDF (\(damagedCount))"
         return Self.verdict(
             "\(lead); all work is complete and every result is in a sink: safe to terminate, disks included"
-                + fleet.folderSinkException + failures,
+                + fleet.folderSinkException + failures + damage,
             exitCode: 0, isSafe: true)
     }
 

@@ -46,6 +46,8 @@ package final class DrainControl: Sendable {
     private let logger: Logger
     /// Made after this value.
     private let sinks: Mutex<BatchSinks?> = Mutex(nil)
+    /// See `LocalSinks.unshared`; as of the latest pass over the files.
+    private let sinkProblem: Mutex<String?> = Mutex(nil)
     private let folderCheck: Mutex<Task<Finding, Never>?> = Mutex(nil)
 
     package init(
@@ -130,6 +132,11 @@ package final class DrainControl: Sendable {
                 [departure] in departure.note($0, of: pass)
             }
             last.models = await sinks.withLock { $0 }?.models.departure(copies: true) ?? .modelsUnchecked
+            if !purpose.stopsCluster, let questions = sinks.withLock({ $0?.questions }) {
+                let problem: String?
+                do { problem = try await LocalSinks(questions).unshared() } catch { problem = "\(error)" }
+                sinkProblem.withLock { $0 = problem }
+            }
             if last.finding.state == .proved, last.models.state == .proved { await recordLastScans() }
             departure.note(last, of: pass)
             if .now - begin >= window { shortest = window * 2 }
@@ -198,6 +205,8 @@ package final class DrainControl: Sendable {
             claim.membership = .proved("no cluster depends on this node")
             claim.originals = .proved("no work is left")
             claim.models = .proved("the sinks have them")
+        } else if departure.mode == .leave, let problem = sinkProblem.withLock({ $0 }) {
+            claim.records = .refuted(problem)
         } else if departure.mode == .leave, case let folders = await verifyFolders(own), folders.state != .proved {
             claim.originals = folders
         } else if claim.originals.state == .unknown, claim.records.state == .proved {

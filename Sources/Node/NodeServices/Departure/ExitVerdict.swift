@@ -65,7 +65,7 @@ package enum ExitVerdict: Hashable, Sendable {
                 "node \(name) has stopped, and no running node has \(kept) of \(directory): restart it there")
             return .stopped
         case .idle:
-            logger.info("node \(name) has stopped: no work is left, and nothing exists only on its disk")
+            logger.info("node \(name) has stopped: no work is left, and no result exists only in its data directory")
             return .idle
         case .unsafe(let reason):
             throw OperationError(

@@ -1,0 +1,68 @@
+// The folder sinks on this machine's own disks. They hold the only copy of their results, and no drain moves them.
+
+import ClusterModel
+import Membership
+import NodeCore
+import NodeEngine
+import NodeSupport
+import enum Submission.FolderFacts
+import SwiftProtobuf
+import SystemSupport
+import Wire
+
+struct LocalSinks: Sendable {
+    /// For the disk, and for each other node.
+    private static let timeout: Duration = .seconds(3)
+
+    private let questions: ClusterQuestions
+    private var folders: [(batch: BatchID, path: String)] = []
+
+    init(_ questions: ClusterQuestions) async throws {
+        self.questions = questions
+        let batches: [Batch]? = try await withTimeout(Self.timeout) { try await questions.own.batches(named: nil) }
+        guard let batches else { throw OperationError("the ledger does not respond", kind: .incomplete) }
+        for batch in batches {
+            guard let sink = batch.sink, SourceReference(text: sink).isPath else { continue }
+            let path: String = "\(sink)/\(batch.id.name)"
+            // What hangs is a file server.
+            let isLocal: Bool? = try await withTimeout(Self.timeout) {
+                await BlockingQueue("local-sinks").run {
+                    FileStatus("\(path)/\(SinkLabel.name)") != nil && !FolderFacts.isOnNetwork(Array(path.utf8))
+                }
+            }
+            if isLocal == true { folders.append((batch.id, path)) }
+        }
+    }
+
+    /// Qualifies a statement that the machine is not needed. Other nodes may reach these folders only through it.
+    var exception: String {
+        folders.isEmpty ? "" : ", EXCEPT the storage of \(folders.map(\.path).sorted().joined(separator: ", "))"
+    }
+
+    /// Names a folder that the remaining nodes have been asked for in vain; nil if there is none.
+    func unshared() async -> String? {
+        let peers: [RemoteNode] = await questions.otherNodes().filter { $0.member.facts.serviceState == .serving }
+        for (batch, path) in folders {
+            let request: Ocr_V1_CheckSinkRequest = .with {
+                ($0.batch, $0.generation, $0.check) = (batch.name, batch.generation, SinkCheck.locate.rawValue)
+            }
+            let isUnshared: Bool = await withTaskGroup(of: Finding?.self) { group in
+                for peer in peers {
+                    group.addTask {
+                        try? await peer.ask(PeerMethod.CheckSink.self, request, timeout: Self.timeout).value
+                    }
+                }
+                defer { group.cancelAll() }
+                // Earlier releases cannot answer, and an upgrade must be able to drain onto them.
+                var hasAnswer: Bool = false
+                for await case let finding? in group {
+                    if finding.state == .proved { return false }
+                    hasAnswer = true
+                }
+                return hasAnswer
+            }
+            if isUnshared { return "the sink \(path) is on this machine, and no remaining node can read it" }
+        }
+        return nil
+    }
+}
