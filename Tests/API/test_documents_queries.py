@@ -75,6 +75,17 @@ class Queries(DocumentTest):
         self.ocr(*run, status=1)
         self.assertEqual(len(list((self.folder / "out").rglob("*.txt"))), 2)
 
+    def test_a_joined_document_survives_the_loss_of_its_listed_files(self) -> None:
+        names = ["a/anchor.pdf", "a/barrel.pdf", "b/cargo.pdf"]
+        scans = [self.write(name, typeset(name[2:-4])) for name in names]
+        self.write("list.csv", "\n".join(["source", *names]).encode())
+        run = ("run", "--manifest", "list.csv", "--join", "folder", "--to", "out", "--prune")
+        self.ocr(*run)
+        scans[1].unlink()
+        scans[2].parent.rename(self.folder / "away")
+        self.ocr(*run, status=1)
+        self.assertEqual(sorted(path.name for path in self.folder.rglob("*.txt*")), ["a.txt", "a.txt~", "b.txt"])
+
     def test_a_word_with_one_dash_does_not_ask_for_help(self) -> None:
         self.assertIn("two dashes", self.ocr("wait", "-batch", "letters", status=64).stderr)
         self.assertIn("quote", self.ocr("search", "lists", "-anchor", status=64).stderr)

@@ -38,6 +38,8 @@ package final class DocumentFolder {
     private var statuses: [UInt64: SourceStatus] = [:]
     /// The documents that the current pass has written or found up to date.
     private var current: Set<UInt64> = []
+    /// The joined documents of the current pass that lack a source which may come back.
+    private var incomplete: Set<UInt64> = []
     package private(set) var report = FolderReport()
     /// Backups of one name.
     private static let setAsideLimit = 100
@@ -107,13 +109,14 @@ package final class DocumentFolder {
     /// Begins a pass; what one has left that broke off is forgotten.
     package func beginPass() {
         documents.drop()
-        (statuses, current, report.conflicts) = ([:], [], FolderReport.Sample())
+        (statuses, current, incomplete, report.conflicts) = ([:], [], [], FolderReport.Sample())
     }
 
     /// Takes the next row of a pass, in the order of an export.
     package func write(_ record: ExportRecord) throws(ExportError) {
-        try documents.add(record, install)
         let source: UInt64 = InventoryHash.of(record.document.bytes)
+        if record.joined != nil, record.failure?.code.isOfTheFile == false { incomplete.insert(source) }
+        try documents.add(record, install)
         guard statuses[source] == nil else { return }
         statuses[source] =
             record.outcome == .failed && record.failure?.code.isOfTheFile == true ? .corrupt : .unavailable
@@ -261,7 +264,9 @@ package final class DocumentFolder {
                 return report.conflicts.add(
                     "\(TreeIndex.text(document)) is from \(earlier.source.text), not \(origin.source.text)")
             }
-            if earlier == nil || there == nil || there != written[key] { try setAside(name, components, in: folder) }
+            if earlier == nil || there == nil || there != written[key] || incomplete.contains(source) {
+                try setAside(name, components, in: folder)
+            }
         }
         let status = piece.file.withCString { from in
             CPath.with(name) { renameat(finished.folder, from, folder, $0) }

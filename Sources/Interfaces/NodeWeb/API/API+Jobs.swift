@@ -102,7 +102,7 @@ extension Call {
             "omit_running_heads": ["markdown"], "excel": ["tables", "csv"],
         ]
         return formats.filter { flag($0) && !$1.contains(text("format") ?? "") }
-            .map { "\($0) has no effect without format=\($1[0])" }
+            .map { "\($0) has no effect without format=\($1.joined(separator: " or "))" }
     }
 }
 

@@ -82,6 +82,9 @@ package struct CancelCommand: AsyncParsableCommand {
         try await runCommand {
             let selection = try JobSelection(jobs, batch: batch)
             let response = try await client.withNode { try await failed ? $0.dismiss(selection) : $0.cancel(selection) }
+            if response.count == 0, !jobs.isEmpty, response.notFound.isEmpty {
+                Output.show(.warning("cancel changes only unfinished jobs, and with --failed only failed ones"))
+            }
             return CountText.report(response, name: "cancelled", verb: failed ? "dismissed" : "cancelled", json: json)
         }
     }
