@@ -108,7 +108,7 @@ class BookTests(DocumentTest):
             "type": "Image",
             "service": [{"id": f"{server.url}/three", "type": "ImageService3"}],
         }
-        first = {"width": 30, "service": {"@id": f"{server.url}/one", "@type": "ImageService1"}}
+        first = {"width": 900, "service": {"@id": f"{server.url}/one", "@type": "ImageService1"}}
         choice = {"type": "Choice", "items": [{"id": f"{server.url}/small.jpg", "width": 90}, first]}
         manifests = {
             1: {"type": "Manifest", "items": [{"type": "Canvas", "items": [{"items": [{"body": choice}]}]}]},

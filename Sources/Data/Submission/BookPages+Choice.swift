@@ -33,7 +33,7 @@ extension BookPages {
     /// Groups whose sides differ by less than this factor tie. Cropping or deskewing adds no detail.
     static let tieFactor: Double = 1.1
     /// An image with no longer side is a thumbnail.
-    private static let thumbnailPixels: Int = 400
+    static let thumbnailPixels: Int = 400
     /// A page of 40 lines that is shorter has an x-height of under 10 pixels.
     private static let readablePagePixels: Int = 1_000
     /// Groups that the remarks name, for each kind of remark.

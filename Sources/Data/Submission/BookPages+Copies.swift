@@ -48,7 +48,7 @@ extension BookPages {
             + groups.indices.filter { groups[$0].isDeclaredImage && loose[$0, default: []].count > pageCount }
         guard surplus.isEmpty else {
             throw SubmissionError(
-                "the METS file \(name) has images in the file group \(names(surplus)) "
+                "the METS file \(name) has images in the file group \(names(Set(surplus).sorted())) "
                     + "that neither its structure map nor \(names([main])) accounts for",
                 hint: "add them to the structure map, or choose with --file-group A, or A+B for both")
         }

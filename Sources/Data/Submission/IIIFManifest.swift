@@ -36,13 +36,10 @@ enum IIIFManifest {
         /// The alternatives of a choice, or the image that a resource is a part of.
         var inner: [Node] { ["default", "item", "items", "source", "full"].flatMap { self[$0] } }
 
-        /// The longer of the sides that it declares.
-        var side: Double? { ["width", "height"].compactMap { text($0).flatMap(Double.init) }.max() }
-
-        /// That of what would be fetched. A service that declares no size is taken to have at least that of the canvas.
-        func side(on canvas: Node) -> Double? {
-            let served: [Double?] = self["service"].map { $0.side ?? canvas.side ?? .infinity }
-            return (inner.map { $0.side(on: canvas) } + served + [side]).compactMap(\.self).max()
+        /// The longest side that it, its service or its source declares.
+        var side: Double? {
+            (["width", "height"].compactMap { text($0).flatMap(Double.init) }
+                + (inner + self["service"]).compactMap(\.side)).max()
         }
     }
 
@@ -65,17 +62,22 @@ enum IIIFManifest {
             let bodies: [Node] =
                 canvas["images"].flatMap { $0["resource"] }
                 + canvas["items"].flatMap { $0["items"] }.flatMap { $0["body"] }
-            return bodies.compactMap { url(of: $0, on: canvas) }.map { Array($0.utf8) }
+            return bodies.compactMap(url).map { Array($0.utf8) }
         }
     }
 
     /// The image in full size: a resource itself is often a smaller copy.
-    private static func url(of body: Node, on canvas: Node) -> String? {
-        if let first = body.inner.first {
-            func side(_ choice: Node) -> Double { choice.side(on: canvas) ?? canvas.side ?? .infinity }
+    private static func url(of body: Node) -> String? {
+        let choices: [(url: String, side: Double?)] = body.inner.compactMap { own in url(of: own).map { ($0, own.side) }
+        }
+        if let first = choices.first {
             // Alternatives of about the same size show the page in other light.
-            let larger: [Node] = body.inner.filter { side($0) > BookPages.copyFactor * side(first) }
-            return url(of: larger.max { side($0) < side($1) } ?? first, on: canvas)
+            let thumbnail = Double(BookPages.thumbnailPixels)
+            let larger = choices.filter {
+                $0.side ?? 0 > max(thumbnail, BookPages.copyFactor * (first.side ?? .infinity))
+            }
+            let unsized = first.side ?? .infinity <= thumbnail ? choices.first { $0.side == nil } : nil
+            return (larger.max { $0.side ?? 0 < $1.side ?? 0 } ?? unsized ?? first).url
         }
         if case .text(let url) = body { return url }
         guard body.text("type")?.hasSuffix("Image") ?? true else { return nil }

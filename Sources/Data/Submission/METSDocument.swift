@@ -269,6 +269,7 @@ struct METSDocument {
         let listed: [Int] = versions.indices.filter { versions[$0].contains { pagesOfFile[$0] != nil } }
         let hasOnlyThumbnails: Bool = listed.allSatisfy { groups[$0].isNamedThumbnail }
         guard let main = listed.first(where: { groups[$0].statesRank }) else { return [] }
+        guard listed.allSatisfy({ versions[$0].count <= versions[main].count }) else { return [] }
         let counterparts: [FileNumbering.Key: [Int]] = numbered(main)
         return versions.indices.compactMap { group in
             // Two groups of one rank are volumes or sides.
