@@ -214,7 +214,7 @@ class TypesetTests(DocumentTest):
     def test_text_that_differs_from_what_is_drawn_has_a_remark(self) -> None:
         changes = [("1250", "12.50"), ("5", "7"), ("$120", "-$120"), (">5", "<5"), ("500", "-"), ("not due", "due")]
         changes += [("11/2", "1 1/2"), ("1 23", "12 3"), ("12 50", "1250"), ("15 \\265g", "1.5 mg")]
-        changes += [("5 to 10 \\265g", "10 to 5 mg"), ("no \\265g", "mg")]
+        changes += [("5 to 10 \\265g", "10 to 5 mg"), ("no \\265g", "mg"), ("S\\370by 12b", "Saby 12a")]
         span = "/Span<</ActualText(paid Miller)>>BDC (paid {}) Tj EMC ET"
         for content, text, remark in [
             (span.format("XXXXX"), "paid XXXXX", "/ActualText, which was ignored: 1"),

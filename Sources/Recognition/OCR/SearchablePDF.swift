@@ -25,6 +25,8 @@ package final class SearchablePDF {
     private var rendersPages: Bool = false
     /// Pages that keep hidden text which their layer was to replace.
     private var keptCount: Int = 0
+    /// The pages of the files that were added before the current one.
+    private var addedCount: Int = 0
     /// What the user should know about the document.
     package private(set) var warnings: [String] = []
 
@@ -67,6 +69,7 @@ package final class SearchablePDF {
         } else {
             for layer in layers { try begun(layers).add(nil, layer, straightens: false) }
         }
+        addedCount += layers.count
         if isLast { try begun(layers).finish() }
     }
 
@@ -124,7 +127,7 @@ package final class SearchablePDF {
         warn("the result is not PDF/A: --pdfa applies to images, and a PDF is not converted")
     }
 
-    /// - Parameter page: its number in the file, which may be an archive of documents.
+    /// - Parameter page: its number in the result, which may join several documents.
     private func add(_ layer: PageLayer, toPage number: Int, of document: PDFDocument, page: Int) throws(Failure) {
         guard try document.add(layer, toPage: number, straightens: straightens, limits: limits) else { return }
         keptCount += 1
@@ -163,7 +166,7 @@ package final class SearchablePDF {
                 }
                 // A file that qpdf cannot read is rendered.
                 if !rendersPages, try fits(page: number, of: document, in: byteLimit),
-                    (try? add(layer, toPage: number, of: document, page: page)) != nil
+                    (try? add(layer, toPage: number, of: document, page: addedCount + page)) != nil
                 {
                     warnUnlessArchival(document, layer)
                     try writer.copy(page: number, of: document)

@@ -77,30 +77,11 @@ struct ActualText {
         let glyphs: [Unicode.Scalar] = Array(shown.map(\.scalars).joined(separator: [" "]))
         var (stated, drawn) = (spelling(piece.scalars)[...], spelling(glyphs)[...])
         guard !stated.isEmpty, !drawn.isEmpty, !glyphs.contains(where: \.isMeaningless) else { return false }
-        // Other scripts reorder and compose their letters, and symbol fonts map a glyph to any letter.
-        func isOtherLetter(_ scalar: Unicode.Scalar) -> Bool { !scalar.isASCII && scalar.isAlphanumeric }
+        // Symbol fonts map a glyph to any letter.
         let isSymbol: Bool = drawn.count == 1 && !stated.allSatisfy(\.isASCII)
-        guard stated.filter(isOtherLetter) == drawn.filter(isOtherLetter), !isSymbol else {
-            let isCased: Bool = (stated + drawn).allSatisfy { !isOtherLetter($0) || $0.properties.isCased }
-            let numbers: [[String]] = [stated, drawn].map { text in
-                let runs = text.split { !$0.isASCII || $0.properties.isAlphabetic }
-                let own = runs.filter { $0.contains(where: \.isAlphanumeric) }.map {
-                    String(String.UnicodeScalarView($0))
-                }
-                return isCased ? own : own.sorted()
-            }
-            // A ligature may be mapped to a digit, but not to a whole word.
-            let showsNumber: Bool =
-                isCased && !isSymbol && shown.contains { $0.scalars.allSatisfy { ("0"..."9").contains($0) } }
-            if !numbers[0].isEmpty || showsNumber, numbers[0] != numbers[1] { return true }
-            guard isCased, !isSymbol else {
-                return isSymbol || stated.filter(\.isASCII).sorted() == drawn.filter(\.isASCII).sorted() ? false : nil
-            }
-            // Each such letter may be a ligature, or be drawn as a letter and an accent.
-            let lengths: ClosedRange<Int> =
-                -(stated + drawn).count(where: isOtherLetter)...(Rules.ligatureLength - 1)
-                * drawn.count(where: isOtherLetter) + 1
-            return lengths.contains(stated.count - drawn.count) ? nil : true
+        if isSymbol { return stated.contains { ("0"..."9").contains($0) && $0 != drawn.first } }
+        guard stated.filter(isOtherLetter) == drawn.filter(isOtherLetter) else {
+            return contradictsInASCII(Array(stated), Array(drawn), shown)
         }
         if regroupsDigits(piece, shown) { return true }
         // A sign's glyph may be mapped to a space. It then leaves a gap between the drawn words, or beside them.
@@ -122,6 +103,33 @@ struct ActualText {
                 return true
             }
         }
+    }
+
+    private static func isOtherLetter(_ scalar: Unicode.Scalar) -> Bool { !scalar.isASCII && scalar.isAlphanumeric }
+
+    /// `contradicts` for spellings whose other letters differ: whether that leaves a difference in the rest unexplained.
+    private static func contradictsInASCII(
+        _ stated: [Unicode.Scalar], _ drawn: [Unicode.Scalar], _ shown: [TypesetWord]
+    ) -> Bool? {
+        let numbers: [[String]] = [stated, drawn].map { text in
+            text.split { !$0.isASCII || $0.properties.isAlphabetic }.filter { $0.contains(where: \.isAlphanumeric) }
+                .map { String(String.UnicodeScalarView($0)) }
+        }
+        let (own, other) = (stated.filter(\.isASCII), drawn.filter(\.isASCII))
+        // Scripts without case reorder and compose their letters, and their older fonts map them to ASCII.
+        guard (stated + drawn).allSatisfy({ !isOtherLetter($0) || $0.properties.isCased }) else {
+            if own.sorted() == other.sorted() { return false }
+            return !numbers[0].isEmpty && numbers[0].sorted() != numbers[1].sorted() ? true : nil
+        }
+        // A ligature may be mapped to a digit, but only within a word.
+        let showsNumber: Bool = shown.contains { !$0.scalars.contains(where: \.properties.isAlphabetic) }
+        if !numbers[0].isEmpty || showsNumber, numbers[0] != numbers[1] { return true }
+        // Each further letter may be a ligature, or be drawn as a letter and an accent.
+        let (excess, changes) = (
+            drawn.count(where: isOtherLetter) - stated.count(where: isOtherLetter), own.difference(from: other)
+        )
+        return changes.insertions.count > Rules.ligatureLength * max(excess, 0)
+            || changes.removals.count > 2 * max(-excess, 0) ? true : nil
     }
 
     /// As "11/2" does for "1 1/2", and "102" for "10²". Digits that are all set apart are letter-spaced.
