@@ -92,6 +92,10 @@ class Resumption(InboxTest):
         self.submit("--sink", self.sink)
         self.start_with_mount(self.sink, seed=self.node)
         self.ocr("wait")
+        second = self.start("second", seed=self.node)
+        self.assertIn("only these nodes", self.ocr("drain", self.node.name, "second", "--dry-run", status=3))
+        second.run("drain", "--allow-fewer-replicas")
+        (self.sink / "b/batch.json").unlink()
         for option, status in ("--dry-run", 3), ("--allow-fewer-replicas", 3), ("--force", 2):
             self.assertIn("no remaining node can read it", self.ocr("drain", option, status=status))
 

@@ -167,10 +167,7 @@ extension AdminService {
                 "this is the last node: \(left.pending) jobs and \(left.total - left.pending) results exist only on this node",
                 hint: "export them and use --force, or use `node stop` to keep them on this disk")
         }
-        if let problem = try await LocalSinks(questions).unshared() {
-            return OperationError.refused(
-                "sink-not-shared", problem, hint: "move it to shared storage, or export and remove its batch")
-        }
+        if let problem = try await LocalSinks(questions).unshared() { return LocalSinks.refusal(problem) }
         return replicaRefusal(request, remaining: remaining)
     }
 

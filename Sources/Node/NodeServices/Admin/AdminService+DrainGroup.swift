@@ -68,7 +68,9 @@ extension AdminService {
             }
         }
         let remaining = await remainingCount(without: targets)
-        if !drainRequest.cancel, !drainRequest.monitor, let refusal = groupRefusal(drainRequest, remaining: remaining) {
+        if !drainRequest.cancel, !drainRequest.monitor,
+            let refusal = try await groupRefusal(drainRequest, targets, remaining: remaining)
+        {
             guard drainRequest.dryRun else { throw refusal }
             return Self.verdict(Self.refusalText(refusal), exitCode: 3, remaining: remaining)
         }
@@ -120,12 +122,15 @@ extension AdminService {
         }
     }
 
-    private func groupRefusal(_ drainRequest: Ocr_V1_DrainRequest, remaining: Int) -> OperationError? {
+    private func groupRefusal(_ drainRequest: Ocr_V1_DrainRequest, _ targets: DrainTargets, remaining: Int) async throws
+        -> OperationError?
+    {
         guard !drainRequest.restart, !drainRequest.force else { return nil }
         guard remaining > 0 else {
             return OperationError.refused(
                 "last-node", "no node would remain to take over the data", hint: "use `node drain --cluster`")
         }
+        if let problem = try await LocalSinks.unshared(without: targets, sinks) { return LocalSinks.refusal(problem) }
         return replicaRefusal(drainRequest, remaining: remaining)
     }
 

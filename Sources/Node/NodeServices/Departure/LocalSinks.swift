@@ -27,7 +27,7 @@ struct LocalSinks: Sendable {
             // What hangs is a file server.
             let isLocal: Bool? = try await withTimeout(Self.timeout) {
                 await BlockingQueue("local-sinks").run {
-                    FileStatus("\(path)/\(SinkLabel.name)") != nil && !FolderFacts.isOnNetwork(Array(path.utf8))
+                    (try? Files.names(in: path))?.isEmpty == false && !FolderFacts.isOnNetwork(Array(path.utf8))
                 }
             }
             if isLocal == true { folders.append((batch.id, path)) }
@@ -42,27 +42,54 @@ struct LocalSinks: Sendable {
     /// Names a folder that the remaining nodes have been asked for in vain; nil if there is none.
     func unshared() async -> String? {
         let peers: [RemoteNode] = await questions.otherNodes().filter { $0.member.facts.serviceState == .serving }
-        for (batch, path) in folders {
-            let request: Ocr_V1_CheckSinkRequest = .with {
-                ($0.batch, $0.generation, $0.check) = (batch.name, batch.generation, SinkCheck.locate.rawValue)
-            }
-            let isUnshared: Bool = await withTaskGroup(of: Finding?.self) { group in
-                for peer in peers {
-                    group.addTask {
-                        try? await peer.ask(PeerMethod.CheckSink.self, request, timeout: Self.timeout).value
-                    }
-                }
-                defer { group.cancelAll() }
-                // Earlier releases cannot answer, and an upgrade must be able to drain onto them.
-                var hasAnswer: Bool = false
-                for await case let finding? in group {
-                    if finding.state == .proved { return false }
-                    hasAnswer = true
-                }
-                return hasAnswer
-            }
-            if isUnshared { return "the sink \(path) is on this machine, and no remaining node can read it" }
+        for (batch, path) in folders where await Self.isVisible(batch, to: peers) == false {
+            return "the sink \(path) is on this machine, and no remaining node can read it"
         }
         return nil
+    }
+
+    /// The same for nodes that leave together, each of which would count on the others.
+    static func unshared(without targets: DrainTargets, _ sinks: BatchSinks) async throws -> String? {
+        let leaving: [NodeID] = targets.others.map(\.member.identity.id)
+        let peers: [RemoteNode] = await sinks.questions.otherNodes().filter {
+            $0.member.facts.serviceState == .serving && !leaving.contains($0.member.identity.id)
+        }
+        for batch in try await sinks.own.batches(named: nil) {
+            guard let sink = batch.sink, SourceReference(text: sink).isPath else { continue }
+            let own: Finding? = try await withTimeout(timeout) {
+                try await SinkShell.run(sinks, batch.id, in: sink) { $0.check(.locate, mayDelegate: false) }
+            }
+            let isHere: Bool = own?.state == .proved
+            guard targets.includesSelf || !isHere,
+                await isVisible(batch.id, to: peers) ?? targets.includesSelf == false,
+                await isVisible(batch.id, to: targets.others) == true || isHere
+            else { continue }
+            return "only these nodes can read the sink \(sink)/\(batch.id.name)"
+        }
+        return nil
+    }
+
+    /// Nil if none answers. Earlier releases cannot, and an upgrade must be able to drain onto them.
+    private static func isVisible(_ batch: BatchID, to peers: [RemoteNode]) async -> Bool? {
+        let request: Ocr_V1_CheckSinkRequest = .with {
+            ($0.batch, $0.generation, $0.check) = (batch.name, batch.generation, SinkCheck.locate.rawValue)
+        }
+        return await withTaskGroup(of: Finding?.self) { group in
+            for peer in peers {
+                group.addTask { try? await peer.ask(PeerMethod.CheckSink.self, request, timeout: timeout).value }
+            }
+            defer { group.cancelAll() }
+            var answer: Bool?
+            for await case let finding? in group {
+                if finding.state == .proved { return true }
+                answer = false
+            }
+            return answer
+        }
+    }
+
+    static func refusal(_ problem: String) -> OperationError {
+        .refused(
+            "sink-not-shared", problem, hint: "put it on storage that all nodes mount, or export and remove its batch")
     }
 }
