@@ -164,7 +164,7 @@ import Testing
         try log.seekToEnd()
         try log.write(contentsOf: Data("torn\0/sc".utf8))
         let folder = try DocumentFolder(Array(scratch.path.utf8), kinds: [.text], base: Array("scans".utf8))
-        for (name, reason) in [("away", "source-unreadable: no"), ("corrupt", "undecodable: no")] {
+        for (name, reason) in [("away", "source-unreachable: no"), ("corrupt", "undecodable: no")] {
             var failed = record("/scans/\(name)", nil, outcome: .failed)
             failed.failure = Failure(text: reason)
             try folder.write(failed)

@@ -38,8 +38,10 @@ package final class DocumentFolder {
     private var statuses: [UInt64: SourceStatus] = [:]
     /// The documents that the current pass has written or found up to date.
     private var current: Set<UInt64> = []
-    /// The joined documents of the current pass that lack a source which may come back.
-    private var incomplete: Set<UInt64> = []
+    /// Whether each joined document of the current pass has a failed job.
+    private var joined: [UInt64: Bool] = [:]
+    /// Whether an input of the current pass was not found, so that others may be missing only for a while too.
+    private var lacksSources: Bool = false
     package private(set) var report = FolderReport()
     /// Backups of one name.
     private static let setAsideLimit = 100
@@ -109,17 +111,20 @@ package final class DocumentFolder {
     /// Begins a pass; what one has left that broke off is forgotten.
     package func beginPass() {
         documents.drop()
-        (statuses, current, incomplete, report.conflicts) = ([:], [], [], FolderReport.Sample())
+        (statuses, current, joined, lacksSources, report.conflicts) = ([:], [], [:], false, FolderReport.Sample())
     }
 
     /// Takes the next row of a pass, in the order of an export.
     package func write(_ record: ExportRecord) throws(ExportError) {
         let source: UInt64 = InventoryHash.of(record.document.bytes)
-        if record.joined != nil, record.failure?.code.isOfTheFile == false { incomplete.insert(source) }
+        if record.joined != nil { joined[source] = joined[source] == true || record.result == nil }
+        let isMissing: Bool = [.sourceMissing, .sourceUnreadable, .objectMissing].contains(record.failure?.code)
+        if isMissing { lacksSources = true }
         try documents.add(record, install)
         guard statuses[source] == nil else { return }
         statuses[source] =
-            record.outcome == .failed && record.failure?.code.isOfTheFile == true ? .corrupt : .unavailable
+            record.outcome == .failed && record.failure?.code.isOfTheFile == true && !isMissing
+            ? .corrupt : .unavailable
     }
 
     /// Whether the folder has the PDF of a document, made by this recipe.
@@ -174,10 +179,10 @@ package final class DocumentFolder {
                 guard isAsked || content != origin.content else { continue }
                 mayRemove = true
             case .corrupt: mayRemove = true
-            case .unavailable: mayRemove = prunes && isGone(origin.source) && !isSpared(origin.source)
+            case .unavailable: mayRemove = false
             case nil:
                 guard isGone(origin.source) else { continue }
-                mayRemove = prunes && !isSpared(origin.source)
+                mayRemove = prunes && !lacksSources && !isSpared(origin.source)
             }
             if prunes, mayRemove, try remove(document) {
                 report.pruned += 1
@@ -264,7 +269,11 @@ package final class DocumentFolder {
                 return report.conflicts.add(
                     "\(TreeIndex.text(document)) is from \(earlier.source.text), not \(origin.source.text)")
             }
-            if earlier == nil || there == nil || there != written[key] || incomplete.contains(source) {
+            var (old, new) = (stat(), stat())
+            _ = (CPath.with(name) { fstatat(folder, $0, &old, 0) }, fstatat(finished.folder, piece.file, &new, 0))
+            let mayLosePages: Bool =
+                joined[source].map { $0 || earlier?.content != origin.content && new.st_size < old.st_size } ?? false
+            if earlier == nil || there == nil || there != written[key] || mayLosePages {
                 try setAside(name, components, in: folder)
             }
         }

@@ -104,11 +104,6 @@ final class RunSelection: Sendable {
 
     var isEmpty: Bool { state.withLock { $0.entries.isEmpty && $0.wholePrefixes.isEmpty } }
 
-    /// Whether an input could not be found or opened.
-    var lacksSources: Bool {
-        state.withLock { $0.rejections.values.contains { [.sourceMissing, .sourceUnreadable].contains($0.code) } }
-    }
-
     /// What a source is to the run.
     enum Role: Equatable {
         /// One of those that `count` counts.

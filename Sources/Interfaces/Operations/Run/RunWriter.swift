@@ -96,9 +96,8 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     /// - Parameter prefixes: the S3 prefixes that the run has listed.
     func findStale(prunes: Bool, prefixes: [[UInt8]]) throws {
         guard case .folder(let folder) = target else { return }
-        let lacksSources: Bool = selection.lacksSources
         var known: [[UInt8]: Bool] = [:]
-        // A dropped mount leaves a folder without scans, or takes with it what this run has named or found.
+        // A dropped mount leaves a folder without scans.
         func mayBeUnmounted(_ path: [UInt8]) -> Bool {
             guard RunInput.isMissing(path) else {
                 if known[path] == nil { known[path] = FolderFacts.lacksScans(path) }
@@ -106,7 +105,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
             }
             return path.lastIndex(of: UInt8(ascii: "/")).map { $0 > 0 && mayBeUnmounted(Array(path[..<$0])) } ?? false
         }
-        try folder.findStale(prunes: prunes, isSpared: { $0.isPath && (lacksSources || mayBeUnmounted($0.bytes)) }) {
+        try folder.findStale(prunes: prunes, isSpared: { $0.isPath && mayBeUnmounted($0.bytes) }) {
             source in
             if source.isPath { return RunInput.isMissing(source.bytes) || FolderFacts.lacksScans(source.bytes) }
             return selection.role(of: source) == .foreign && prefixes.contains { source.bytes.starts(with: $0) }
