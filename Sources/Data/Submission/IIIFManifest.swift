@@ -39,7 +39,7 @@ enum IIIFManifest {
         /// The longest side that it, its service or its source declares.
         var side: Double? {
             (["width", "height"].compactMap { text($0).flatMap(Double.init) }
-                + (inner + self["service"]).compactMap(\.side)).max()
+                + (inner + self["service"]).compactMap(\.side)).filter { $0 > 0 }.max()
         }
     }
 
@@ -62,13 +62,15 @@ enum IIIFManifest {
             let bodies: [Node] =
                 canvas["images"].flatMap { $0["resource"] }
                 + canvas["items"].flatMap { $0["items"] }.flatMap { $0["body"] }
-            return bodies.compactMap(url).map { Array($0.utf8) }
+            return bodies.flatMap { ["List", "Composite"].contains($0.text("type")) ? $0.inner : [$0] }.compactMap(url)
+                .map { Array($0.utf8) }
         }
     }
 
     /// The image in full size: a resource itself is often a smaller copy.
     private static func url(of body: Node) -> String? {
-        let choices: [(url: String, side: Double?)] = body.inner.compactMap { own in url(of: own).map { ($0, own.side) }
+        let choices: [(url: String, side: Double?, isServed: Bool)] = body.inner.compactMap { own in
+            url(of: own).map { ($0, own.side, own.inner.isEmpty && own.text("id") != $0) }
         }
         if let first = choices.first {
             // Alternatives of about the same size show the page in other light.
@@ -76,14 +78,15 @@ enum IIIFManifest {
             let larger = choices.filter {
                 $0.side ?? 0 > max(thumbnail, BookPages.copyFactor * (first.side ?? .infinity))
             }
-            let unsized = first.side ?? .infinity <= thumbnail ? choices.first { $0.side == nil } : nil
+            let unsized = first.side ?? .infinity <= thumbnail ? choices.first { $0.side == nil || $0.isServed } : nil
             return (larger.max { $0.side ?? 0 < $1.side ?? 0 } ?? unsized ?? first).url
         }
-        if case .text(let url) = body { return url }
-        guard body.text("type")?.hasSuffix("Image") ?? true else { return nil }
+        if case .text(let url) = body { return url == "rdf:nil" ? nil : url }
+        guard body.text("type")?.lowercased().hasSuffix("image") ?? true else { return nil }
         for service in body["service"] {
             let kind: String = ["type", "context", "profile"].compactMap(service.text).joined(separator: " ")
             guard var base = service.text("id"), kind.lowercased().contains("image") else { continue }
+            if base.hasSuffix("/info.json") { base.removeLast("/info.json".count) }
             while base.hasSuffix("/") { base.removeLast() }
             if kind.contains("ImageService3") || kind.contains("image/3") { return base + "/full/max/0/default.jpg" }
             if kind.contains("ImageService2") || kind.contains("image/2") { return base + "/full/full/0/default.jpg" }

@@ -268,8 +268,9 @@ struct METSDocument {
         }
         let listed: [Int] = versions.indices.filter { versions[$0].contains { pagesOfFile[$0] != nil } }
         let hasOnlyThumbnails: Bool = listed.allSatisfy { groups[$0].isNamedThumbnail }
-        guard let main = listed.first(where: { groups[$0].statesRank }) else { return [] }
-        guard listed.allSatisfy({ versions[$0].count <= versions[main].count }) else { return [] }
+        let pageCount: Int = Set(pagesOfFile.values.joined()).count
+        let complete: [Int] = listed.filter { Set(versions[$0].flatMap { pagesOfFile[$0] ?? [] }).count == pageCount }
+        guard let main = complete.first(where: { groups[$0].statesRank }) else { return [] }
         let counterparts: [FileNumbering.Key: [Int]] = numbered(main)
         return versions.indices.compactMap { group in
             // Two groups of one rank are volumes or sides.
