@@ -215,6 +215,7 @@ class TypesetTests(DocumentTest):
         changes = [("1250", "12.50"), ("5", "7"), ("$120", "-$120"), (">5", "<5"), ("500", "-"), ("not due", "due")]
         changes += [("11/2", "1 1/2"), ("1 23", "12 3"), ("12 50", "1250"), ("15 \\265g", "1.5 mg")]
         changes += [("5 to 10 \\265g", "10 to 5 mg"), ("no \\265g", "mg"), ("S\\370by 12b", "Saby 12a")]
+        changes += [("Beth", "Ben")]
         span = "/Span<</ActualText(paid Miller)>>BDC (paid {}) Tj EMC ET"
         for content, text, remark in [
             (span.format("XXXXX"), "paid XXXXX", "/ActualText, which was ignored: 1"),
@@ -224,6 +225,7 @@ class TypesetTests(DocumentTest):
                 (f"/Span<</ActualText(paid {stale})>>BDC (paid {drawn}) Tj EMC ET", f"paid {drawn}", "was ignored: 1")
                 for stale, drawn in changes
             ),
+            ("(Mr ) Tj /Span<</ActualText()>>BDC (S\\371ren) Tj EMC ( paid) Tj ET", "Mr Søren paid", "ignored: 1"),
             (span.format("Millar"), "paid Millar", "/ActualText, which was ignored: 1"),
             ("(1250 net) Tj /F 22 Tf 0 -3 Td (XX) Tj ET", "1250", "other text or a line crosses them: 1"),
             ("(Total ) Tj 1 g (-) Tj 0 g (1250) Tj ET", "1250", "sign does not show"),

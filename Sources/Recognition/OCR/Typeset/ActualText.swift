@@ -58,6 +58,14 @@ struct ActualText {
                 usedCount += max(differing[index].count, contradicts == nil ? 1 : 0)
             }
         }
+        // An empty /ActualText leaves no piece.
+        let erased: [TypesetWord] = drawn.filter { word in
+            word.scalars.count(where: \.isAlphanumeric) >= Rules.leastLength
+                && !word.scalars.contains(where: \.isMeaningless)
+                && word.box.area > 0 && !pieces.contains { $0.box.intersection(word.box).area > 0 }
+        }
+        pieces += erased
+        ignoredCount += erased.count
     }
 
     /// None if all stated letters are drawn, as where a tab stands for a leader.
@@ -76,7 +84,8 @@ struct ActualText {
     private static func contradicts(_ piece: TypesetWord, _ shown: [TypesetWord]) -> Bool? {
         let glyphs: [Unicode.Scalar] = Array(shown.map(\.scalars).joined(separator: [" "]))
         var (stated, drawn) = (spelling(piece.scalars)[...], spelling(glyphs)[...])
-        guard !stated.isEmpty, !drawn.isEmpty, !glyphs.contains(where: \.isMeaningless) else { return false }
+        guard !drawn.isEmpty, !glyphs.contains(where: \.isMeaningless) else { return false }
+        guard !stated.isEmpty else { return drawn.count(where: \.isAlphanumeric) >= Rules.leastLength }
         // Symbol fonts map a glyph to any letter.
         let isSymbol: Bool = drawn.count == 1 && !stated.allSatisfy(\.isASCII)
         if isSymbol { return stated.contains { ("0"..."9").contains($0) && $0 != drawn.first } }
@@ -92,8 +101,16 @@ struct ActualText {
         while true {
             if gaps.contains(drawn.startIndex) { stated = stated.drop { !$0.isAlphanumeric && $0 != drawn.first } }
             guard let next = drawn.popFirst() else { return !stated.isEmpty }
+            // A ligature is mapped to its first letter, or to what is out of place in a word.
+            let isOdd: Bool =
+                !next.properties.isAlphabetic || glyphs.count == 1
+                || shown.contains {
+                    $0.scalars.dropFirst().contains { String($0) == next.properties.uppercaseMapping }
+                        && $0.scalars.contains(where: \.properties.isLowercase)
+                }
             let ligature: String? = Rules.ligatures.first {
-                stated.starts(with: $0.unicodeScalars) && stated.dropFirst($0.count).first == drawn.first
+                (isOdd || next == stated.first) && stated.starts(with: $0.unicodeScalars)
+                    && stated.dropFirst($0.count).first == drawn.first
             }
             if next == stated.first, ligature == nil || stated.dropFirst().first == drawn.first {
                 stated.removeFirst()
