@@ -86,6 +86,16 @@ class Queries(DocumentTest):
         self.ocr(*run, status=1)
         self.assertEqual(sorted(path.name for path in self.folder.rglob("*.txt*")), ["a.txt", "a.txt~", "b.txt"])
 
+    def test_a_joined_document_is_known_by_all_its_files(self) -> None:
+        for name in "x/book/anchor", "x/book/barrel", "y/book/anchor", "y/book/cargo":
+            self.write(f"{name}.pdf", typeset(name[7:]))
+        options = ("--join", "folder", "--to", "out")
+        self.ocr("run", "x/book", *options)
+        self.assertIn("other sources have their names", self.ocr("run", "y/book", *options, status=1).stderr)
+        (self.folder / "x/book/barrel.pdf").unlink()
+        self.ocr("run", "x/book", *options)
+        self.assertIn("barrel", (self.folder / "out/book.txt~").read_text())
+
     def test_a_word_with_one_dash_does_not_ask_for_help(self) -> None:
         self.assertIn("two dashes", self.ocr("wait", "-batch", "letters", status=64).stderr)
         self.assertIn("quote", self.ocr("search", "lists", "-anchor", status=64).stderr)

@@ -38,7 +38,7 @@ package final class DocumentFolder {
     private var statuses: [UInt64: SourceStatus] = [:]
     /// The documents that the current pass has written or found up to date.
     private var current: Set<UInt64> = []
-    /// Whether each joined document of the current pass has a failed job.
+    /// Whether each joined document of the current pass lacks pages.
     private var joined: [UInt64: Bool] = [:]
     /// Whether an input of the current pass was not found, so that others may be missing only for a while too.
     private var lacksSources: Bool = false
@@ -117,7 +117,7 @@ package final class DocumentFolder {
     /// Takes the next row of a pass, in the order of an export.
     package func write(_ record: ExportRecord) throws(ExportError) {
         let source: UInt64 = InventoryHash.of(record.document.bytes)
-        if record.joined != nil { joined[source] = joined[source] == true || record.result == nil }
+        if record.joined != nil { joined[source] = joined[source] == true || record.result?.unreadPageCount != 0 }
         let isMissing: Bool = [.sourceMissing, .sourceUnreadable, .objectMissing].contains(record.failure?.code)
         if isMissing { lacksSources = true }
         try documents.add(record, install)
@@ -182,9 +182,10 @@ package final class DocumentFolder {
             case .unavailable: mayRemove = false
             case nil:
                 guard isGone(origin.source) else { continue }
-                mayRemove = prunes && !lacksSources && !isSpared(origin.source)
+                mayRemove = prunes && !isSpared(origin.source)
             }
-            if prunes, mayRemove, try remove(document) {
+            let isComplete: Bool = !lacksSources && joined[InventoryHash.of(origin.source.bytes)] != true
+            if prunes, mayRemove, isComplete, try remove(document) {
                 report.pruned += 1
             } else {
                 report.stale.add(TreeIndex.text(document))

@@ -12,7 +12,7 @@ final class SourceDocuments {
         let source: SourceReference
         /// The job of the source's first row.
         let job: String
-        /// The first 64 bits of the source's SHA-256.
+        /// The first 64 bits of the source's SHA-256; of a joined document, a hash of those of all its files.
         let content: UInt64
         let kind: TreeKind
         let folder: CInt
@@ -69,7 +69,9 @@ final class SourceDocuments {
     func end(_ deliver: (Finished) throws(ExportError) -> Void) throws(ExportError) {
         guard let first = rows.first else { return }
         let hasEnded: Bool = acceptsUnfinished || rows.haveEnded
-        let content: UInt64 = rows.lazy.compactMap(\.result).first?.sourceDigestPrefix ?? 0
+        var files: Set<SourceReference> = []
+        let content: UInt64 = rows.filter { $0.result != nil && files.insert($0.source).inserted }.compactMap(\.result)
+            .reduce(0) { $0 &* 31 &+ $1.sourceDigestPrefix }
         rows = []
         for part in parts {
             let hasResult: Bool = part.document.isOpen
