@@ -22,6 +22,9 @@ struct APITests {
     @Test(.systemTier, arguments: try APIModules.names(of: .system, third: 2))
     func `clusters and clients, part 3`(module: String) throws { try APIModules.run(module) }
 
+    @Test(.systemTier, arguments: try APIModules.names(of: .adaptation))
+    func `adapting a model`(module: String) throws { try APIModules.run(module) }
+
     @Test(arguments: try APIModules.names(of: .documents, third: 0))
     func `commands on documents, part 1`(module: String) throws { try APIModules.run(module) }
 
@@ -37,7 +40,7 @@ struct APITests {
 
 /// Every module belongs to exactly one of these groups, by its name.
 enum APIModules {
-    case http, system, models, documents, accelerate, acceleratedPrograms
+    case http, system, adaptation, models, documents, accelerate, acceleratedPrograms
 
     static let python = ExternalSuite.python("test-tools")
     private static let folder = "Tests/API"
@@ -45,7 +48,7 @@ enum APIModules {
     static func names(of group: Self) throws -> [String] {
         let prefixes: [(text: String, group: Self)] = [
             ("test_api_", .http), ("test_models_", .models), ("test_accelerate_system_", .acceleratedPrograms),
-            ("test_accelerate_", .accelerate), ("test_system_", .system),
+            ("test_accelerate_", .accelerate), ("test_system_adapt_", .adaptation), ("test_system_", .system),
         ]
         return try ExternalSuite.modules(in: folder).filter { name in
             group == prefixes.first { name.hasPrefix($0.text) }?.group ?? .documents
