@@ -90,7 +90,7 @@ class Resumption(InboxTest):
 
     def test_the_only_node_that_has_a_sink_is_not_safe_to_terminate(self) -> None:
         self.submit("--sink", self.sink)
-        self.start_with_mount(self.sink, seed=self.node)
+        blind = self.start_with_mount(self.sink, seed=self.node)
         self.ocr("wait")
         second = self.start("second", seed=self.node)
         self.assertIn("only these nodes", self.ocr("drain", self.node.name, "second", "--dry-run", status=3))
@@ -98,6 +98,8 @@ class Resumption(InboxTest):
         (self.sink / "b/batch.json").unlink()
         for option, status in ("--dry-run", 3), ("--allow-fewer-replicas", 3), ("--force", 2):
             self.assertIn("no remaining node can read it", self.ocr("drain", option, status=status))
+        name, self.node = self.node.name, blind
+        until("the sink is named", lambda: "EXCEPT the storage" in self.ocr("drain", name, status=1))
 
     def test_a_mount_below_a_watch_is_missed_by_the_next_process_too(self) -> None:
         point = self.inbox / "share"

@@ -277,7 +277,9 @@ extension AdminService {
         progress.safe = verdict.isProved
         progress.exitCode = request.restart ? 0 : verdict.dryRunExitCode
         progress.message = Self.summary(progress, verdict, files)
-        if verdict.isProved { progress.message += try await LocalSinks(questions).exception }
+        if verdict.isProved {
+            progress.message += try await readLedger { try await own.batches(named: nil) }.folderSinkException
+        }
         if remaining > 0 { progress.message += "; " + remainderText(remaining) }
         if !silent.isEmpty {
             progress.message +=
@@ -377,7 +379,7 @@ extension AdminService {
             return last
         }
         last.message = Self.summary(last, verdict, departure.spooling)
-        if last.safe { last.message += try await LocalSinks(questions).exception }
+        if last.safe { last.message += try await readLedger { try await own.batches(named: nil) }.folderSinkException }
         last.exitCode = last.safe ? 0 : 2
         return last
     }

@@ -75,6 +75,7 @@ extension AdminService {
             return Self.verdict(Self.refusalText(refusal), exitCode: 3, remaining: remaining)
         }
         if drainRequest.dryRun { return try await forecast(drainRequest, targets, remaining: remaining) }
+        let exception: String = try await own.batches(named: nil).folderSinkException
         if !drainRequest.cancel, !drainRequest.detach { try await write(Self.announcement(drainRequest, targets)) }
         let outcomes = await send(drainRequest, to: targets)
         if !drainRequest.detach { for outcome in outcomes { try await write(outcome.last) } }
@@ -91,7 +92,8 @@ extension AdminService {
                     requests: answers))
             let reason: String = answers.state == .proved ? verdict.reason : answers.detail
             return Self.verdict(
-                verdict.isProved ? "\(count) drained; safe to terminate" : "NOT safe to terminate: \(reason)",
+                verdict.isProved
+                    ? "\(count) drained; safe to terminate" + exception : "NOT safe to terminate: \(reason)",
                 exitCode: verdict.isProved ? 0 : failureCode, isSafe: verdict.isProved, remaining: remaining)
         }
         guard failed.isEmpty else {
@@ -158,8 +160,8 @@ extension AdminService {
             if answers.state == .proved { claim.originals = await sharedOriginals(of: targets) }
             reason = answers.state == .proved ? Verdict(claim).reason : "\(answers.detail) must be drained first"
         }
-        let verdict = Verdict(claim)
-        let text: String = verdict.isProved ? "safe to terminate" : "NOT safe to terminate: \(reason)"
+        let (verdict, exception) = (Verdict(claim), try await own.batches(named: nil).folderSinkException)
+        let text: String = verdict.isProved ? "safe to terminate" + exception : "NOT safe to terminate: \(reason)"
         return Self.verdict(
             "\(text); \(remainderText(remaining))", exitCode: verdict.dryRunExitCode, isSafe: verdict.isProved,
             remaining: remaining)

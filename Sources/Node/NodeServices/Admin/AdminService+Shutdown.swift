@@ -17,12 +17,6 @@ struct FleetSurvey: Sendable {
     let batches: [Batch]
     /// Empty until the sinks are checked.
     var sinks = SinkFindings()
-
-    /// Qualifies a statement that no disk is needed. The cluster cannot tell whose disk a folder is on.
-    var folderSinkException: String {
-        let folders: [String] = Set(batches.compactMap(\.sink).filter { SourceReference(text: $0).isPath }).sorted()
-        return folders.isEmpty ? "" : ", EXCEPT the storage of \(folders.joined(separator: ", "))"
-    }
 }
 
 extension AdminService {
@@ -82,7 +76,7 @@ extension AdminService {
             damagedCount == 0 ? "" : "; keep the sources of the jobs with damage or no PDF (\(damagedCount))"
         return Self.verdict(
             "\(lead); all work is complete and every result is in a sink: safe to terminate, disks included"
-                + fleet.folderSinkException + failures + damage,
+                + fleet.batches.folderSinkException + failures + damage,
             exitCode: 0, isSafe: true)
     }
 

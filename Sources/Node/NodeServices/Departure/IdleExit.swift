@@ -91,7 +91,7 @@ package final class IdleExit: Sendable {
             let verdict = Verdict(fleet.state.idle)
             if let proof = verdict.success {
                 logger.info(
-                    "the cluster is idle and no result exists only on its disks\(fleet.folderSinkException): stopping all nodes"
+                    "the cluster is idle and no result exists only on its disks\(fleet.batches.folderSinkException): stopping all nodes"
                 )
                 return await stopCluster(service, because: proof)
             }
@@ -145,7 +145,14 @@ package final class IdleExit: Sendable {
         var drainRequest = Self.drainRequest
         drainRequest.allowFewerReplicas = true
         let others = await service.questions.otherNodes().filter { nodes.contains($0.member.identity.id) }
-        _ = await send(drainRequest, to: DrainTargets(others: others, includesSelf: nodes.contains(node)), service)
+        var targets = DrainTargets(others: others, includesSelf: nodes.contains(node))
+        // One at a time, the last node that can read a sink refuses to leave.
+        if (try? await LocalSinks.unshared(without: targets, service.sinks) == nil) != true,
+            let one = nodes.randomElement()
+        {
+            targets = DrainTargets(others: others.filter { $0.member.identity.id == one }, includesSelf: one == node)
+        }
+        _ = await send(drainRequest, to: targets, service)
     }
 
     /// The request that stops a node where it is.

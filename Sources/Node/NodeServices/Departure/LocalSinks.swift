@@ -34,11 +34,6 @@ struct LocalSinks: Sendable {
         }
     }
 
-    /// Qualifies a statement that the machine is not needed. Other nodes may reach these folders only through it.
-    var exception: String {
-        folders.isEmpty ? "" : ", EXCEPT the storage of \(folders.map(\.path).sorted().joined(separator: ", "))"
-    }
-
     /// Names a folder that the remaining nodes have been asked for in vain; nil if there is none.
     func unshared() async -> String? {
         let peers: [RemoteNode] = await questions.otherNodes().filter { $0.member.facts.serviceState == .serving }
@@ -90,6 +85,17 @@ struct LocalSinks: Sendable {
 
     static func refusal(_ problem: String) -> OperationError {
         .refused(
-            "sink-not-shared", problem, hint: "put it on storage that all nodes mount, or export and remove its batch")
+            "sink-not-shared", problem,
+            hint:
+                "put it on storage that all nodes mount, or export and remove its batch; if it is shared, run `node wait`"
+        )
+    }
+}
+
+extension [Batch] {
+    /// Qualifies a statement that a machine is not needed. The cluster cannot tell whose disk a shared folder is on.
+    var folderSinkException: String {
+        let folders: [String] = Set(compactMap(\.sink).filter { SourceReference(text: $0).isPath }).sorted()
+        return folders.isEmpty ? "" : ", EXCEPT the storage of \(folders.joined(separator: ", "))"
     }
 }

@@ -56,15 +56,16 @@ extension ClusterQuestions {
             return
                 "node \(name) \(member.status == .left ? "has left the cluster" : "is dead"). Keep its disk: \(cause)"
         }
+        let exception: String = try await own.batches(named: nil).folderSinkException
         guard member.status != .left else {
             return """
                 node \(name) has left the cluster, and the other nodes account for every job. Its machine can be \
-                terminated, unless the node exited with status 2: then its disk has results or files that they lack
+                terminated\(exception), unless the node exited with an error: then its disk has results or files that they lack
                 """
         }
         return """
             node \(name) is dead. All replicated jobs and results are on other nodes, so its machine can be \
-            terminated. Only the work of its last few seconds is repeated
+            terminated\(exception). Only the work of its last few seconds is repeated
             """
     }
 
