@@ -90,11 +90,12 @@ class Queries(DocumentTest):
         for name in "x/book/anchor", "x/book/barrel", "y/book/anchor", "y/book/cargo":
             self.write(f"{name}.pdf", typeset(name[7:]))
         options = ("--join", "folder", "--to", "out")
-        self.ocr("run", "x/book", *options)
+        self.ocr("run", "x/book", *options, "--format", "text,markdown")
         self.assertIn("other sources have their names", self.ocr("run", "y/book", *options, status=1).stderr)
         (self.folder / "x/book/barrel.pdf").unlink()
-        self.ocr("run", "x/book", *options)
-        self.assertIn("barrel", (self.folder / "out/book.txt~").read_text())
+        self.assertIn("1 stale", self.ocr("run", "x/book", *options, "--prune").stderr)
+        for name in "book.txt~", "book.md":
+            self.assertIn("barrel", (self.folder / "out" / name).read_text())
 
     def test_a_word_with_one_dash_does_not_ask_for_help(self) -> None:
         self.assertIn("two dashes", self.ocr("wait", "-batch", "letters", status=64).stderr)

@@ -15,7 +15,7 @@ package final class DocumentFolder {
     /// Whether a source has a document in the current pass, and if not, why.
     private enum SourceStatus {
         /// It has a document, of this content.
-        case delivered(UInt64)
+        case delivered(UInt64, first: UInt64)
         /// It has no document: the file is not a readable image.
         case corrupt
         /// It has no document, for a reason that may pass.
@@ -171,13 +171,14 @@ package final class DocumentFolder {
             }
             let mayRemove: Bool
             switch statuses[InventoryHash.of(origin.source.bytes)] {
-            case .delivered(let content):
+            case .delivered(let content, let first):
                 // A format that this run does not ask for is valid for as long as the scan is the same.
                 let isAsked: Bool = kinds.contains {
                     document.suffix($0.ending.utf8.count).elementsEqual($0.ending.utf8)
                 }
-                guard isAsked || content != origin.content else { continue }
-                mayRemove = true
+                guard isAsked || ![content, first].contains(origin.content) else { continue }
+                // A join may have lost a page that only this format still has.
+                mayRemove = isAsked || joined[InventoryHash.of(origin.source.bytes)] == nil
             case .corrupt: mayRemove = true
             case .unavailable: mayRemove = false
             case nil:
@@ -231,7 +232,10 @@ package final class DocumentFolder {
     /// Installs all finished documents of a source in the output folder.
     private func install(_ finished: SourceDocuments.Finished) throws(ExportError) {
         // A source without tables is delivered too: those that an earlier run wrote for it are stale.
-        if finished.pieces.isEmpty { statuses[InventoryHash.of(finished.source.bytes)] = .delivered(finished.content) }
+        if finished.pieces.isEmpty {
+            statuses[InventoryHash.of(finished.source.bytes)] = .delivered(
+                finished.content, first: finished.firstContent)
+        }
         for piece in finished.pieces { try install(piece, of: finished) }
     }
 
@@ -255,7 +259,7 @@ package final class DocumentFolder {
             }
             origins.note(origin, of: document)
             current.insert(key)
-            statuses[source] = .delivered(origin.content)
+            statuses[source] = .delivered(origin.content, first: finished.firstContent)
         }
         if isKept { return accept() }
         if CPath.with(name, { faccessat(folder, $0, F_OK, AT_SYMLINK_NOFOLLOW) }) == 0 || errno != ENOENT {

@@ -14,6 +14,8 @@ final class SourceDocuments {
         let job: String
         /// The first 64 bits of the source's SHA-256; of a joined document, a hash of those of all its files.
         let content: UInt64
+        /// That of its first file, which is what versions before 0.4.0 recorded.
+        let firstContent: UInt64
         let kind: TreeKind
         let folder: CInt
         let pieces: [DocumentPiece]
@@ -70,8 +72,9 @@ final class SourceDocuments {
         guard let first = rows.first else { return }
         let hasEnded: Bool = acceptsUnfinished || rows.haveEnded
         var files: Set<SourceReference> = []
-        let content: UInt64 = rows.filter { $0.result != nil && files.insert($0.source).inserted }.compactMap(\.result)
-            .reduce(0) { $0 &* 31 &+ $1.sourceDigestPrefix }
+        let digests: [UInt64] = rows.filter { $0.result != nil && files.insert($0.source).inserted }.compactMap(
+            \.result?.sourceDigestPrefix)
+        let content: UInt64 = digests.reduce(0) { $0 &* 31 &+ $1 }
         rows = []
         for part in parts {
             let hasResult: Bool = part.document.isOpen
@@ -79,7 +82,8 @@ final class SourceDocuments {
             guard hasResult, hasEnded else { continue }
             try deliver(
                 Finished(
-                    source: first.document, job: first.job, content: content, kind: part.kind, folder: part.folder,
+                    source: first.document, job: first.job, content: content, firstContent: digests.first ?? 0,
+                    kind: part.kind, folder: part.folder,
                     pieces: pieces, assembled: part.document.assembled))
         }
     }
