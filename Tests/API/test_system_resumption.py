@@ -90,6 +90,7 @@ class Resumption(InboxTest):
 
     def test_the_only_node_that_has_a_sink_is_not_safe_to_terminate(self) -> None:
         self.submit("--sink", self.sink)
+        self.assertIn("EXCEPT the storage", self.ocr("status", "--why"))
         blind = self.start_with_mount(self.sink, seed=self.node)
         self.ocr("wait")
         second = self.start("second", seed=self.node)

@@ -122,9 +122,14 @@ extension AdminService {
             messages.append(Ocr_V1_VerdictMessage(Verdict(claim), claim: "batch", batch: fleet.survey.label(batch.id)))
         }
         fleet.state.work.sink = .worst(of: findings, otherwise: .proved("every sink has every result"))
+        var shutdown: ShutdownClaim = fleet.state.shutdown
+        if shutdown.disks.state == .proved {
+            shutdown.disks = .proved(shutdown.disks.detail + fleet.batches.folderSinkException)
+        }
         return messages + [
-            Ocr_V1_VerdictMessage(Verdict(fleet.state.shutdown), claim: "shutdown"),
-            Ocr_V1_VerdictMessage(Verdict(fleet.state.idle), claim: "idle"),
+            Ocr_V1_VerdictMessage(Verdict(shutdown), claim: "shutdown"),
+            Ocr_V1_VerdictMessage(
+                Verdict(IdleClaim(shutdown: shutdown, runningWatchCount: fleet.state.watchCount)), claim: "idle"),
         ]
     }
 
