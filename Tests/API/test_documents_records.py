@@ -47,14 +47,15 @@ class RecordTests(DocumentTest):
             self.write(f"in/{name}.pdf", pdf(drawing, size="520 240"))
         self.assertEqual(["ambiguous" in (row.get("remark") or "") for row in self.rows("in")], [True, True])
 
-    def test_a_date_that_is_not_repeated_keeps_its_rows_together(self) -> None:
+    def test_rows_stay_together_if_tilted_or_without_repeated_dates(self) -> None:
         grooms = "Adam Baker,Carl Dunn,Emil Frost,Gus Hale,Ivan Jones,Karl Lowe,Max Noble,Otto Price".split(",")
         brides = "Ann Reed,Clara Stone,Edith Todd,Grace Vale,Ida West,Kate Young,Mary Abbot,Olga Birch".split(",")
-        for step in 2, 3, 4:
+        for step, tilt in (2, 0), (3, 0), (4, 0), (1, 0.02):
             dates = ["" if row % step else f"{row + 3} May 187{row}" for row in range(8)]
             rows = list(zip(dates, grooms, brides, strict=True))
             drawing = " ".join(f"BT /F 10 Tf {20 + 135 * x} {140 - 16 * y} Td ({text}) Tj ET"
                                for y, row in enumerate(rows) for x, text in enumerate(row))
+            drawing = f"1 {tilt} {-tilt} 1 0 0 cm {drawing}"
             text = self.ocr("run", self.write(f"{step}.pdf", pdf(drawing, size="400 160"))).stdout
             self.assertEqual(text.split(), " ".join(map(" ".join, rows)).split())
 

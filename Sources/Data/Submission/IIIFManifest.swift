@@ -62,26 +62,28 @@ enum IIIFManifest {
             let bodies: [Node] =
                 canvas["images"].flatMap { $0["resource"] }
                 + canvas["items"].flatMap { $0["items"] }.flatMap { $0["body"] }
-            return bodies.flatMap { ["List", "Composite"].contains($0.text("type")) ? $0.inner : [$0] }.compactMap(url)
-                .map { Array($0.utf8) }
+            return bodies.flatMap(urls).map { Array($0.utf8) }
         }
+    }
+
+    /// One alternative of a choice, and all images of anything else.
+    private static func urls(of body: Node) -> [String] {
+        guard !body.inner.isEmpty else { return [url(of: body)].compactMap(\.self).filter { $0 != "rdf:nil" } }
+        guard body.text("type")?.hasSuffix("Choice") ?? true else { return body.inner.flatMap(urls) }
+        let choices: [(urls: [String], side: Double?, isServed: Bool)] = body.inner.map { own in
+            (urls(of: own), own.side, own.inner.isEmpty && own.text("id") != url(of: own))
+        }.filter { !$0.urls.isEmpty }
+        guard let first = choices.first else { return [] }
+        // Alternatives of about the same size show the page in other light.
+        let thumbnail = Double(BookPages.thumbnailPixels)
+        let larger = choices.filter { $0.side ?? 0 > max(thumbnail, BookPages.copyFactor * (first.side ?? .infinity)) }
+        let unsized = first.side ?? .infinity <= thumbnail ? choices.first { $0.side == nil || $0.isServed } : nil
+        return (larger.max { $0.side ?? 0 < $1.side ?? 0 } ?? unsized ?? first).urls
     }
 
     /// The image in full size: a resource itself is often a smaller copy.
     private static func url(of body: Node) -> String? {
-        let choices: [(url: String, side: Double?, isServed: Bool)] = body.inner.compactMap { own in
-            url(of: own).map { ($0, own.side, own.inner.isEmpty && own.text("id") != $0) }
-        }
-        if let first = choices.first {
-            // Alternatives of about the same size show the page in other light.
-            let thumbnail = Double(BookPages.thumbnailPixels)
-            let larger = choices.filter {
-                $0.side ?? 0 > max(thumbnail, BookPages.copyFactor * (first.side ?? .infinity))
-            }
-            let unsized = first.side ?? .infinity <= thumbnail ? choices.first { $0.side == nil || $0.isServed } : nil
-            return (larger.max { $0.side ?? 0 < $1.side ?? 0 } ?? unsized ?? first).url
-        }
-        if case .text(let url) = body { return url == "rdf:nil" ? nil : url }
+        if case .text(let url) = body { return url }
         guard body.text("type")?.lowercased().hasSuffix("image") ?? true else { return nil }
         for service in body["service"] {
             let kind: String = ["type", "context", "profile"].compactMap(service.text).joined(separator: " ")

@@ -41,9 +41,11 @@ std::string operator_of(const QPDFMatrix &matrix) {
 }
 
 // Layout programs write indents and tabs as control characters, which would count as glyphs without a character.
+// An empty text would erase what is drawn.
 std::string without_controls(const std::string &actual_text) {
     std::string text = Object::newString(actual_text).getUTF8Value();
     std::replace_if(text.begin(), text.end(), [](char code) { return code > 0 && code < ' '; }, ' ');
+    if (text.empty()) return " null ";
     return Object::newString(QUtil::utf8_to_utf16(text)).unparseBinary();
 }
 

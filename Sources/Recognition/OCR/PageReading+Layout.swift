@@ -46,9 +46,26 @@ extension PageReading {
 }
 
 extension [PositionedLine] {
-    /// The lines as `PageLayout` takes them, without the skew that a survey has found.
+    /// Less than this is rounding.
+    private static let leastTilt: Double = 0.005
+
+    /// The usual slope between neighbouring words of a PDF's own text.
+    private var tilt: Double {
+        var slopes: [Double] = []
+        for line in self where line.quarterTurns == 0 {
+            for (one, next) in zip(line.words, line.words.dropFirst()) where one.isTypeset && next.isTypeset {
+                let (from, to) = (one.box.middle, next.box.middle)
+                if from.x != to.x { slopes.append((to.y - from.y) / (to.x - from.x)) }
+            }
+        }
+        let usual: Double = slopes.sorted().dropFirst(slopes.count / 2).first ?? 0
+        return abs(usual) < Self.leastTilt ? 0 : usual
+    }
+
+    /// The lines as `PageLayout` takes them, without the skew that a survey has found or that their words show.
     func layout(in survey: PageSurvey?) -> [LayoutLine] {
-        let level: PageMap = survey?.facts.to_level ?? .scale(1, 1)
+        var level: PageMap = survey?.facts.to_level ?? .scale(1, 1)
+        if survey == nil, case let slope = tilt { (level.b, level.c) = (-slope, slope) }
         return map { line in
             LayoutLine(
                 words: line.words.map { word in

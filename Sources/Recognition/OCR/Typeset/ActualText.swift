@@ -58,11 +58,12 @@ struct ActualText {
                 usedCount += max(differing[index].count, contradicts == nil ? 1 : 0)
             }
         }
-        // An empty /ActualText leaves no piece.
+        // A blank /ActualText leaves no piece.
         let erased: [TypesetWord] = drawn.filter { word in
             word.scalars.count(where: \.isAlphanumeric) >= Rules.leastLength
                 && !word.scalars.contains(where: \.isMeaningless)
-                && word.box.area > 0 && !pieces.contains { $0.box.intersection(word.box).area > 0 }
+                && word.box.area > 0
+                && !pieces.contains { $0.box.intersection(word.box).area > min($0.box.area, word.box.area) / 2 }
         }
         pieces += erased
         ignoredCount += erased.count
