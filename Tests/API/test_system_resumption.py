@@ -119,6 +119,11 @@ class Resumption(InboxTest):
         self.ocr("submit", "--watch", self.inbox, "--batch", "b")
         self.ocr("wait")
 
+    def test_status_proves_no_shutdown_while_a_watch_runs(self) -> None:
+        self.ocr("submit", "--watch", self.inbox, "--batch", "b", "--sink", self.sink)
+        self.ocr("wait")
+        self.assertIn("may be terminated: NOT proved", self.ocr("status", "--why"))
+
     def test_a_broken_link_fails_a_watch(self) -> None:
         (self.inbox / "linked.png").symlink_to("/unmounted/linked.png")
         self.assertIn("broken symbolic link", self.ocr("submit", "--watch", self.inbox, "--batch", "b"))

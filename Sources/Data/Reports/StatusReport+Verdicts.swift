@@ -10,7 +10,7 @@ extension StatusReport {
             let claim: String =
                 switch verdict.claim {
                 case "batch": "batch \(HumanText.printable(verdict.batch ?? "")) is complete"
-                case "shutdown": "the cluster may be terminated, data directories included"
+                case "shutdown": "the cluster may be terminated"
                 case "idle": "the fleet is idle"
                 default: HumanText.printable(verdict.claim)
                 }

@@ -64,7 +64,7 @@ export function departures({ departed, work }) {
   if (departed.length === 0) return null;
   const rest = departed.length > NAMED ? ` and ${count(departed.length - NAMED)} more` : "";
   return h("p.departed", {}, h("b", {}, "Left the cluster: ", name(departed.slice(0, NAMED).join(", ")), rest, ". "), work.is_complete
-    ? "The other nodes account for every job. Safe to terminate, unless the node exited with status 2."
+    ? code("The other nodes account for every job. Before you terminate a machine, `node drain NAME` says what to keep.")
     : code(`Keep the disks for now: ${work.incomplete_reason || "some shards did not respond"}.`));
 }
 

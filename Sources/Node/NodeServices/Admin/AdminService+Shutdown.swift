@@ -17,6 +17,15 @@ struct FleetSurvey: Sendable {
     let batches: [Batch]
     /// Empty until the sinks are checked.
     var sinks = SinkFindings()
+
+    /// What must be kept although all work is complete.
+    var exceptions: String {
+        let counts: KeyValuePairs<String, Int> = [
+            "that have failed": survey.total.failed, "with damage or no PDF": survey.damaged.values.reduce(0, +),
+        ]
+        return batches.folderSinkException
+            + counts.filter { $1 > 0 }.map { "; keep the sources of the jobs \($0) (\($1))" }.joined()
+    }
 }
 
 extension AdminService {
@@ -68,15 +77,9 @@ extension AdminService {
                 "\(lead); KEEP THE DISKS: \(verdict.reason)",
                 exitCode: isStopped ? 0 : request.dryRun && !isUnknown ? 3 : 2)
         }
-        let failedCount: Int = fleet.survey.total.failed
-        let failures: String =
-            failedCount == 0 ? "" : "; keep the sources of the jobs that have failed (\(failedCount))"
-        let damagedCount: Int = fleet.survey.damaged.values.reduce(0, +)
-        let damage: String =
-            damagedCount == 0 ? "" : "; keep the sources of the jobs with damage or no PDF (\(damagedCount))"
         return Self.verdict(
             "\(lead); all work is complete and every result is in a sink: safe to terminate, disks included"
-                + fleet.batches.folderSinkException + failures + damage,
+                + fleet.exceptions,
             exitCode: 0, isSafe: true)
     }
 
@@ -124,7 +127,10 @@ extension AdminService {
         fleet.state.work.sink = .worst(of: findings, otherwise: .proved("every sink has every result"))
         var shutdown: ShutdownClaim = fleet.state.shutdown
         if shutdown.disks.state == .proved {
-            shutdown.disks = .proved(shutdown.disks.detail + fleet.batches.folderSinkException)
+            shutdown.disks =
+                fleet.state.watchCount > 0
+                ? .unknown("running watches may have new files; `node drain --cluster --dry-run` scans them")
+                : .proved(shutdown.disks.detail + fleet.exceptions)
         }
         return messages + [
             Ocr_V1_VerdictMessage(Verdict(shutdown), claim: "shutdown"),

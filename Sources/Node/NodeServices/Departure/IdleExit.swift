@@ -91,7 +91,7 @@ package final class IdleExit: Sendable {
             let verdict = Verdict(fleet.state.idle)
             if let proof = verdict.success {
                 logger.info(
-                    "the cluster is idle and no result exists only on its disks\(fleet.batches.folderSinkException): stopping all nodes"
+                    "the cluster is idle and no result exists only on its disks\(fleet.exceptions): stopping all nodes"
                 )
                 return await stopCluster(service, because: proof)
             }

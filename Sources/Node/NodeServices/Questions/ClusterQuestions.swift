@@ -57,6 +57,12 @@ extension ClusterQuestions {
                 "node \(name) \(member.status == .left ? "has left the cluster" : "is dead"). Keep its disk: \(cause)"
         }
         let exception: String = try await own.batches(named: nil).folderSinkException
+        if survey.total.pending > 0 || survey.undelivered.values.contains(where: { $0 > 0 }) {
+            return """
+                node \(name) \(member.status == .left ? "has left the cluster" : "is dead"). Other nodes have its jobs, but unfinished \
+                ones may need scans or uploads that only it has. If it has none, its machine can be terminated\(exception)
+                """
+        }
         guard member.status != .left else {
             return """
                 node \(name) has left the cluster, and the other nodes account for every job. Its machine can be \
