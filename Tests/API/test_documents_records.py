@@ -48,8 +48,8 @@ class RecordTests(DocumentTest):
         self.assertEqual(["ambiguous" in (row.get("remark") or "") for row in self.rows("in")], [True, True])
 
     def test_rows_stay_together_if_tilted_or_without_repeated_dates(self) -> None:
-        grooms = "Adam Baker,Carl Dunn,Emil Frost,Gus Hale,Ivan Jones,Karl Lowe,Max Noble,Otto Price".split(",")
-        brides = "Ann Reed,Clara Stone,Edith Todd,Grace Vale,Ida West,Kate Young,Mary Abbot,Olga Birch".split(",")
+        grooms = ["Al Baker", "Carl Dunn", "Emil Frost", "Gus Hale", "Ivan Jones", "Karl Lowe", "Max Noble", "Otto Pym"]
+        brides = ["Ann Reed", "Clara Stone", "Edith Todd", "Gail Vale", "Ida West", "Kate Yeo", "Mary Ash", "Olga Bix"]
         for step, tilt in (2, 0), (3, 0), (4, 0), (1, 0.02):
             dates = ["" if row % step else f"{row + 3} May 187{row}" for row in range(8)]
             rows = list(zip(dates, grooms, brides, strict=True))

@@ -13,13 +13,17 @@ import Wire
 struct LocalSinks: Sendable {
     /// For the disk, and for each other node.
     private static let timeout: Duration = .seconds(3)
+    /// A ledger that is handing over its records is slow to answer.
+    private static let ledgerTimeout: Duration = .seconds(20)
 
     private let questions: ClusterQuestions
     private var folders: [(batch: BatchID, path: String)] = []
 
     init(_ questions: ClusterQuestions) async throws {
         self.questions = questions
-        let batches: [Batch]? = try await withTimeout(Self.timeout) { try await questions.own.batches(named: nil) }
+        let batches: [Batch]? = try await withTimeout(Self.ledgerTimeout) {
+            try await questions.own.batches(named: nil)
+        }
         guard let batches else { throw OperationError("the ledger does not respond", kind: .incomplete) }
         for batch in batches {
             guard let sink = batch.sink, SourceReference(text: sink).isPath else { continue }
@@ -55,8 +59,8 @@ struct LocalSinks: Sendable {
                 try await SinkShell.run(sinks, batch.id, in: sink) { $0.check(.locate, mayDelegate: false) }
             }
             let isHere: Bool = own?.state == .proved
-            guard targets.includesSelf || !isHere,
-                await isVisible(batch.id, to: peers) ?? targets.includesSelf == false,
+            let remaining: [Bool?] = [await isVisible(batch.id, to: peers), targets.includesSelf ? nil : isHere]
+            guard remaining.contains(false), !remaining.contains(true),
                 await isVisible(batch.id, to: targets.others) == true || isHere
             else { continue }
             return "only these nodes can read the sink \(sink)/\(batch.id.name)"
