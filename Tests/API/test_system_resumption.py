@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import contextlib
+import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
-from api_nodes import BINARY, Node, scratch, until
+from api_nodes import BINARY, ENVIRONMENT, Node, scratch, until
 from documents import image
 from inboxes import InboxTest
 
@@ -123,6 +124,15 @@ class Resumption(InboxTest):
         self.ocr("submit", "--watch", self.inbox, "--batch", "b", "--sink", self.sink)
         self.ocr("wait")
         self.assertIn("may be terminated: NOT proved", self.ocr("status", "--why"))
+
+    def test_an_open_standard_input_keeps_the_disks(self) -> None:
+        submit = [BINARY, "submit", "--watch", "-", "--batch", "b", "--sink", self.sink, "--data-dir", self.node.data]
+        with subprocess.Popen(submit, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, env=ENVIRONMENT) as client:
+            client.stdin.write(f"{self.inbox}/anchor.png\n".encode())
+            client.stdin.flush()
+            until("the scan is read", lambda: "1 done" in self.node.run("wait").stdout)
+            self.assertIn("submissions in progress", self.ocr("drain", "--cluster", "--dry-run", status=3))
+        self.ocr("drain", "--cluster")
 
     def test_a_broken_link_fails_a_watch(self) -> None:
         (self.inbox / "linked.png").symlink_to("/unmounted/linked.png")

@@ -18,10 +18,18 @@ struct FleetSurvey: Sendable {
     /// Empty until the sinks are checked.
     var sinks = SinkFindings()
 
+    var exceptions: String { survey.exceptions(for: batches) }
+}
+
+extension ClusterSurvey {
+    /// Of `submit --watch -`. No scan can tell what they have yet to send.
+    fileprivate var liveInputCount: Int { nodes.values.flatMap { OpenStreams.batches(with: .liveInput, in: $0) }.count }
+
     /// What must be kept although all work is complete.
-    var exceptions: String {
+    func exceptions(for batches: [Batch]) -> String {
         let counts: KeyValuePairs<String, Int> = [
-            "that have failed": survey.total.failed, "with damage or no PDF": survey.damaged.values.reduce(0, +),
+            "that have failed": total.failed, "that were cancelled": total.cancelled,
+            "with damage or no PDF": damaged.values.reduce(0, +),
         ]
         return batches.folderSinkException
             + counts.filter { $1 > 0 }.map { "; keep the sources of the jobs \($0) (\($1))" }.joined()
@@ -49,6 +57,7 @@ extension AdminService {
             fleet = try await surveyFleet(asIdleCheck: false)
         }
         if !isScanned { fleet.state.work.accounting.watches.activeCount = watches.count }
+        fleet.state.work.accounting.submissions.activeCount += fleet.survey.liveInputCount
         await checkSinks(request.dryRun ? .forecast : .shutdown, of: &fleet)
         let targets = DrainTargets(others: await questions.otherNodes(), includesSelf: true)
         var claim: ShutdownClaim = fleet.state.shutdown
@@ -153,11 +162,10 @@ extension AdminService {
         let answers: [DrainOutcome] = outcomes.filter(\.hasAnswered)
         // A node that joined between the two questions has not been asked.
         let presentCount: Int = max(outcomes.count, survey.members.count { $0.status.isPresent })
-        let liveInputCount: Int = survey.nodes.values.flatMap { OpenStreams.batches(with: .liveInput, in: $0) }.count
         var state = FleetState(
             nodes: answers.map { FleetState.Node($0, survey) }, unansweredCount: presentCount - answers.count,
             work: survey.claim(about: batches, isAll: true),
-            watchCount: UInt64(own.watchCounts.values.reduce(liveInputCount, +)),
+            watchCount: UInt64(own.watchCounts.values.reduce(survey.liveInputCount, +)),
             webhookCount: batches.flatMap { survey.submissions[$0.id] ?? [] }.count(where: \.isDueWebhook),
             replicas: facts.replicas)
         let unfinished: [Ocr_V1_UnfinishedSubmission] = survey.completenessStatus(of: nil).unfinished

@@ -56,7 +56,7 @@ extension ClusterQuestions {
             return
                 "node \(name) \(member.status == .left ? "has left the cluster" : "is dead"). Keep its disk: \(cause)"
         }
-        let exception: String = try await own.batches(named: nil).folderSinkException
+        let exception: String = survey.exceptions(for: try await own.batches(named: nil))
         if survey.total.pending > 0 || survey.undelivered.values.contains(where: { $0 > 0 }) {
             return """
                 node \(name) \(member.status == .left ? "has left the cluster" : "is dead"). Other nodes have its jobs, but unfinished \
@@ -66,7 +66,7 @@ extension ClusterQuestions {
         guard member.status != .left else {
             return """
                 node \(name) has left the cluster, and the other nodes account for every job. Its machine can be \
-                terminated\(exception), unless the node exited with an error: then its disk has results or files that they lack
+                terminated\(exception). If the node exited with an error, however, its disk has results or files that they lack
                 """
         }
         return """
