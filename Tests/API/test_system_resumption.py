@@ -130,8 +130,9 @@ class Resumption(InboxTest):
         with subprocess.Popen(submit, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, env=ENVIRONMENT) as client:
             client.stdin.write(f"{self.inbox}/anchor.png\n".encode())
             client.stdin.flush()
-            until("the scan is read", lambda: "1 done" in self.node.run("wait").stdout)
+            until("the scan is read", lambda: "1 done" in self.node.run("wait"))
             self.assertIn("submissions in progress", self.ocr("drain", "--cluster", "--dry-run", status=3))
+            self.assertIn("standard input", self.ocr("drain", status=3))
         self.ocr("drain", "--cluster")
 
     def test_a_broken_link_fails_a_watch(self) -> None:

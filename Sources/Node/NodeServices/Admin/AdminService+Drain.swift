@@ -149,6 +149,11 @@ extension AdminService {
     /// Why a drain must not be begun; nil when it may.
     private func refusal(of request: Ocr_V1_DrainRequest) async throws -> OperationError? {
         guard !request.restart, !request.force else { return nil }
+        if let batch = own.watches.liveInputs.batches.first {
+            return OperationError.refused(
+                "watch-behind", "standard input is being submitted to batch \(batch) through this node",
+                hint: "end that `node submit --watch -`, or use --force")
+        }
         let watches: [Watch] = own.watches.ownFolders
         _ = try await questions.rescan(watches, within: Self.fileCheckTimeout)
         let caughtUp: [String] = own.watches.progress.filter(\.isCaughtUp).map(\.id)

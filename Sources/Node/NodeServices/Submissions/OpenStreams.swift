@@ -36,9 +36,11 @@ package final class OpenStreams: Sendable {
     /// - Parameter batch: as a command names it.
     package func hold(batch: String) -> Hold { Hold(self, batch: batch) }
 
+    var batches: [String] { counts.withLock { Array($0.keys) } }
+
     /// One message for each batch.
     var progress: [Ocr_V1_WatchProgress] {
-        counts.withLock { Array($0.keys) }.map { batch in
+        batches.map { batch in
             var message = Ocr_V1_WatchProgress()
             message.id = kind.rawValue + batch
             return message
