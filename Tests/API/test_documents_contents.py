@@ -260,12 +260,12 @@ class ManifestContentTests(DocumentTest):
         self.assertEqual(words, ["anchor", "barrel"])
         self.assertRegex(messages, "(?s)lesser image.*m3.png")
 
-    def test_mets_without_pages_gives_every_volume_of_the_best_group(self) -> None:
+    def test_mets_without_pages_gives_every_volume(self) -> None:
         for word in WORDS[:3]:
             self.write(f"{word}.png", image(word))
         volumes = group("volume 1", a="anchor.png") + group("volume 2", b="barrel.png")
         self.write("m.xml", mets(f'<fileGrp USE="MASTER">{volumes}</fileGrp>' + group("DEFAULT", c="cargo.png"), ""))
-        self.assertEqual(self.joined("m.xml")[0], WORDS[:2])
+        self.assertEqual(self.joined("m.xml")[0], WORDS[:3], "a name alone makes no copy")
 
     def test_a_mets_page_without_an_image_fails(self) -> None:
         self.write("a.png", image("anchor"))

@@ -91,7 +91,9 @@ extension BookPages {
         }
         let areLeaves: Bool = 2 * shared.count(where: declaredPages.contains) < shared.count
         let isUndecided: Bool = own.preference == other.preference
-        if isUndecided, areLeaves && signCount < 2 || isRestricted && !hasOtherForm && !isNamedCopy {
+        if isUndecided, !own.isNamedThumbnail,
+            areLeaves && signCount < 2 || isRestricted && !hasOtherForm && !isNamedCopy
+        {
             return .furtherPages
         }
         if excess > 0, loose[group, default: []].count > loose[taken, default: []].count { return .surplus }
