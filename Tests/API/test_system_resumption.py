@@ -126,8 +126,9 @@ class Resumption(InboxTest):
         self.assertIn("may be terminated: NOT proved", self.ocr("status", "--why"))
 
     def test_an_open_standard_input_keeps_the_disks(self) -> None:
-        submit = [BINARY, "submit", "--watch", "-", "--batch", "b", "--sink", self.sink, "--data-dir", self.node.data]
+        submit = [BINARY, "submit", "--watch", "-", "--batch=b", f"--sink={self.sink}", f"--data-dir={self.node.data}"]
         with subprocess.Popen(submit, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, env=ENVIRONMENT) as client:
+            assert client.stdin
             client.stdin.write(f"{self.inbox}/anchor.png\n".encode())
             client.stdin.flush()
             until("the scan is read", lambda: "1 done" in self.node.run("wait"))
