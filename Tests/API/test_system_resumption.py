@@ -136,6 +136,21 @@ class Resumption(InboxTest):
             self.assertIn("standard input", self.ocr("drain", status=3))
         self.ocr("drain", "--cluster")
 
+    def test_a_backup_is_not_replaced_while_it_has_text_that_the_sink_has_lost(self) -> None:
+        self.ocr("pause")
+        self.ocr("submit", self.inbox, "--batch", "b", "--sink", self.sink)
+        with self.sink_mode(0o500):
+            self.ocr("resume")
+            until("the scan is read", lambda: '"done"' in self.node.run("jobs", "--json"))
+            self.ocr("backup", "file")
+        self.ocr("wait")
+        (self.inbox / "anchor.png").unlink()
+        [segment] = self.sink.glob("b/*.jsonl.zst")
+        segment.rename(self.folder / "segment")
+        self.ocr("backup", "file", status=2)
+        (self.folder / "segment").rename(segment)
+        self.ocr("backup", "file")
+
     def test_a_broken_link_fails_a_watch(self) -> None:
         (self.inbox / "linked.png").symlink_to("/unmounted/linked.png")
         self.assertIn("broken symbolic link", self.ocr("submit", "--watch", self.inbox, "--batch", "b"))

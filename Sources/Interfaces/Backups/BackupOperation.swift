@@ -67,7 +67,11 @@ extension OperationContext {
                 {
                     _ = try await run.copy(batch.counts)
                 }
-                claim.lostBatches = try replaced.lostBatches(known).map { HumanText.printable($0) }
+                var lost: [String] = try replaced.lostBatches(known)
+                if lost.isEmpty, replaced.reliesOnSinks {
+                    lost = replaced.batchesWithUnprovedSinks(try await admin.status(withVerdicts: true))
+                }
+                claim.lostBatches = lost.map { HumanText.printable($0) }
                 try Self.require(claim, completeness)
                 try await queue.run { try writer.finish() }
                 return summaries.reversed()

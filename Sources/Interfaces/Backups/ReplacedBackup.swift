@@ -18,6 +18,9 @@ final class ReplacedBackup: Sendable {
     /// By the name of their batch and a hash of their source and pages: the text that the backup has.
     private let jobs: Mutex<[String: [Int: SavedText?]]>
 
+    /// The batches of which the file has text that is now only in their sinks.
+    private let delivered: Mutex<Set<String>> = Mutex([])
+
     /// Reads the file, if there is one. Blocks.
     ///
     /// - Parameter members: the IDs of the cluster's nodes.
@@ -60,6 +63,9 @@ final class ReplacedBackup: Sendable {
                 guard saved.hasText, saved.result == old.result || saved.version.epoch >= old.version.epoch else {
                     return
                 }
+                if !job.result.isEmpty, try !ResultCodec.decode(Array(job.result), withOutputs: false).isWhole {
+                    delivered.withLock { _ = $0.insert(batch) }
+                }
             } else if !saved.version.follows(old.version), !(old.isOwn && saved.version.epoch > old.version.epoch) {
                 // Only the file itself can show which version is current.
                 guard await queue.run({ FolderFacts.hasFile(of: saved.specification) }) else { return }
@@ -69,6 +75,15 @@ final class ReplacedBackup: Sendable {
     }
 
     func hasUnmatchedJobs(of batch: String) -> Bool { jobs.withLock { $0[batch]?.isEmpty == false } }
+
+    var reliesOnSinks: Bool { delivered.withLock { !$0.isEmpty } }
+
+    /// Those whose sinks must have text of the file and cannot be proved. Only a finished batch has its sink checked.
+    func batchesWithUnprovedSinks(_ status: StatusReport) -> [String] {
+        status.verdicts.filter { verdict in
+            verdict.evidence.filter { $0.state != .proved }.map(\.subject) == [Subject.sink.rawValue]
+        }.compactMap(\.batch).filter(delivered.withLock { $0 }.contains)
+    }
 
     /// The batches with unmatched jobs, unless they were removed on request.
     func lostBatches(_ known: BatchList) throws -> [String] {
