@@ -119,8 +119,10 @@ extension OperationContext {
             let files: String = "\(HumanText.count(tally.otherLanguage)) file\(tally.otherLanguage == 1 ? "" : "s")"
             kept = "\(files) that the batch already has in another language"
         } else if !countsLanguages, tally.known > 0 {
-            let (asked, usual) = (request.recognition.language, try await admin.batches().batch(named: tally.batch))
-            if let asked, let usual, !RunBatch.means(asked, usual.language) {
+            let asked: String? = request.recognition.language
+            if let asked, let usual = try await admin.batches().batch(named: tally.batch),
+                !RunBatch.means(asked, usual.language)
+            {
                 kept = "the files that the batch already has"
             } else if !request.isDryRun, asked != nil || !request.list.rules.languages.isEmpty {
                 report(.note("the files that the batch already has keep their languages; see `node relabel`"))

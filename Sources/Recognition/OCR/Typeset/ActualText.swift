@@ -59,8 +59,10 @@ struct ActualText {
             }
         }
         // A blank /ActualText leaves no piece.
+        let kept: [[Unicode.Scalar]: [TypesetWord]] = Dictionary(grouping: drawn.isEmpty ? [] : pieces, by: \.scalars)
         let erased: [TypesetWord] = drawn.filter { word in
-            word.scalars.count(where: \.isAlphanumeric) >= Rules.leastLength
+            kept[word.scalars]?.contains { $0.box == word.box } != true
+                && word.scalars.count(where: \.isAlphanumeric) >= Rules.leastLength
                 && !word.scalars.contains(where: \.isMeaningless)
                 && word.box.area > 0
                 && !pieces.contains { $0.box.intersection(word.box).area > min($0.box.area, word.box.area) / 2 }
