@@ -107,7 +107,8 @@ private struct BackupReport {
             write(document.line)
         } else {
             for batch in batches {
-                let sink: String = batch.sink.map { "; its texts are in the sink \($0), not in the backup" } ?? ""
+                let sink: String =
+                    batch.sink.map { "; its delivered texts are in the sink \($0), not in the backup" } ?? ""
                 write(HumanText.printable("\(batch.name): \(batch.text)\(sink)"))
             }
             write(

@@ -21,6 +21,9 @@ import enum Submission.FolderFacts
 import Wire
 
 extension AdminService {
+    /// A job of the backup, and its state in the cluster.
+    private typealias RestoredJob = (saved: Ocr_V1_CopyMessage, held: SavedResult.State?)
+
     /// Restores a batch, block by block. Each answer counts its jobs as known, and as changed those that must run again. It
     /// rejects the files whose versions conflict. The last has `recordsSubmissions`.
     ///
@@ -53,7 +56,7 @@ extension AdminService {
             try await recordWatches(of: header, in: batch.id)
             var block: Ocr_V1_BackupBlock? = try await next()
             while case .jobs(let jobs) = block?.kind {
-                var wanted: [Ocr_V1_CopyMessage] = jobs.jobs
+                var wanted: [RestoredJob] = jobs.jobs.map { ($0, nil) }
                 if mayHaveJobs { (wanted, progress.rejected) = try await withoutConflicts(jobs.jobs, in: batch.id) }
                 if !progress.rejected.isEmpty { hasConflicts = true }
                 let requeued = try await admit(wanted, to: batch, sink: sink, wasRunning: header.wasRunning)
@@ -152,18 +155,22 @@ extension AdminService {
 
     /// Leaves out the jobs of files that the cluster has in another version, unless it is certain which is the later one.
     private func withoutConflicts(_ jobs: [Ocr_V1_CopyMessage], in batch: BatchID) async throws
-        -> (wanted: [Ocr_V1_CopyMessage], conflicts: [Ocr_V1_SubmitRejection])
+        -> (wanted: [RestoredJob], conflicts: [Ocr_V1_SubmitRejection])
     {
         let records: [Record] = try jobs.map { job in
             try Self.validated { () throws(PacketError) in try BackupCodec.record(job.record) }
         }
         let files: [JobKey] = records.map { JobKeys.key(batch: batch, source: $0.specification.source, pages: .all) }
-        let (found, missing) = try await questions.details(of: Array(Set(files)))
-        guard !files.contains(where: { found[$0] == nil && missing.contains(facts.layout.shard(of: $0)) }) else {
+        let keys: [JobKey] = records.map(\.specification).map {
+            JobKeys.key(batch: batch, source: $0.source, pages: $0.pages)
+        }
+        let asked: [JobKey] = Array(Set(files + keys))
+        let (found, missing) = try await questions.details(of: asked)
+        guard !asked.contains(where: { found[$0] == nil && missing.contains(facts.layout.shard(of: $0)) }) else {
             throw OperationError("some shards have not answered", hint: "see `node status`", kind: .incomplete)
         }
-        var (wanted, conflicts): ([Ocr_V1_CopyMessage], [Ocr_V1_SubmitRejection]) = ([], [])
-        for (job, (record, file)) in zip(jobs, zip(records, files)) {
+        var (wanted, conflicts): ([RestoredJob], [Ocr_V1_SubmitRejection]) = ([], [])
+        for ((job, key), (record, file)) in zip(zip(jobs, keys), zip(records, files)) {
             let saved = FileVersion(record.specification.fingerprint, epoch: record.epoch)
             let held: FileVersion = found[file].map { FileVersion($0.fingerprint, epoch: $0.line.epoch) } ?? saved
             let isPart: Bool = record.specification.pages != .all
@@ -176,7 +183,7 @@ extension AdminService {
                 continue
             }
             if !saved.conflicts(with: held) || isPart && saved.epoch < held.epoch {
-                wanted.append(job)
+                wanted.append((job, found[key].flatMap(SavedResult.State.init)))
             } else if !isPart {
                 conflicts.append(Ocr_V1_SubmitRejection(record.specification.source, "the cluster has another version"))
             }
@@ -186,7 +193,7 @@ extension AdminService {
 
     /// Returns when all jobs of a block are committed, with the number of those whose results the sink has lost.
     private func admit(
-        _ jobs: [Ocr_V1_CopyMessage], to batch: Batch, sink: SinkContents?, wasRunning: Bool
+        _ jobs: [RestoredJob], to batch: Batch, sink: SinkContents?, wasRunning: Bool
     ) async throws -> Int {
         let members: [MemberView] = await cluster.value?.loop.inspect { core, _ in core.members } ?? []
         let others: Set<NodeID?> = Set(members.filter { $0.status != .left }.map(\.identity.id))
@@ -198,7 +205,7 @@ extension AdminService {
         let (entries, unread, requeued, superseded) = try await sinks.indexes.queue.run {
             var (entries, unread, requeued): ([Submission], [JobSpecification], Int) = ([], [], 0)
             var superseded: Set<SourceReference> = []
-            for job in jobs {
+            for (job, state) in jobs {
                 var copy: RecordCopy = try Self.validated { () throws(PacketError) in try BackupCodec.copy(job) }
                 copy = Self.moved(copy, to: batch.id, origin: origin)
                 let source: SourceReference = copy.record.specification.source
@@ -208,12 +215,18 @@ extension AdminService {
                 }
                 let isLost: Bool = try batch.sink != nil && Self.isLost(copy, held)
                 if isLost { requeued += 1 }
-                let hasEnded: Bool = copy.record.outcome != .pending && !isLost
                 // The restarted job then displaces it again.
                 let earlier: RecordCopy? = try Self.validated { () throws(PacketError) in
                     try BackupCodec.earlier(of: job)
                 }
                 .map { Self.moved($0, to: batch.id, origin: origin) }
+                if let text = try [copy, earlier].compactMap(\.self).first(where: Self.hasText),
+                    let later = SavedResult(text).replacing(state, delivered: sink == nil ? nil : held),
+                    later.record.epoch > copy.record.epoch
+                {
+                    copy = later
+                }
+                let hasEnded: Bool = copy.record.outcome != .pending && !isLost
                 entries.append(
                     Submission(
                         key: copy.record.key, specification: copy.record.specification,
@@ -250,9 +263,19 @@ extension AdminService {
 
     /// Whether the text of a done job is neither in the backup nor among the jobs that the sink has of its source.
     private static func isLost(_ copy: RecordCopy, _ held: [SinkEntry]) throws -> Bool {
-        guard let stored = copy.result, try !ResultCodec.decode(stored.body, withOutputs: false).isWhole else {
-            return false
-        }
-        return SinkReconciler.isLost(copy.record, among: held)
+        try copy.result != nil && !hasText(copy) && SinkReconciler.isLost(copy.record, among: held)
+    }
+
+    private static func hasText(_ copy: RecordCopy) throws -> Bool {
+        try copy.result.map { try ResultCodec.decode($0.body, withOutputs: false).isWhole } == true
+    }
+}
+
+extension SavedResult.State {
+    fileprivate init?(_ job: Ocr_V1_JobDetail) {
+        guard let outcome = Outcome(name: job.line.outcome) else { return nil }
+        self.init(
+            epoch: job.line.epoch, outcome: outcome, fingerprint: job.fingerprint,
+            hasUnreadPages: job.line.hasDamage && !job.line.unreadCodes.isEmpty)
     }
 }

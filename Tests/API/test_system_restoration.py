@@ -1,0 +1,45 @@
+"""A restore that succeeds has given the cluster every text of the backup that it lacked."""
+
+from __future__ import annotations
+
+from api_nodes import until
+from inboxes import InboxTest
+
+
+class Restoration(InboxTest):
+    def test_a_text_replaces_the_failure_of_a_later_attempt(self) -> None:
+        self.ocr("pause")
+        self.ocr("submit", self.inbox, "--batch", "b")
+        self.ocr("backup", "pending")
+        self.ocr("resume")
+        self.ocr("wait")
+        self.ocr("backup", "done")
+        (self.inbox / "anchor.png").unlink()
+        self.node = self.start("replacement")
+        self.ocr("restore", "pending")
+        self.ocr("wait", status=1)
+        self.ocr("retry", "--batch", "b")
+        self.ocr("wait", status=1)
+        self.ocr("restore", "done")
+        self.assertEqual(self.words(), ["anchor"])
+
+    def test_a_text_that_the_sink_has_lost_is_delivered_again(self) -> None:
+        sink = self.folder / "sink"
+        sink.mkdir()
+        self.ocr("pause")
+        self.ocr("submit", self.inbox, "--batch", "b", "--sink", sink)
+        sink.rename(self.folder / "away")
+        sink.touch()
+        self.ocr("resume")
+        until("it is recognised", lambda: self.node.json("GET", "/v1/batches/b")["jobs"]["done"] == 1)
+        self.ocr("backup", "file")
+        sink.unlink()
+        (self.folder / "away").rename(sink)
+        self.ocr("wait")
+        (self.inbox / "anchor.png").unlink()
+        for segment in sink.glob("b/*.jsonl.zst"):
+            segment.unlink()
+        self.ocr("wait", status=2)
+        self.ocr("restore", "file")
+        self.ocr("wait")
+        self.assertEqual(self.words(), ["anchor"])
