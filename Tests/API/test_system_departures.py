@@ -71,6 +71,23 @@ class Departures(InboxTest):
             submit.communicate(timeout=LIMIT_SECONDS)
         until("it has ended", lambda: "running watches: 1" not in self.why())
 
+    def test_a_drain_waits_for_a_submission_and_names_the_sources_to_keep(self) -> None:
+        second = self.start("second", seed=self.node)
+        (self.folder / "broken.png").write_text("no image")
+        self.ocr("submit", "broken.png", "--batch", "c")
+        self.ocr("wait", status=1)
+        forecast = ["drain", "--dry-run", "--allow-fewer-replicas"]
+        self.assertIn("keep the sources of the jobs that have failed (1)", self.ocr(*forecast))
+        words = [BINARY, "submit", "-", "--batch", "b", "--data-dir", str(self.node.data)]
+        with subprocess.Popen(words, env=ENVIRONMENT, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as submit:
+            until("it counts", lambda: "uploads in progress" in self.why())
+            self.assertIn("running requests: 1", self.ocr(*forecast, status=3))
+            self.ocr("drain", "--allow-fewer-replicas", "--deadline", "4m", "--detach")
+            submit.communicate(bytes(self.inbox / "anchor.png"), LIMIT_SECONDS)
+        self.assertEqual((submit.returncode, self.node.process.wait(LIMIT_SECONDS)), (0, 0))
+        self.node = second
+        self.assertEqual(self.words(), ["anchor"])
+
     def why(self) -> str:
         return command("status", "--why", "--json", "--data-dir", self.node.data, cwd=self.folder).stdout
 

@@ -115,6 +115,8 @@ package final class Departure: Sendable {
         var core: DrainProgress?
         var spooling = SpoolingProgress(uncounted: SpoolingProgress.unfinished)
         var requestCount = 0
+        /// Commands that are sending jobs. They hold up only a node that leaves: after a stop they can be repeated.
+        var submissionCount: Int = 0
         /// Rises whenever the node is found not to be quiet.
         var activityCount = 0
         /// Since when nobody else stays.
@@ -132,7 +134,9 @@ package final class Departure: Sendable {
         /// Streams that will tell somebody how it ended.
         var followers = 0
 
-        var isQuiet: Bool { core?.phase == .safe && requestCount == 0 }
+        var isQuiet: Bool {
+            core?.phase == .safe && requestCount == 0 && (submissionCount == 0 || core?.mode != .leave)
+        }
 
         mutating func noteActivity() {
             activityCount += 1
@@ -153,7 +157,7 @@ package final class Departure: Sendable {
                 membership: records.state == .proved
                     ? .proved("the remaining nodes know this node") : .unknown("membership was not checked"),
                 records: records, originals: spooling.finding, models: spooling.models,
-                requests: .none(requestCount, "running requests"))
+                requests: .none(requestCount + submissionCount, "running requests"))
         }
     }
 
@@ -278,11 +282,14 @@ package final class Departure: Sendable {
     /// A client's request that would be lost with the node. It runs until its last reference is released.
     package final class RunningRequest: Sendable {
         private let departure: Departure
+        private let isSubmission: Bool
 
-        fileprivate init(_ departure: Departure) { self.departure = departure }
+        fileprivate init(_ departure: Departure, isSubmission: Bool) {
+            (self.departure, self.isSubmission) = (departure, isSubmission)
+        }
 
         deinit {
-            departure.state.withLock { $0.requestCount -= 1 }
+            departure.state.withLock { if isSubmission { $0.submissionCount -= 1 } else { $0.requestCount -= 1 } }
             departure.check()
         }
     }
@@ -294,7 +301,16 @@ package final class Departure: Sendable {
             state.requestCount += 1
             return true
         }
-        return isServing ? RunningRequest(self) : nil
+        return isServing ? RunningRequest(self, isSubmission: false) : nil
+    }
+
+    /// Counts a command as sending jobs, whose files may exist only on this machine.
+    package func beginSubmission() -> RunningRequest {
+        state.withLock { state in
+            state.submissionCount += 1
+            if state.stage == .draining, state.end == nil { state.noteActivity() }
+        }
+        return RunningRequest(self, isSubmission: true)
     }
 
     /// Returns when no request is running, or when the time for finishing has run out.

@@ -18,12 +18,28 @@ extension AdminService {
         request: Ocr_V1_DrainRequest, response: GRPCCore.RPCWriter<Ocr_V1_DrainProgress>,
         context: GRPCCore.ServerContext
     ) async throws {
+        let exceptions: String = await exceptions(for: request)
+        let write: @Sendable (Ocr_V1_DrainProgress) async throws -> Void = { progress in
+            var shown: Ocr_V1_DrainProgress = progress
+            if shown.safe { shown.message.replace(Self.safeText, with: Self.safeText + exceptions) }
+            try await response.write(shown)
+        }
         guard let other = try await questions.otherNode(request.hasNode ? request.node : nil) else {
-            return try await drainHere(request) { try await response.write($0) }
+            return try await drainHere(request, write)
         }
         var forwarded = request
         forwarded.clearNode()
-        try await other.follow(PeerMethod.Drain.self, forwarded) { try await response.write($0) }
+        try await other.follow(PeerMethod.Drain.self, forwarded) { try await write($0) }
+    }
+
+    /// What must be kept although the drained machines may go. Asked beforehand, because this node may be among them.
+    func exceptions(for request: Ocr_V1_DrainRequest) async -> String {
+        guard !request.restart, !request.cancel, !request.detach else { return "" }
+        let timeout: Duration = min(Self.progressTimeout, deadline(of: request) / 4)
+        let known: String? = try? await withTimeout(timeout) {
+            try await questions.survey().exceptions(for: own.batches(named: nil))
+        }
+        return known ?? "; keep any folder sinks, and the sources of failed jobs and unfinished submissions"
     }
 
     /// The same for this node, asked by its own commands or by another node.
@@ -60,6 +76,7 @@ extension AdminService {
         return .milliseconds(max(0, min(request.deadlineMs, Self.drainDeadlineLimitMs)))
     }
 
+    private static let safeText: String = "safe to terminate"
     private static let drainDeadlineLimitMs: Int64 = 86_400_000
     /// The shortest time between two messages of a drain, and the longest: the time that is left changes by itself.
     private static let messagePause = Duration.milliseconds(100)
@@ -278,13 +295,10 @@ extension AdminService {
                 membership: await own.membership(),
                 records: .unconfirmed(jobs: Int(progress.jobsLeft), results: Int(progress.resultsLeft)),
                 originals: files.finding, models: await drainControl.checkModels(within: Self.fileCheckTimeout),
-                requests: .none(departure.requestCount, "running requests")))
+                requests: departure.claim.requests))
         progress.safe = verdict.isProved
         progress.exitCode = request.restart ? 0 : verdict.dryRunExitCode
         progress.message = Self.summary(progress, verdict, files)
-        if verdict.isProved {
-            progress.message += try await readLedger { try await own.batches(named: nil) }.folderSinkException
-        }
         if remaining > 0 { progress.message += "; " + remainderText(remaining) }
         if !silent.isEmpty {
             progress.message +=
@@ -355,7 +369,9 @@ extension AdminService {
             switch core.phase {
             case .finishing: "finishing"
             case .pushing: "pushing"
-            case .safe: departure.requestCount > 0 ? "finishing" : spooling.filesLeft > 0 ? "pushing" : "verifying"
+            case .safe:
+                departure.claim.requests.state != .proved
+                    ? "finishing" : spooling.filesLeft > 0 ? "pushing" : "verifying"
             case .cancelled: "cancelled"
             }
         if departure.end != nil { progress.phase = "leaving" }
@@ -384,7 +400,6 @@ extension AdminService {
             return last
         }
         last.message = Self.summary(last, verdict, departure.spooling)
-        if last.safe { last.message += try await readLedger { try await own.batches(named: nil) }.folderSinkException }
         last.exitCode = last.safe ? 0 : 2
         return last
     }
@@ -441,7 +456,7 @@ extension AdminService {
         for item in verdict.unproved where !counted.contains(item.subject) && item.finding != .modelsUnchecked {
             left += "; \(item.finding.detail)"
         }
-        return progress.safe ? "\(left); safe to terminate" : "\(left); NOT safe to terminate"
+        return progress.safe ? "\(left); \(safeText)" : "\(left); NOT \(safeText)"
     }
 }
 

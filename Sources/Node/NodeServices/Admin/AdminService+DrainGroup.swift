@@ -75,7 +75,7 @@ extension AdminService {
             return Self.verdict(Self.refusalText(refusal), exitCode: 3, remaining: remaining)
         }
         if drainRequest.dryRun { return try await forecast(drainRequest, targets, remaining: remaining) }
-        let exception: String = try await own.batches(named: nil).folderSinkException
+        let exception: String = await exceptions(for: drainRequest)
         if !drainRequest.cancel, !drainRequest.detach { try await write(Self.announcement(drainRequest, targets)) }
         let outcomes = await send(drainRequest, to: targets)
         if !drainRequest.detach { for outcome in outcomes { try await write(outcome.last) } }
@@ -160,7 +160,7 @@ extension AdminService {
             if answers.state == .proved { claim.originals = await sharedOriginals(of: targets) }
             reason = answers.state == .proved ? Verdict(claim).reason : "\(answers.detail) must be drained first"
         }
-        let (verdict, exception) = (Verdict(claim), try await own.batches(named: nil).folderSinkException)
+        let (verdict, exception) = (Verdict(claim), await exceptions(for: drainRequest))
         let text: String = verdict.isProved ? "safe to terminate" + exception : "NOT safe to terminate: \(reason)"
         return Self.verdict(
             "\(text); \(remainderText(remaining))", exitCode: verdict.dryRunExitCode, isSafe: verdict.isProved,

@@ -25,13 +25,16 @@ extension ClusterSurvey {
     /// Of `submit --watch -`. No scan can tell what they have yet to send.
     fileprivate var liveInputCount: Int { nodes.values.flatMap { OpenStreams.batches(with: .liveInput, in: $0) }.count }
 
-    /// What must be kept although all work is complete.
+    /// What must be kept although machines may be terminated. The cluster cannot tell whose disk a shared folder is on.
     func exceptions(for batches: [Batch]) -> String {
         let counts: KeyValuePairs<String, Int> = [
             "that have failed": total.failed, "that were cancelled": total.cancelled,
             "with damage or no PDF": damaged.values.reduce(0, +),
         ]
-        return batches.folderSinkException
+        let folders: [String] = Set(batches.compactMap(\.sink).filter { SourceReference(text: $0).isPath }).sorted()
+        let isInterrupted: Bool = completenessStatus(of: nil).unfinished.contains { !$0.active }
+        return (folders.isEmpty ? "" : ", EXCEPT the storage of \(folders.joined(separator: ", "))")
+            + (isInterrupted ? "; keep the sources of the interrupted submissions" : "")
             + counts.filter { $1 > 0 }.map { "; keep the sources of the jobs \($0) (\($1))" }.joined()
     }
 }

@@ -19,6 +19,7 @@ extension AdminService {
     ) async throws {
         let call = SubmitCall(loop)
         do {
+            defer { call.running.withLock { $0 = nil } }
             try await exchange(request, response, call)
             guard let intake = call.intake else { return }
             if let problem = try await intake.end(isComplete: call.isComplete) {
@@ -26,6 +27,8 @@ extension AdminService {
                 progress.unfinished = problem
                 try await response.write(progress)
             }
+            // Any node can continue a listing.
+            call.running.withLock { $0 = nil }
             if call.isComplete, let listing = await intake.listing { try await admissions.follow(listing, response) }
         } catch {
             // In a task of its own: this one may be cancelled.
@@ -75,6 +78,7 @@ extension AdminService {
         var messages = request.makeAsyncIterator()
         while let message = try await messages.next() {
             if case .batch(let header) = message.restore.kind, opened == nil {
+                call.running.withLock { $0 = departure.beginSubmission() }
                 return try await restore(
                     header, next: { try await messages.next()?.restore },
                     answer: { try await call.answers.send(SubmissionAnswer(told: $0)) })
@@ -94,6 +98,7 @@ extension AdminService {
                 progress.wantedCopies = 1
                 progress.recordsSubmissions = true
                 if !header.dryRun {
+                    if !header.recipe.live { call.running.withLock { $0 = departure.beginSubmission() } }
                     let intake = SubmissionIntake(admissions, batch: batch)
                     call.intake = intake
                     try await intake.open(header)
@@ -214,6 +219,7 @@ extension AdminService {
 private final class SubmitCall: Sendable {
     let answers: BoundedChannel<SubmissionAnswer> = BoundedChannel(limit: Limits.submissionFlightCount)
     let backpressure: SubmissionBackpressure
+    let running: Mutex<Departure.RunningRequest?> = Mutex(nil)
     private let state: Mutex<(intake: SubmissionIntake?, isComplete: Bool)> = Mutex((nil, false))
 
     init(_ loop: StepLoop) { backpressure = SubmissionBackpressure(loop) }

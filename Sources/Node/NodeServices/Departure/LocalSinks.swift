@@ -95,11 +95,3 @@ struct LocalSinks: Sendable {
         )
     }
 }
-
-extension [Batch] {
-    /// Qualifies a statement that a machine is not needed. The cluster cannot tell whose disk a shared folder is on.
-    var folderSinkException: String {
-        let folders: [String] = Set(compactMap(\.sink).filter { SourceReference(text: $0).isPath }).sorted()
-        return folders.isEmpty ? "" : ", EXCEPT the storage of \(folders.joined(separator: ", "))"
-    }
-}
