@@ -47,6 +47,17 @@ class RecordTests(DocumentTest):
             self.write(f"in/{name}.pdf", pdf(drawing, size="520 240"))
         self.assertEqual(["ambiguous" in (row.get("remark") or "") for row in self.rows("in")], [True, True])
 
+    def test_other_text_does_not_decide_the_tilt_of_a_register(self) -> None:
+        names = "Baker Reed Dunn Stone Frost Todd Hale Vale Jones West Lowe Young Noble Abbot Price Birch".split()
+        rows = [(f"{row + 1}.3.187{row}", *names[2 * row:2 * row + 2]) for row in range(8)]
+        cells = " ".join(f"BT /F 10 Tf {40 + 135 * x} {150 - 16 * y} Td ({text}) Tj ET"
+                         for y, row in enumerate(rows) for x, text in enumerate(row))
+        for number, (tilt, other) in enumerate([(0, 0.26), (0, 0.05), (0.087, 0), (-0.02, 0)]):
+            note = f"BT /F 10 Tf 1 {other} {-other} 1 30 200 Tm (Certified true copy) Tj ET"
+            self.write(f"in/{number}.pdf", pdf(f"{note} 1 {tilt} {-tilt} 1 0 0 cm {cells}", size="400 250"))
+        expected = " ".join(map(" ".join, rows))
+        self.assertEqual([expected in " ".join(row["text"].split()) for row in self.rows("in")], [True] * 4)
+
     def test_rows_stay_together_if_tilted_or_without_repeated_dates(self) -> None:
         grooms = ["Al Baker", "Carl Dunn", "Emil Frost", "Gus Hale", "Ivan Jones", "Karl Lowe", "Max Noble", "Otto Pym"]
         brides = ["Ann Reed", "Clara Stone", "Edith Todd", "Gail Vale", "Ida West", "Kate Yeo", "Mary Ash", "Olga Bix"]

@@ -10,13 +10,18 @@ extension PageReading {
     ///
     /// - Parameter survey: nil at plain quality, which has neither regions nor tables.
     /// - Throws: `outOfMemory`.
-    func arrange(by survey: PageSurvey?, of decoded: borrowing DecodedPage, number: Int, profile: Profile)
+    func arrange(
+        by survey: PageSurvey?, tilt: TiltedText? = nil, of decoded: borrowing DecodedPage, number: Int,
+        profile: Profile
+    )
         throws(Failure)
     {
         let read: [PositionedLine] = try lines()
         let (lines, isRightToLeft) = (read.layout(in: survey), read.areRightToLeft)
         let ordered: [LinePart] = survey?.regions?.order(lines, isRightToLeft: isRightToLeft) ?? LinePart.whole(lines)
-        let records = RecordLayout(ordered, of: lines, isRightToLeft: isRightToLeft, findsTables: survey != nil)
+        let records = RecordLayout(
+            ordered, of: tilt == nil ? lines : read.layout(in: survey, tilt: tilt), isRightToLeft: isRightToLeft,
+            findsTables: survey != nil)
         // Records have their order from their words, whatever the regions.
         let followsRegions: Bool = 2 * records.parts.count { $0.record == nil } > records.parts.count
         hasAmbiguousLayout =
@@ -46,33 +51,19 @@ extension PageReading {
 }
 
 extension [PositionedLine] {
-    /// Less than this is rounding.
-    private static let leastTilt: Double = 0.005
-
-    /// The usual slope between neighbouring words of a PDF's own text.
-    private var tilt: Double {
-        var slopes: [Double] = []
-        for line in self where line.quarterTurns == 0 {
-            for (one, next) in zip(line.words, line.words.dropFirst()) where one.isTypeset && next.isTypeset {
-                let (from, to) = (one.box.middle, next.box.middle)
-                if from.x != to.x { slopes.append((to.y - from.y) / (to.x - from.x)) }
-            }
-        }
-        let usual: Double = slopes.sorted().dropFirst(slopes.count / 2).first ?? 0
-        return abs(usual) < Self.leastTilt ? 0 : usual
-    }
-
-    /// The lines as `PageLayout` takes them, without the skew that a survey has found or that their words show.
-    func layout(in survey: PageSurvey?) -> [LayoutLine] {
-        var level: PageMap = survey?.facts.to_level ?? .scale(1, 1)
-        if survey == nil, case let slope = tilt { (level.b, level.c) = (-slope, slope) }
+    /// The lines as `PageLayout` takes them, without the skew that a survey has found or the tilt of a PDF's text.
+    func layout(in survey: PageSurvey?, tilt: TiltedText? = nil) -> [LayoutLine] {
+        let level: PageMap = survey?.facts.to_level ?? .scale(1, 1)
         return map { line in
             LayoutLine(
                 words: line.words.map { word in
                     let x: Double = word.box.middle.x
+                    let (box, baseline) =
+                        tilt?.levelled(word.box) ?? (
+                            word.box.mapped(level), level.point(x, line.baseline + line.slope * x).y
+                        )
                     return LayoutLine.Word(
-                        box: word.box.mapped(level), text: word.text,
-                        baseline: level.point(x, line.baseline + line.slope * x).y, confidence: word.confidence)
+                        box: box, text: word.text, baseline: baseline, confidence: word.confidence)
                 }, quarterTurns: line.quarterTurns, table: line.table)
         }
     }

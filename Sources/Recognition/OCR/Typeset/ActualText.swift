@@ -88,7 +88,9 @@ struct ActualText {
         let glyphs: [Unicode.Scalar] = Array(shown.map(\.scalars).joined(separator: [" "]))
         var (stated, drawn) = (spelling(piece.scalars)[...], spelling(glyphs)[...])
         guard !drawn.isEmpty, !glyphs.contains(where: \.isMeaningless) else { return false }
-        guard !stated.isEmpty else { return drawn.count(where: \.isAlphanumeric) >= Rules.leastLength }
+        guard !stated.isEmpty else {
+            return drawn.contains { $0.isAlphanumeric && ($0.isASCII || drawn.count >= Rules.leastLength) }
+        }
         // Symbol fonts map a glyph to any letter.
         let isSymbol: Bool = drawn.count == 1 && !stated.allSatisfy(\.isASCII)
         if isSymbol { return stated.contains { ("0"..."9").contains($0) && $0 != drawn.first } }
