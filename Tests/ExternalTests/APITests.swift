@@ -1,6 +1,7 @@
 // The Python tests in Tests/API.
 
 import Foundation
+import Synchronization
 import TestHarness
 import Testing
 
@@ -13,26 +14,26 @@ struct APITests {
     @Test(arguments: try APIModules.names(of: .http))
     func `the HTTP API`(module: String) throws { try APIModules.run(module) }
 
-    @Test(.systemTier, arguments: try APIModules.names(of: .system, third: 0))
-    func `clusters and clients, part 1`(module: String) throws { try APIModules.run(module) }
+    @Test(.systemTier)
+    func `clusters and clients, part 1`() throws { try APIModules.runRemaining(of: .system) }
 
-    @Test(.systemTier, arguments: try APIModules.names(of: .system, third: 1))
-    func `clusters and clients, part 2`(module: String) throws { try APIModules.run(module) }
+    @Test(.systemTier)
+    func `clusters and clients, part 2`() throws { try APIModules.runRemaining(of: .system) }
 
-    @Test(.systemTier, arguments: try APIModules.names(of: .system, third: 2))
-    func `clusters and clients, part 3`(module: String) throws { try APIModules.run(module) }
+    @Test(.systemTier)
+    func `clusters and clients, part 3`() throws { try APIModules.runRemaining(of: .system) }
 
     @Test(.systemTier, arguments: try APIModules.names(of: .adaptation))
     func `adapting a model`(module: String) throws { try APIModules.run(module) }
 
-    @Test(arguments: try APIModules.names(of: .documents, third: 0))
-    func `commands on documents, part 1`(module: String) throws { try APIModules.run(module) }
+    @Test
+    func `commands on documents, part 1`() throws { try APIModules.runRemaining(of: .documents) }
 
-    @Test(arguments: try APIModules.names(of: .documents, third: 1))
-    func `commands on documents, part 2`(module: String) throws { try APIModules.run(module) }
+    @Test
+    func `commands on documents, part 2`() throws { try APIModules.runRemaining(of: .documents) }
 
-    @Test(arguments: try APIModules.names(of: .documents, third: 2))
-    func `commands on documents, part 3`(module: String) throws { try APIModules.run(module) }
+    @Test
+    func `commands on documents, part 3`() throws { try APIModules.runRemaining(of: .documents) }
 
     @Test(arguments: try APIModules.names(of: .accelerate))
     func `accelerate`(module: String) throws { try APIModules.runWithAccelerator(module) }
@@ -44,6 +45,7 @@ enum APIModules {
 
     static let python = ExternalSuite.python("test-tools")
     private static let folder = "Tests/API"
+    private static let taken = Mutex<Set<String>>([])
 
     static func names(of group: Self) throws -> [String] {
         let prefixes: [(text: String, group: Self)] = [
@@ -55,10 +57,9 @@ enum APIModules {
         }
     }
 
-    /// Every third module of a group, starting at index `third`.
-    static func names(of group: Self, third: Int) throws -> [String] {
-        let all: [String] = try names(of: group)
-        return stride(from: third, to: all.count, by: 3).map { all[$0] }
+    /// Runs the modules of a group that no other test has taken, so that the parts of a group end together.
+    static func runRemaining(of group: Self) throws {
+        for module in try names(of: group) where taken.withLock({ $0.insert(module).inserted }) { try run(module) }
     }
 
     /// A plain `swift test` has not built the accelerator.
