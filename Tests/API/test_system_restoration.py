@@ -40,6 +40,21 @@ class Restoration(InboxTest):
         for segment in sink.glob("b/*.jsonl.zst"):
             segment.unlink()
         self.ocr("wait", status=2)
+        self.ocr("pause")
+        self.add("barrel")
+        self.ocr("submit", self.inbox, "--batch", "b")
+        self.assertIn("has lost the text", self.ocr("backup", "file", status=2))
         self.ocr("restore", "file")
-        self.ocr("wait")
-        self.assertEqual(self.words(), ["anchor"])
+        self.ocr("resume")
+        self.assertEqual(self.words(), ["anchor", "barrel"])
+        self.ocr("backup", "file")
+
+    def test_a_changed_file_without_text_does_not_pass_for_the_saved_one(self) -> None:
+        self.submit()
+        self.ocr("backup", "file")
+        self.ocr("pause")
+        self.add("barrel", name="anchor")
+        self.ocr("submit", self.inbox, "--batch", "b")
+        self.ocr("cancel", "--batch", "b")
+        self.assertIn("1 texts were not restored", self.ocr("restore", "file", status=2))
+        self.ocr("backup", "file", status=2)

@@ -66,7 +66,7 @@ import Testing
             Verdict(
                 BackupClaim(
                     completeness: completeness, batchCount: count, replacesBatches: replaces, lostBatches: [],
-                    models: .proved("none"))
+                    models: .proved("none"), sinks: .proved("read"))
             ).isProved
         }
         #expect(holds(.complete, 0, false) && holds(.complete, 1, true) && holds(.short(1), 1, true))

@@ -61,7 +61,16 @@ extension Coordinator {
     {
         var record = restored.record
         if let own = try step.ledger.record(record.key) {
-            guard (own.epoch, own.outcome) < (record.epoch, record.outcome) else { return false }
+            guard (own.epoch, own.outcome) < (record.epoch, record.outcome) else {
+                if let result = restored.result, EarlierResult(record, result).isDisplaced(by: own),
+                    configuration.makeStub(result) != result
+                {
+                    // It loses the merge, and so becomes the result to which the job returns.
+                    record.cohorts = own.cohorts
+                    try store(record, result: result, in: &step)
+                }
+                return false
+            }
             // Within an epoch the merge would give the result of one version of a source to another.
             if own.epoch == record.epoch, let now = own.specification.fingerprint,
                 let then = record.specification.fingerprint, now.isOther(than: then)

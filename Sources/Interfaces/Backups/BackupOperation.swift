@@ -50,7 +50,8 @@ extension OperationContext {
                 var claim = BackupClaim(
                     completeness: request.batches.isEmpty ? completeness.value : .complete, batchCount: chosen.count,
                     replacesBatches: replaced.hasBatches, lostBatches: [],
-                    models: .proved("no batch has been copied yet"))
+                    models: .proved("no batch has been copied yet"), sinks: .proved("no text has been left to them yet")
+                )
                 try Self.require(claim, completeness)
                 var summaries: [BackupSummary] = []
                 // Second passes first: a job of one is done only after it has improved the result of the first pass.
@@ -67,11 +68,8 @@ extension OperationContext {
                 {
                     _ = try await run.copy(batch.counts)
                 }
-                var lost: [String] = try replaced.lostBatches(known)
-                if lost.isEmpty, replaced.reliesOnSinks {
-                    lost = replaced.batchesWithUnprovedSinks(try await admin.status(withVerdicts: true))
-                }
-                claim.lostBatches = lost.map { HumanText.printable($0) }
+                claim.lostBatches = try replaced.lostBatches(known).map { HumanText.printable($0) }
+                claim.sinks = await replaced.checkSinks(admin)
                 try Self.require(claim, completeness)
                 try await queue.run { try writer.finish() }
                 return summaries.reversed()
@@ -93,7 +91,7 @@ extension OperationContext {
             hint: verdict[.models].state != .proved
                 ? "install it on any node; --partial backs up what is available"
                 : verdict[.membership].state == .proved
-                    ? "choose another file, or replace this one with --partial"
+                    ? "restore it first, choose another file, or replace this one with --partial"
                     : "try again, or name the batches with --batch",
             kind: .incomplete)
     }
@@ -177,7 +175,7 @@ private struct BackupRun: Sendable {
             rows += 1
             let job: Ocr_V1_CopyMessage = BackupCodec.job(of: row)
             languages.insert(job.record.specification.language)
-            try await replaced.match(job, of: listed.name, queue: queue)
+            try await replaced.match(job, of: listed, queue: queue)
             let full = try blocks.add(job)
             guard !full.isEmpty else { continue }
             try await write(full)

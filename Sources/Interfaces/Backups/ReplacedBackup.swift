@@ -3,7 +3,9 @@
 
 import ClusterModel
 import FoundationEssentials
+import GRPCCore
 import NodeServices
+import OCRClient
 import Reports
 import Results
 import enum Submission.FolderFacts
@@ -18,8 +20,8 @@ final class ReplacedBackup: Sendable {
     /// By the name of their batch and a hash of their source and pages: the text that the backup has.
     private let jobs: Mutex<[String: [Int: SavedText?]]>
 
-    /// The batches of which the file has text that is now only in their sinks.
-    private let delivered: Mutex<Set<String>> = Mutex([])
+    /// The files whose text the old backup has and the new one leaves to a sink: one for each segment, by batch.
+    private let delivered: Mutex<[String: [String: SourceReference]]> = Mutex([:])
 
     /// Reads the file, if there is one. Blocks.
     ///
@@ -38,7 +40,7 @@ final class ReplacedBackup: Sendable {
                         guard !saved.isWithdrawn else { continue }
                         let result: JobResult? = try? ResultCodec.decode(Array(job.result), withOutputs: false)
                         let text = SavedText(
-                            version: saved.version, result: saved.result,
+                            version: saved.version, result: saved.result, hasUnreadPages: saved.hasUnreadPages,
                             isOwn: result.map { members.contains($0.node.description) } ?? false)
                         jobs[section.header.batch.name, default: [:]][saved.id] = .some(
                             saved.hasText && result?.isWhole != false ? text : nil)
@@ -54,35 +56,46 @@ final class ReplacedBackup: Sendable {
     /// Whether the file has a batch; nil if it cannot be read.
     var hasBatches: Bool? { sections.map { !$0.isEmpty } }
 
-    /// Notes a job of the new backup. It must have the text of the old one or a later text, unless its file has changed since.
-    func match(_ job: Ocr_V1_CopyMessage, of batch: String, queue: BlockingQueue) async throws {
+    /// Notes a job of the new backup. It must have the text of the old one or a later text, or be pending with a later file.
+    func match(_ job: Ocr_V1_CopyMessage, of batch: BatchStatus, queue: BlockingQueue) async throws {
         guard hasBatches == true else { return }
         let saved = try SavedJob(job)
-        if case let old?? = jobs.withLock({ $0[batch]?[saved.id] }) {
-            if saved.version.hash == old.version.hash {
-                guard saved.hasText, saved.result == old.result || saved.version.epoch >= old.version.epoch else {
-                    return
-                }
-                if !job.result.isEmpty, try !ResultCodec.decode(Array(job.result), withOutputs: false).isWhole {
-                    delivered.withLock { _ = $0.insert(batch) }
-                }
+        if case let old?? = jobs.withLock({ $0[batch.name]?[saved.id] }) {
+            let isSameFile: Bool = saved.version.hash == old.version.hash
+            guard saved.hasText || !isSameFile && (saved.isPending || saved.isWithdrawn),
+                old.hasUnreadPages || !saved.hasUnreadPages
+            else { return }
+            if isSameFile {
+                guard saved.result == old.result || saved.version.epoch >= old.version.epoch else { return }
             } else if !saved.version.follows(old.version), !(old.isOwn && saved.version.epoch > old.version.epoch) {
                 // Only the file itself can show which version is current.
                 guard await queue.run({ FolderFacts.hasFile(of: saved.specification) }) else { return }
             }
+            if !job.result.isEmpty, try !ResultCodec.decode(Array(job.result), withOutputs: false).isWhole {
+                let source: SourceReference = saved.specification.source
+                let segment: String = ResultCodec.segment(of: Array(job.result)) ?? source.text
+                delivered.withLock { $0[batch.label, default: [:]][segment] = source }
+            }
         }
-        jobs.withLock { $0[batch]?[saved.id] = nil }
+        jobs.withLock { $0[batch.name]?[saved.id] = nil }
     }
 
     func hasUnmatchedJobs(of batch: String) -> Bool { jobs.withLock { $0[batch]?.isEmpty == false } }
 
-    var reliesOnSinks: Bool { delivered.withLock { !$0.isEmpty } }
-
-    /// Those whose sinks must have text of the file and cannot be proved. Only a finished batch has its sink checked.
-    func batchesWithUnprovedSinks(_ status: StatusReport) -> [String] {
-        status.verdicts.filter { verdict in
-            verdict.evidence.filter { $0.state != .proved }.map(\.subject) == [Subject.sink.rawValue]
-        }.compactMap(\.batch).filter(delivered.withLock { $0 }.contains)
+    /// Whether the sinks have the texts that the new backup leaves to them. Reads each of their segments.
+    func checkSinks(_ admin: AdminClient) async -> Finding {
+        for (batch, files) in delivered.withLock({ $0 }) {
+            for source in Set(files.values) {
+                var request = Ocr_V1_ExportRequest()
+                (request.batch, request.partial, request.file) = (batch, true, Data(source.bytes))
+                do {
+                    try await admin.messages.export(request) { for try await _ in $0.messages {} }
+                } catch {
+                    return .unknown("\(OperationError(from: error).message), and the existing backup has that text")
+                }
+            }
+        }
+        return .proved("the sinks have every text that is left to them")
     }
 
     /// The batches with unmatched jobs, unless they were removed on request.
@@ -101,6 +114,7 @@ private struct SavedText {
     let version: FileVersion
     /// A hash of the result.
     let result: Int
+    let hasUnreadPages: Bool
     /// Whether a member of this cluster recognised it, so that its epoch can be compared with the cluster's.
     let isOwn: Bool
 }
@@ -111,7 +125,9 @@ private struct SavedJob {
     let specification: JobSpecification
     let version: FileVersion
     let result: Int
+    let hasUnreadPages: Bool
     let hasText: Bool
+    let isPending: Bool
     /// A part beyond the end of its file.
     let isWithdrawn: Bool
 
@@ -119,8 +135,8 @@ private struct SavedJob {
         let record: Record = try BackupCodec.record(job.record)
         id = [record.specification.source.hashValue, record.specification.pages.hashValue].hashValue
         version = FileVersion(record.specification.fingerprint, epoch: record.epoch)
-        result = record.resultDigest.hashValue
-        specification = record.specification
+        (result, hasUnreadPages) = (record.resultDigest.hashValue, record.hasUnreadPages)
+        (specification, isPending) = (record.specification, record.outcome == .pending)
         (hasText, isWithdrawn) = (record.outcome == .done || !job.earlier.isEmpty, record.part.isBeyondEnd)
     }
 }

@@ -147,10 +147,12 @@ private struct RestoreRun: Sendable {
         _ answers: RPCAsyncSequence<Ocr_V1_SubmitProgress, any Error>, total: UInt64
     ) async throws -> (label: String, problems: [String]) {
         var (count, requeued, label): (UInt64, Int, String?) = (0, 0, nil)
+        var unused: UInt64 = 0
         var conflicts: (count: Int, example: Data?) = (0, nil)
         do {
             for try await progress in answers {
                 count += progress.knownCount
+                unused += progress.newCount
                 requeued += Int(clamping: progress.changedCount)
                 conflicts = (
                     conflicts.count + progress.rejected.count, conflicts.example ?? progress.rejected.first?.source
@@ -164,6 +166,11 @@ private struct RestoreRun: Sendable {
         guard let label else { throw OperationError("the node did not confirm it", kind: .incomplete) }
         var problems: [String] = []
         if requeued > 0 { problems.append("\(requeued) results are missing from its sink; their jobs will run again") }
+        if unused > 0 {
+            problems.append(
+                "\(unused) texts were not restored, because their files or languages have changed, "
+                    + "and there is no later text yet; keep the backup, and see `node wait`")
+        }
         if let example = conflicts.example.map({ SourceReference(bytes: Array($0)).text }) {
             problems.append(
                 "the cluster keeps another version of \(conflicts.count) of its files, such as \(example), "

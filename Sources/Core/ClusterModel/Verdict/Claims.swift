@@ -119,11 +119,14 @@ package struct BackupClaim: Claim, Hashable {
     package var lostBatches: [String]
     /// Whether it has the adapted models that its batches and jobs name.
     package var models: Finding
+    /// Whether they have the texts that the file has and the new backup leaves to them.
+    package var sinks: Finding
 
     package init(
-        completeness: Completeness?, batchCount: Int, replacesBatches: Bool?, lostBatches: [String], models: Finding
+        completeness: Completeness?, batchCount: Int, replacesBatches: Bool?, lostBatches: [String], models: Finding,
+        sinks: Finding
     ) {
-        (self.lostBatches, self.models) = (lostBatches, models)
+        (self.lostBatches, self.models, self.sinks) = (lostBatches, models, sinks)
         (self.completeness, self.batchCount, self.replacesBatches) = (completeness, batchCount, replacesBatches)
     }
 
@@ -132,9 +135,9 @@ package struct BackupClaim: Claim, Hashable {
         case .membership: .required(catalogue)
         case .earlierBackup: .required(earlierBackup)
         case .models: .required(models)
+        case .sink: .required(sinks)
         // Each batch is copied with its own `Completeness`, and may be backed up while it runs.
-        case .shards, .submissions, .watches, .uploads, .jobs, .replication, .outputs, .sink, .disks, .originals,
-            .requests:
+        case .shards, .submissions, .watches, .uploads, .jobs, .replication, .outputs, .disks, .originals, .requests:
             .irrelevant
         }
     }

@@ -18,19 +18,28 @@ package struct SavedResult: Sendable {
         }
     }
 
+    package enum Decision: Sendable {
+        /// The merge of records decides. It keeps the text for a rerun that lacks one (`EarlierResult`).
+        case merge
+        /// Its latest state lacks the text, and this one wins over it.
+        case replace(RecordCopy)
+        /// It has restarted with another file or language, and there is no text of that.
+        case conflict
+    }
+
     private let copy: RecordCopy
 
     package init(_ copy: RecordCopy) { self.copy = copy }
 
-    /// The job in an epoch that wins over its latest state, if that state lacks the text. Otherwise nil.
+    /// Compares the job with its latest state.
     ///
     /// - Parameters:
     ///   - held: the job in the cluster.
     ///   - delivered: what the sink has of the job's source; nil if the batch has no sink.
-    package func replacing(_ held: State?, delivered: [SinkEntry]?) -> RecordCopy? {
+    package func decide(_ held: State?, delivered: [SinkEntry]?) -> Decision {
         var record: Record = copy.record
         let lines: [SinkEntry] = (delivered ?? []).filter {
-            $0.record.specification.pages == record.specification.pages
+            $0.record.specification.pages == record.specification.pages && !$0.record.part.isBeyondEnd
         }
         let states: [State] =
             lines.map(\.record).map {
@@ -39,22 +48,25 @@ package struct SavedResult: Sendable {
                     hasUnreadPages: $0.hasUnreadPages)
             } + [held].compactMap(\.self)
         guard let latest = states.max(by: { ($0.epoch, $0.outcome) < ($1.epoch, $1.outcome) }),
-            (latest.epoch, latest.outcome) >= (record.epoch, record.outcome),
-            latest.version == record.specification.fingerprint?.version
-        else { return nil }
-        // A relabel or a second pass was asked for, and must not be undone.
-        let isSameRun: Bool =
-            latest.epoch / Limits.epochBlockSize == record.epoch / Limits.epochBlockSize
-            && (latest.epoch == record.epoch || !NextEpoch.isImproved(latest.epoch))
-        let lacksText: Bool =
-            switch latest.outcome {
-            case .failed, .cancelled: true
-            case .pending: isSameRun && !record.hasUnreadPages
-            case .done where latest.hasUnreadPages != record.hasUnreadPages: latest.hasUnreadPages
-            case .done: isSameRun && delivered != nil && !lines.contains { $0.record.outcome == .done }
+            (latest.epoch, latest.outcome) >= (record.epoch, record.outcome)
+        else { return .merge }
+        let isLost: Bool =
+            latest.outcome == .done && delivered != nil
+            && !lines.contains {
+                $0.record.outcome == .done && $0.record.specification.fingerprint?.version == latest.version
             }
-        guard lacksText else { return nil }
+        let lacksPages: Bool = latest.hasUnreadPages && !record.hasUnreadPages
+        guard latest.version == record.specification.fingerprint?.version else {
+            return isLost || latest.outcome != .done || lacksPages ? .conflict : .merge
+        }
+        let readsMore: Bool = latest.epoch == record.epoch && lacksPages
+        guard isLost || readsMore else { return .merge }
+        // The text of a relabel or a second pass may be on its way to the sink.
+        guard
+            latest.epoch == record.epoch
+                || latest.epoch < NextEpoch.changedFile(after: record.epoch) && !NextEpoch.isImproved(latest.epoch)
+        else { return .conflict }
         record.epoch = NextEpoch.returning(to: record.epoch, after: latest.epoch)
-        return RecordCopy(sequence: 0, record: record, result: copy.result)
+        return .replace(RecordCopy(sequence: 0, record: record, result: copy.result))
     }
 }

@@ -23,9 +23,11 @@ import Wire
 extension AdminService {
     /// A job of the backup, and its state in the cluster.
     private typealias RestoredJob = (saved: Ocr_V1_CopyMessage, held: SavedResult.State?)
+    /// The jobs whose results the sink has lost, and those of `SavedResult.Decision.conflict`.
+    private typealias Shortfall = (requeued: UInt64, unused: UInt64)
 
-    /// Restores a batch, block by block. Each answer counts its jobs as known, and as changed those that must run again. It
-    /// rejects the files whose versions conflict. The last has `recordsSubmissions`.
+    /// Restores a batch, block by block. Each answer counts its jobs as known, as changed those that must run again, and as new
+    /// those whose text is needed but does not fit. It rejects the files whose versions conflict. The last has `recordsSubmissions`.
     ///
     /// - Parameter next: the blocks after `header`.
     func restore(
@@ -59,9 +61,10 @@ extension AdminService {
                 var wanted: [RestoredJob] = jobs.jobs.map { ($0, nil) }
                 if mayHaveJobs { (wanted, progress.rejected) = try await withoutConflicts(jobs.jobs, in: batch.id) }
                 if !progress.rejected.isEmpty { hasConflicts = true }
-                let requeued = try await admit(wanted, to: batch, sink: sink, wasRunning: header.wasRunning)
+                let shortfall = try await admit(wanted, to: batch, sink: sink, wasRunning: header.wasRunning)
                 record.count += UInt64(jobs.jobs.count)
-                (progress.knownCount, progress.changedCount) = (UInt64(jobs.jobs.count), UInt64(requeued))
+                (progress.knownCount, progress.changedCount) = (UInt64(jobs.jobs.count), shortfall.requeued)
+                progress.newCount = shortfall.unused
                 try await answer(progress)
                 block = try await next()
             }
@@ -78,7 +81,7 @@ extension AdminService {
         try await admissions.announce(record, in: batch.id)
         _ = try await questions.rescan(sinks.watches(of: batch.id), within: .zero)
         (progress.knownCount, progress.changedCount, progress.recordsSubmissions) = (0, 0, true)
-        progress.rejected = []
+        (progress.rejected, progress.newCount) = ([], 0)
         try await answer(progress)
     }
 
@@ -178,10 +181,13 @@ extension AdminService {
             current.fingerprint = found[file]?.fingerprint
             // The file itself shows that the backup's version is obsolete.
             if saved.hash != held.hash, !held.follows(saved),
+                found[file]?.line.outcome == Outcome.done.name,
                 await admissions.tasks.files.run({ [current] in FolderFacts.hasFile(of: current) })
             {
                 continue
             }
+            // The file has lost these pages since.
+            if found[key]?.line.part.isBeyondEnd == true, held.follows(saved) { continue }
             if !saved.conflicts(with: held) || isPart && saved.epoch < held.epoch {
                 wanted.append((job, found[key].flatMap(SavedResult.State.init)))
             } else if !isPart {
@@ -191,10 +197,10 @@ extension AdminService {
         return (wanted, conflicts)
     }
 
-    /// Returns when all jobs of a block are committed, with the number of those whose results the sink has lost.
+    /// Returns when all jobs of a block are committed.
     private func admit(
         _ jobs: [RestoredJob], to batch: Batch, sink: SinkContents?, wasRunning: Bool
-    ) async throws -> Int {
+    ) async throws -> Shortfall {
         let members: [MemberView] = await cluster.value?.loop.inspect { core, _ in core.members } ?? []
         let others: Set<NodeID?> = Set(members.filter { $0.status != .left }.map(\.identity.id))
         // A member keeps its file, or this node's file of the same path would pass for a new version.
@@ -202,8 +208,8 @@ extension AdminService {
             others.contains(job.origin) && job.source.isPath && !FolderFacts.hasFile(of: job)
                 ? job.origin : JobSpecification.origin(job.origin, movedTo: ownID)
         }
-        let (entries, unread, requeued, superseded) = try await sinks.indexes.queue.run {
-            var (entries, unread, requeued): ([Submission], [JobSpecification], Int) = ([], [], 0)
+        let (entries, unread, shortfall, superseded) = try await sinks.indexes.queue.run {
+            var (entries, unread, shortfall): ([Submission], [JobSpecification], Shortfall) = ([], [], (0, 0))
             var superseded: Set<SourceReference> = []
             for (job, state) in jobs {
                 var copy: RecordCopy = try Self.validated { () throws(PacketError) in try BackupCodec.copy(job) }
@@ -214,17 +220,18 @@ extension AdminService {
                     superseded.insert(source)
                 }
                 let isLost: Bool = try batch.sink != nil && Self.isLost(copy, held)
-                if isLost { requeued += 1 }
+                if isLost { shortfall.requeued += 1 }
                 // The restarted job then displaces it again.
                 let earlier: RecordCopy? = try Self.validated { () throws(PacketError) in
                     try BackupCodec.earlier(of: job)
                 }
                 .map { Self.moved($0, to: batch.id, origin: origin) }
-                if let text = try [copy, earlier].compactMap(\.self).first(where: Self.hasText),
-                    let later = SavedResult(text).replacing(state, delivered: sink == nil ? nil : held),
-                    later.record.epoch > copy.record.epoch
-                {
-                    copy = later
+                if let text = try [copy, earlier].compactMap(\.self).first(where: Self.hasText) {
+                    switch SavedResult(text).decide(state, delivered: sink == nil ? nil : held) {
+                    case .replace(let later) where later.record.epoch > copy.record.epoch: copy = later
+                    case .conflict: shortfall.unused += 1
+                    case .merge, .replace: break
+                    }
                 }
                 let hasEnded: Bool = copy.record.outcome != .pending && !isLost
                 entries.append(
@@ -237,13 +244,13 @@ extension AdminService {
                     unread += [Adoption.unread(copy, formats: .standard)].compactMap(\.self)
                 }
             }
-            return (entries, unread, requeued, superseded)
+            return (entries, unread, shortfall, superseded)
         }
         // First, so that no job runs that has ended since the backup was taken.
         if let sink { try await sinks.restore(Array(superseded), of: batch, from: sink.index) }
         try await changes.admitAll(entries)
         try await sinks.admitToReader(unread, of: batch)
-        return requeued
+        return shortfall
     }
 
     /// A record as one of this cluster.
