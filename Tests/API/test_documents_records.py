@@ -55,8 +55,12 @@ class RecordTests(DocumentTest):
         for number, (tilt, other) in enumerate([(0, 0.26), (0, 0.05), (0.087, 0), (-0.02, 0)]):
             note = f"BT /F 10 Tf 1 {other} {-other} 1 30 200 Tm (Certified true copy) Tj ET"
             self.write(f"in/{number}.pdf", pdf(f"{note} 1 {tilt} {-tilt} 1 0 0 cm {cells}", size="400 250"))
+        stamp = "BT /F 10 Tf 12 TL 0.98 0.2 -0.2 0.98 140 90 Tm (Certified true copy) Tj (of the parish book) ' ET"
+        self.write("in/stamped.pdf", pdf(f"{cells} {stamp}", size="400 250"))
+        prose = "BT /F 10 Tf 12 TL 1 -0.035 0.035 1 30 245 Tm " + "(it was copied by the clerk of the parish) ' " * 5
+        self.write("in/two.pdf", pdf(f"{prose} ET 1 0.035 -0.035 1 0 0 cm {cells}", size="400 250"))
         expected = " ".join(map(" ".join, rows))
-        self.assertEqual([expected in " ".join(row["text"].split()) for row in self.rows("in")], [True] * 4)
+        self.assertEqual([expected in " ".join(row["text"].split()) for row in self.rows("in")], [True] * 6)
 
     def test_rows_stay_together_if_tilted_or_without_repeated_dates(self) -> None:
         grooms = ["Al Baker", "Carl Dunn", "Emil Frost", "Gus Hale", "Ivan Jones", "Karl Lowe", "Max Noble", "Otto Pym"]

@@ -59,7 +59,7 @@ extension BookPages {
             found[.likelyCopies].map {
                 "the file group \(names($0)) is left out as a copy; "
                     + "if it has other pages, use --file-group "
-                    + (taken + [$0[0]]).map { names([$0]) }.joined(separator: "+")
+                    + (taken + $0).map { names([$0]) }.joined(separator: "+")
             },
         ].compactMap(\.self)
     }

@@ -40,13 +40,23 @@ std::string operator_of(const QPDFMatrix &matrix) {
     return text + "cm ";
 }
 
+// Marks of direction and line breaking. The joiners are part of a word's spelling.
+bool is_invisible(unsigned code) {
+    return code == 0x061C || code == 0x200B || code == 0x200E || code == 0x200F || (code >= 0x202A && code <= 0x202E) ||
+           (code >= 0x2060 && code <= 0x206F) || code == 0xFEFF;
+}
+
 // Layout programs write indents and tabs as control characters, which would count as glyphs without a character.
-// An empty text would erase what is drawn.
+// An empty or invisible text would erase what is drawn.
 std::string without_controls(const std::string &actual_text) {
     std::string text = Object::newString(actual_text).getUTF8Value();
     std::replace_if(text.begin(), text.end(), [](char code) { return code > 0 && code < ' '; }, ' ');
-    if (text.empty()) return " null ";
-    return Object::newString(QUtil::utf8_to_utf16(text)).unparseBinary();
+    const std::string units = QUtil::utf8_to_utf16(text);
+    for (size_t index = 2; index + 1 < units.size(); index += 2) {
+        const unsigned unit = 256u * static_cast<unsigned char>(units[index]) + static_cast<unsigned char>(units[index + 1]);
+        if (!is_invisible(unit)) return Object::newString(units).unparseBinary();
+    }
+    return " null ";
 }
 
 // Whether an operator is part of a path or of an inline image.

@@ -55,7 +55,9 @@ extension [PositionedLine] {
     func layout(in survey: PageSurvey?, tilt: TiltedText? = nil) -> [LayoutLine] {
         let level: PageMap = survey?.facts.to_level ?? .scale(1, 1)
         return map { line in
-            LayoutLine(
+            // Like a sideways line, a stamp is no part of a record.
+            let isStamp: Bool = line.words.allSatisfy { tilt?.isStamp($0.box) == true } && !line.words.isEmpty
+            return LayoutLine(
                 words: line.words.map { word in
                     let x: Double = word.box.middle.x
                     let (box, baseline) =
@@ -64,7 +66,7 @@ extension [PositionedLine] {
                         )
                     return LayoutLine.Word(
                         box: box, text: word.text, baseline: baseline, confidence: word.confidence)
-                }, quarterTurns: line.quarterTurns, table: line.table)
+                }, quarterTurns: isStamp ? 1 : line.quarterTurns, table: line.table)
         }
     }
 }

@@ -58,6 +58,10 @@ struct ActualText {
                 usedCount += max(differing[index].count, contradicts == nil ? 1 : 0)
             }
         }
+        for index in pieces.indices.dropLast() where !drawn.isEmpty {
+            let next: TypesetWord = pieces[index + 1]
+            pieces[index].dropEmptySpace(before: next)
+        }
         // A blank /ActualText leaves no piece.
         let kept: [[Unicode.Scalar]: [TypesetWord]] = Dictionary(grouping: drawn.isEmpty ? [] : pieces, by: \.scalars)
         let erased: [TypesetWord] = drawn.filter { word in
@@ -89,7 +93,7 @@ struct ActualText {
         var (stated, drawn) = (spelling(piece.scalars)[...], spelling(glyphs)[...])
         guard !drawn.isEmpty, !glyphs.contains(where: \.isMeaningless) else { return false }
         guard !stated.isEmpty else {
-            return drawn.contains { $0.isAlphanumeric && ($0.isASCII || drawn.count >= Rules.leastLength) }
+            return drawn.contains(where: \.isAlphanumeric)
         }
         // Symbol fonts map a glyph to any letter.
         let isSymbol: Bool = drawn.count == 1 && !stated.allSatisfy(\.isASCII)

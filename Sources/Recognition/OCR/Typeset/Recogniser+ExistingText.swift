@@ -109,6 +109,11 @@ struct ExistingText {
         var placed: [WordOverlay.Word] = located(words, on: page, isUncovered: isUncovered)
         for index in placed.indices { placed[index].placed.box = placed[index].placed.box.intersection(sheet) }
         placed.removeAll { $0.trust == .hidden || !($0.placed.box.area > 0) }
+        if let tilt = TiltedText(self, on: page) {
+            for index in placed.indices where tilt.hasSeveralAngles || tilt.isStamp(placed[index].placed.box) {
+                placed[index].isSteep = true
+            }
+        }
         let rest = WordOverlay.Rest(
             marks: rest.marks?.map(moved), glyphs: rest.glyphs?.map(moved), imageShare: rest.imageShare)
         let read: [WordOverlay.Word] = smallPrint.enumerated().flatMap { line, words in

@@ -1,43 +1,124 @@
-// Finds the part of a page on which a PDF's own text is tilted, so that its rows can be compared as if they were level.
+// Sorts a PDF's own words by the angle at which they are drawn, so that rows can be compared as if they were level.
 
 import CPageText
 import PageLayout
 
-/// An area in which most words are drawn at about the same angle.
+/// The blocks of text on a page, each with one angle, and the stamps across them.
 struct TiltedText {
-    /// Less than this is rounding.
-    private static let leastDegrees: Double = 0.25
-    /// The share of a word's box that is below its baseline.
-    private static let descent: Double = 0.2
-
-    /// Turns the area about its middle, so that it keeps its place among the level text.
-    private let toLevel: PageMap
-    private let levelArea: PageBox
-
-    /// Nil where text is level, or only crossed by a tilted stamp.
-    init?(_ text: ExistingText, on page: borrowing DecodedPage) {
-        let (moved, turned) = (text.mapping(to: page), page.inFile.left_degrees.remainder(dividingBy: 90))
-        let words: [(box: PageBox, degrees: Double)] = text.words.filter { $0.trust != .hidden }.map {
-            (moved($0.pageBox), ($0.slant?.degrees ?? 0) + turned)
-        }
-        let angles: [Double] = words.map(\.degrees).filter { abs($0) >= Self.leastDegrees }.sorted()
-        guard let usual = angles.dropFirst(angles.count / 2).first else { return nil }
-        let tilted: [PageBox] = words.filter { abs($0.degrees - usual) <= abs(usual) / 2 }.map(\.box)
-        func bounds(_ boxes: [PageBox]) -> PageBox { boxes.reduce(boxes[0]) { $0.union($1) } }
-        let middle = bounds(tilted).middle
-        let map: PageMap = PageMap.shift(-middle.x, -middle.y).then(.rotation(degrees: -usual))
-            .then(.shift(middle.x, middle.y))
-        (toLevel, levelArea) = (map, bounds(tilted.map { $0.mapped(map) }))
-        guard 2 * tilted.count > words.count(where: { levelled($0.box) != nil }) else { return nil }
+    private enum Rules {
+        /// A smaller angle is rounding.
+        static let leastDegrees: Double = 0.25
+        /// Angles that differ by more belong to different blocks.
+        static let stepDegrees: Double = 0.45
+        /// Text that crosses a block at such an angle is a stamp if it covers a word, or in any case.
+        static let stampDegrees: (covering: Double, certain: Double) = (1.5, 10)
+        /// A block with fewer words is a heading or a note.
+        static let bodyWords: Int = 16
+        /// The share of a word's box that is below its baseline.
+        static let descent: Double = 0.2
+        /// Pixels. The box of a word in a reading is rounded.
+        static let bandHeight: Double = 4
     }
 
-    /// The box and baseline that a word would have without the tilt; nil outside the area.
+    private typealias Word = (box: PageBox, degrees: Double, isPainted: Bool)
+
+    private struct Block {
+        let words: [Word]
+        let degrees: Double
+        /// Turns the block about its middle, so that it keeps its place.
+        let toLevel: PageMap
+        let levelBoxes: [PageBox]
+
+        /// - Parameter words: sorted by their angle.
+        init(_ words: [Word]) {
+            let middle = words.reduce(words[0].box) { $0.union($1.box) }.middle
+            (self.words, degrees) = (words, words[words.count / 2].degrees)
+            let map: PageMap = PageMap.shift(-middle.x, -middle.y).then(.rotation(degrees: -degrees))
+                .then(.shift(middle.x, middle.y))
+            (toLevel, levelBoxes) = (map, words.map { TiltedText.level($0.box, by: map) })
+        }
+
+        /// Blocks that are more likely to be the page's text come first.
+        var rank: (Int, Int) { (abs(degrees) >= Rules.stampDegrees.certain ? 1 : 0, -words.count) }
+
+        /// Whether a third of another block's words stand on or between its lines.
+        func sharesRows(with other: Block) -> Bool {
+            let (left, right) = (levelBoxes.map(\.left).min() ?? 0, levelBoxes.map(\.right).max() ?? 0)
+            let count: Int = other.words.count { word in
+                let (x, y) = toLevel.point(word.box.middle.x, word.box.middle.y)
+                return x > left && x < right && levelBoxes.contains { abs($0.middle.y - y) < $0.height }
+            }
+            return 3 * count >= other.words.count
+        }
+
+        func isCovered(by other: Block) -> Bool {
+            other.words.map { TiltedText.level($0.box, by: toLevel) }.contains { box in
+                levelBoxes.contains { $0.intersection(box).area > min($0.area, box.area) / 4 }
+            }
+        }
+    }
+
+    /// By the band of their middle: the words, with what levels them. That is nil for a stamp.
+    private var bands: [Int: [(box: PageBox, toLevel: PageMap?)]] = [:]
+
+    /// Whether much text has another angle than the rest. Layout analysis assumes one skew, so its lines are wrong then.
+    private(set) var hasSeveralAngles: Bool = false
+
+    /// Nil where all text is level.
+    init?(_ text: ExistingText, on page: borrowing DecodedPage) {
+        guard text.words.contains(where: { $0.slant != nil }) else { return nil }
+        let (moved, turned) = (text.mapping(to: page), page.inFile.left_degrees.remainder(dividingBy: 90))
+        let sheet = PageBox(left: 0, top: 0, right: Double(page.width), bottom: Double(page.height))
+        let words: [Word] = text.words.filter { $0.trust != .hidden }.map {
+            (moved($0.pageBox).intersection(sheet), ($0.slant?.degrees ?? 0) + turned, $0.trust != .kept)
+        }
+        var groups: [[Word]] = []
+        for word in words.filter({ $0.box.area > 0 }).sorted(by: { $0.degrees < $1.degrees }) {
+            if word.degrees - (groups.last?.last?.degrees ?? -.infinity) > Rules.stepDegrees { groups.append([]) }
+            groups[groups.count - 1].append(word)
+        }
+        var hosts: [Block] = []
+        for block in groups.map(Block.init).sorted(by: { $0.rank < $1.rank }) {
+            let crossed: Block? = hosts.first { $0.sharesRows(with: block) }
+            if crossed == nil { hosts.append(block) }
+            let host: Block = crossed ?? block
+            let angle: Double = abs(block.degrees - host.degrees)
+            let isStamp: Bool =
+                block.words.allSatisfy(\.isPainted)
+                && (angle >= Rules.stampDegrees.certain
+                    || angle > Rules.stampDegrees.covering && host.isCovered(by: block))
+            guard isStamp || abs(host.degrees) >= Rules.leastDegrees else { continue }
+            for word in block.words {
+                bands[Self.band(of: word.box), default: []].append((word.box, isStamp ? nil : host.toLevel))
+            }
+        }
+        let bodies: [Block] = hosts.filter { $0.rank.0 == 0 && $0.words.count >= Rules.bodyWords }
+        hasSeveralAngles = bodies.count > 1 && !text.isScan && !text.hasKeptWords
+    }
+
+    /// Whether the word in a box lies across other text.
+    func isStamp(_ word: PageBox) -> Bool { entry(of: word).map { $0.toLevel == nil } == true }
+
+    /// The box and baseline that a word would have without its tilt; nil for a level word and a stamp.
     func levelled(_ word: PageBox) -> (box: PageBox, baseline: Double)? {
-        let turned: PageBox = word.mapped(toLevel)
-        guard turned.intersection(levelArea).area > turned.area / 2 else { return nil }
+        guard let map = entry(of: word)?.toLevel else { return nil }
+        let box: PageBox = Self.level(word, by: map)
+        return (box, box.bottom - Rules.descent * box.height)
+    }
+
+    private func entry(of word: PageBox) -> (box: PageBox, toLevel: PageMap?)? {
+        (-1...1).lazy.flatMap { bands[Self.band(of: word) + $0] ?? [] }.first {
+            max(abs($0.box.left - word.left), abs($0.box.right - word.right), abs($0.box.top - word.top))
+                < Rules.bandHeight
+        }
+    }
+
+    private static func band(of word: PageBox) -> Int { Int(word.middle.y / Rules.bandHeight) }
+
+    private static func level(_ word: PageBox, by map: PageMap) -> PageBox {
+        let turned: PageBox = word.mapped(map)
         // The box around a tilted word is higher than the word.
-        let height: Double = max(word.height - word.width * abs(toLevel.b), word.height / 4)
-        let box: PageBox = turned.grown((word.width - turned.width) / 2, (height - turned.height) / 2)
-        return (box, box.bottom - Self.descent * height)
+        let height: Double = max(word.height - word.width * abs(map.b), word.height / 4)
+        return turned.grown((word.width - turned.width) / 2, (height - turned.height) / 2)
     }
 }

@@ -66,6 +66,7 @@ struct TypesetWord {
     /// Shares of a word's height.
     private enum Gap {
         static let glued: ClosedRange<Double> = -0.25...0.125
+        static let kerned: ClosedRange<Double> = -0.12...0.03
         /// A letter of another size may be tucked so far under its neighbour.
         static let tucked: Double = -0.65
         static let phrase: Double = 1
@@ -256,6 +257,11 @@ struct TypesetWord {
                 Array($0), size: size, quarterTurns: quarterTurns,
                 hasSpaceAfter: hasSpaceAfter || $0.endIndex < glyphs.count, slant: slant)
         }
+    }
+
+    /// Drops a space that takes no room before the next piece. Browsers draw invisible characters in that way.
+    mutating func dropEmptySpace(before next: TypesetWord) {
+        if let gap = gap(to: next), Gap.kerned.contains(gap) { hasSpaceAfter = false }
     }
 
     private mutating func append(_ other: TypesetWord) {
