@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from api_nodes import until
+from documents import WORDS
 from inboxes import InboxTest
 
 
@@ -23,6 +24,25 @@ class Restoration(InboxTest):
         self.ocr("restore", "done")
         self.assertEqual(self.words(), ["anchor"])
 
+    def test_a_text_for_a_job_that_runs_again_reaches_its_replicas(self) -> None:
+        for word in WORDS[1:8]:
+            self.add(word)
+        self.ocr("pause")
+        self.ocr("submit", self.inbox, "--batch", "b")
+        self.ocr("backup", "pending")
+        self.ocr("resume")
+        self.ocr("wait")
+        self.ocr("backup", "done")
+        self.node = self.start("replacement")
+        second = self.start("second", seed=self.node)
+        self.ocr("pause", "--cluster")
+        self.ocr("restore", "pending")
+        self.ocr("relabel", "--batch", "b", "--match", "*", "--language", "deu")
+        self.ocr("restore", "done")
+        second.run("drain", "--allow-fewer-replicas", "--deadline", "4m")
+        self.ocr("cancel", "--batch", "b")
+        self.assertEqual(self.words(), WORDS[:8])
+
     def test_a_text_that_the_sink_has_lost_is_delivered_again(self) -> None:
         sink = self.folder / "sink"
         sink.mkdir()
@@ -37,13 +57,14 @@ class Restoration(InboxTest):
         (self.folder / "away").rename(sink)
         self.ocr("wait")
         (self.inbox / "anchor.png").unlink()
-        for segment in sink.glob("b/*.jsonl.zst"):
-            segment.unlink()
-        self.ocr("wait", status=2)
         self.ocr("pause")
         self.add("barrel")
         self.ocr("submit", self.inbox, "--batch", "b")
-        self.assertIn("has lost the text", self.ocr("backup", "file", status=2))
+        for segment in sink.glob("b/*.jsonl.zst"):
+            segment.write_bytes(bytes(segment.stat().st_size))
+            self.assertIn("has lost the text", self.ocr("backup", "file", status=2))
+            self.assertIn("delete a damaged segment", self.ocr("restore", "file", status=2))
+            segment.unlink()
         self.ocr("restore", "file")
         self.ocr("resume")
         self.assertEqual(self.words(), ["anchor", "barrel"])
@@ -56,5 +77,5 @@ class Restoration(InboxTest):
         self.add("barrel", name="anchor")
         self.ocr("submit", self.inbox, "--batch", "b")
         self.ocr("cancel", "--batch", "b")
-        self.assertIn("1 texts were not restored", self.ocr("restore", "file", status=2))
+        self.assertIn("texts were not restored (1)", self.ocr("restore", "file", status=2))
         self.ocr("backup", "file", status=2)

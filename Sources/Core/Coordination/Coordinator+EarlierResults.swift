@@ -60,7 +60,7 @@ extension Coordinator {
         return MergeEffect(old: effect.old, new: returned.new, position: returned.position)
     }
 
-    /// The earlier result of a pending job as a copy, which a new replica keeps in turn when it loses the merge.
+    /// The earlier result of a pending job as a copy, which a replica keeps in turn when it loses the merge.
     func earlierCopy(of record: Record, ledger: some Ledger) throws(LedgerError) -> RecordCopy? {
         guard record.outcome == .pending, record.epoch > 0, let earlier = try ledger.earlierResult(record.key),
             earlier.isDisplaced(by: record)

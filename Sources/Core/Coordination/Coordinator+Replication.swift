@@ -67,13 +67,15 @@ extension Coordinator {
             let entries = try step.ledger.outbox(
                 to: target, afterSequence: peer.cursor, limit: Limits.replicationChunkCount)
             for entry in entries {
+                if copies.count + 1 >= Limits.replicationChunkCount { break }
                 peer.cursor = entry.sequence
                 guard let copy = try copy(of: entry.key, sequence: entry.sequence, ledger: step.ledger) else {
                     _ = try step.ledger.acknowledge(entry)
                     continue
                 }
-                copies.append(copy)
-                byteCount += copy.result?.body.count ?? 0
+                let earlier: RecordCopy? = try earlierCopy(of: copy.record, ledger: step.ledger)
+                copies += [copy, earlier].compactMap(\.self)
+                byteCount += (earlier ?? copy).result?.body.count ?? 0
                 if byteCount > Limits.replicationByteCount { break }
             }
             while copies.count + 1 < Limits.replicationChunkCount, byteCount <= Limits.replicationByteCount,

@@ -91,7 +91,7 @@ extension OperationContext {
             hint: verdict[.models].state != .proved
                 ? "install it on any node; --partial backs up what is available"
                 : verdict[.membership].state == .proved
-                    ? "restore it first, choose another file, or replace this one with --partial"
+                    ? "choose another file, see `node restore`, or replace this one with --partial"
                     : "try again, or name the batches with --batch",
             kind: .incomplete)
     }

@@ -71,6 +71,12 @@ final class ReplacedBackup: Sendable {
                 // Only the file itself can show which version is current.
                 guard await queue.run({ FolderFacts.hasFile(of: saved.specification) }) else { return }
             }
+            // The sink cannot be asked for the earlier text of a job that is running again.
+            if let earlier = try BackupCodec.earlier(of: job)?.result,
+                try !ResultCodec.decode(earlier.body, withOutputs: false).isWhole
+            {
+                return
+            }
             if !job.result.isEmpty, try !ResultCodec.decode(Array(job.result), withOutputs: false).isWhole {
                 let source: SourceReference = saved.specification.source
                 let segment: String = ResultCodec.segment(of: Array(job.result)) ?? source.text

@@ -168,7 +168,7 @@ private struct RestoreRun: Sendable {
         if requeued > 0 { problems.append("\(requeued) results are missing from its sink; their jobs will run again") }
         if unused > 0 {
             problems.append(
-                "\(unused) texts were not restored, because their files or languages have changed, "
+                "texts were not restored (\(unused)), because their files or languages have changed, "
                     + "and there is no later text yet; keep the backup, and see `node wait`")
         }
         if let example = conflicts.example.map({ SourceReference(bytes: Array($0)).text }) {

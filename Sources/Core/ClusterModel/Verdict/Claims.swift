@@ -155,7 +155,8 @@ package struct BackupClaim: Claim, Hashable {
     private var earlierBackup: Finding {
         guard let replacesBatches else { return .unknown("the existing backup cannot be read") }
         if let name = lostBatches.first {
-            return .refuted("the existing backup has jobs of batch \(name) that the new one lacks", isFinal: true)
+            return .refuted(
+                "the existing backup has texts or jobs of batch \(name) that the new one lacks", isFinal: true)
         }
         return batchCount > 0 || !replacesBatches
             ? .proved("no job of an existing backup is lost")

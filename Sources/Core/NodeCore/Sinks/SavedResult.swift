@@ -11,6 +11,8 @@ package struct SavedResult: Sendable {
         fileprivate let outcome: Outcome
         fileprivate let version: UInt64?
         fileprivate let hasUnreadPages: Bool
+        /// Of its result, if that is known.
+        package var digest: Bits128?
 
         package init(epoch: UInt32, outcome: Outcome, fingerprint: SourceFingerprint?, hasUnreadPages: Bool) {
             (self.epoch, self.outcome) = (epoch, outcome)
@@ -63,7 +65,7 @@ package struct SavedResult: Sendable {
         guard isLost || readsMore else { return .merge }
         // The text of a relabel or a second pass may be on its way to the sink.
         guard
-            latest.epoch == record.epoch
+            latest.epoch == record.epoch || latest.digest == record.resultDigest
                 || latest.epoch < NextEpoch.changedFile(after: record.epoch) && !NextEpoch.isImproved(latest.epoch)
         else { return .conflict }
         record.epoch = NextEpoch.returning(to: record.epoch, after: latest.epoch)

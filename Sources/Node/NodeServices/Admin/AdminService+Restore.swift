@@ -208,8 +208,9 @@ extension AdminService {
             others.contains(job.origin) && job.source.isPath && !FolderFacts.hasFile(of: job)
                 ? job.origin : JobSpecification.origin(job.origin, movedTo: ownID)
         }
-        let (entries, unread, shortfall, superseded) = try await sinks.indexes.queue.run {
+        let (entries, unread, shortfall, superseded, delivered) = try await sinks.indexes.queue.run {
             var (entries, unread, shortfall): ([Submission], [JobSpecification], Shortfall) = ([], [], (0, 0))
+            var delivered: [SinkEntry] = []
             var superseded: Set<SourceReference> = []
             for (job, state) in jobs {
                 var copy: RecordCopy = try Self.validated { () throws(PacketError) in try BackupCodec.copy(job) }
@@ -230,7 +231,8 @@ extension AdminService {
                     switch SavedResult(text).decide(state, delivered: sink == nil ? nil : held) {
                     case .replace(let later) where later.record.epoch > copy.record.epoch: copy = later
                     case .conflict: shortfall.unused += 1
-                    case .merge, .replace: break
+                    case .merge, .replace:
+                        delivered += held.filter { $0.record.specification.pages == text.record.specification.pages }
                     }
                 }
                 let hasEnded: Bool = copy.record.outcome != .pending && !isLost
@@ -244,8 +246,10 @@ extension AdminService {
                     unread += [Adoption.unread(copy, formats: .standard)].compactMap(\.self)
                 }
             }
-            return (entries, unread, shortfall, superseded)
+            return (entries, unread, shortfall, superseded, delivered)
         }
+        // The index does not show damage within a segment.
+        try await sinks.requireTexts(of: delivered, in: batch)
         // First, so that no job runs that has ended since the backup was taken.
         if let sink { try await sinks.restore(Array(superseded), of: batch, from: sink.index) }
         try await changes.admitAll(entries)
@@ -284,5 +288,6 @@ extension SavedResult.State {
         self.init(
             epoch: job.line.epoch, outcome: outcome, fingerprint: job.fingerprint,
             hasUnreadPages: job.line.hasDamage && !job.line.unreadCodes.isEmpty)
+        digest = Bits128(hex: job.resultDigest)
     }
 }

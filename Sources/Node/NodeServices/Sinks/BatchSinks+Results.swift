@@ -28,6 +28,14 @@ extension BatchSinks {
             in: batch)
     }
 
+    /// Throws unless the texts of these lines can be read from the sink.
+    func requireTexts(of lines: [SinkEntry], in batch: Batch) async throws {
+        _ = try await wholeResults(
+            of: lines.compactMap { line in
+                line.stub.map { (line.record.specification.source, line.record.specification.pages, $0.body) }
+            }, in: batch)
+    }
+
     private func wholeResults(of jobs: [(source: SourceReference, pages: PageRange, body: [UInt8])], in batch: Batch)
         async throws -> [JobResult]
     {
