@@ -93,6 +93,9 @@ public:
     [[gnu::always_inline]] void measure(Widths &horizontal, Widths &vertical) {
         for (int level = 1; !places_.empty(); level++) {
             const uint64_t may_climb = level < UINT8_MAX ? ~uint64_t{0} : 0;
+            // All remaining pixels belong to the last level, also those of sleeping words.
+            for (int i = 0; may_climb == 0 && i < size_; i++)
+                if (std::exchange(is_asleep_[i], 0) != 0) places_.push_back(i);
             for (int i : places_) {
                 inner_[i] = black_[i] & black_[i - stride_] & black_[i + stride_];
                 inner_[i] &= to_right(black_, i) & to_left(black_, i) & may_climb;
