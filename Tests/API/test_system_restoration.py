@@ -47,7 +47,7 @@ class Restoration(InboxTest):
         sink = self.folder / "sink"
         sink.mkdir()
         self.ocr("pause")
-        self.ocr("submit", self.inbox, "--batch", "b", "--sink", sink)
+        self.ocr("submit", self.inbox, "--batch", "b", "--sink", sink, "--outputs", "pdf-layer")
         sink.rename(self.folder / "away")
         sink.touch()
         self.ocr("resume")
@@ -77,5 +77,5 @@ class Restoration(InboxTest):
         self.add("barrel", name="anchor")
         self.ocr("submit", self.inbox, "--batch", "b")
         self.ocr("cancel", "--batch", "b")
-        self.assertIn("texts were not restored (1)", self.ocr("restore", "file", status=2))
+        self.assertIn("texts might not be restored (1)", self.ocr("restore", "file", status=2))
         self.ocr("backup", "file", status=2)

@@ -39,7 +39,7 @@ extension Coordinator {
 
         let kept: EarlierResult? = try ledger.earlierResult(new.key)
         var earlier: EarlierResult? = kept
-        if let loser, loser.isDisplaced(by: new), kept.map({ $0.epoch < loser.epoch }) ?? true {
+        if let loser, loser.isDisplaced(by: new), kept.map({ prefers(loser, to: $0) }) ?? true {
             // The stub of a result that its sink has lost is worth nothing.
             let hasSink: Bool = try ledger.batch(new.specification.batch)?.sink != nil
             let mayBeLost: Bool =
@@ -58,6 +58,12 @@ extension Coordinator {
         let returned: MergeEffect = try ledger.merge(copy.record, result: copy.result)
         try owe(new.key, ledger: ledger)
         return MergeEffect(old: effect.old, new: returned.new, position: returned.position)
+    }
+
+    /// The later result counts, and of two copies of one result the one that has its text.
+    private func prefers(_ offered: EarlierResult, to kept: EarlierResult) -> Bool {
+        kept.epoch < offered.epoch
+            || kept.result.digest == offered.result.digest && configuration.makeStub(offered.result) != offered.result
     }
 
     /// The earlier result of a pending job as a copy, which a replica keeps in turn when it loses the merge.

@@ -168,8 +168,9 @@ private struct RestoreRun: Sendable {
         if requeued > 0 { problems.append("\(requeued) results are missing from its sink; their jobs will run again") }
         if unused > 0 {
             problems.append(
-                "texts were not restored (\(unused)), because their files or languages have changed, "
-                    + "and there is no later text yet; keep the backup, and see `node wait`")
+                "texts might not be restored (\(unused)), because their jobs have restarted "
+                    + "and have no later text yet; keep the backup, and repeat this after `node wait` or on a new cluster"
+            )
         }
         if let example = conflicts.example.map({ SourceReference(bytes: Array($0)).text }) {
             problems.append(

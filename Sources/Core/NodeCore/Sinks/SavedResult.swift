@@ -25,7 +25,7 @@ package struct SavedResult: Sendable {
         case merge
         /// Its latest state lacks the text, and this one wins over it.
         case replace(RecordCopy)
-        /// It has restarted with another file or language, and there is no text of that.
+        /// It has restarted, there is no later text, and this one does not fit or may not be used.
         case conflict
     }
 
@@ -52,15 +52,18 @@ package struct SavedResult: Sendable {
         guard let latest = states.max(by: { ($0.epoch, $0.outcome) < ($1.epoch, $1.outcome) }),
             (latest.epoch, latest.outcome) >= (record.epoch, record.outcome)
         else { return .merge }
-        let isLost: Bool =
-            latest.outcome == .done && delivered != nil
+        let isUndelivered: Bool =
+            delivered != nil
             && !lines.contains {
                 $0.record.outcome == .done && $0.record.specification.fingerprint?.version == latest.version
             }
+        let isLost: Bool = isUndelivered && latest.outcome == .done
         let lacksPages: Bool = latest.hasUnreadPages && !record.hasUnreadPages
         guard latest.version == record.specification.fingerprint?.version else {
             return isLost || latest.outcome != .done || lacksPages ? .conflict : .merge
         }
+        // The rerun may fall back on the stub of a later text, which is lost too.
+        if isUndelivered, held?.outcome == .pending, latest.epoch > record.epoch { return .conflict }
         let readsMore: Bool = latest.epoch == record.epoch && lacksPages
         guard isLost || readsMore else { return .merge }
         // The text of a relabel or a second pass may be on its way to the sink.

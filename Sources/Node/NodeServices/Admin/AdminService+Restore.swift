@@ -228,11 +228,14 @@ extension AdminService {
                 }
                 .map { Self.moved($0, to: batch.id, origin: origin) }
                 if let text = try [copy, earlier].compactMap(\.self).first(where: Self.hasText) {
-                    switch SavedResult(text).decide(state, delivered: sink == nil ? nil : held) {
+                    let lines: [SinkEntry]? = try sink.map { try held + $0.index.earlierLines(of: source) }
+                    switch SavedResult(text).decide(state, delivered: lines) {
                     case .replace(let later) where later.record.epoch > copy.record.epoch: copy = later
                     case .conflict: shortfall.unused += 1
                     case .merge, .replace:
-                        delivered += held.filter { $0.record.specification.pages == text.record.specification.pages }
+                        delivered += (lines ?? []).filter {
+                            $0.record.specification.pages == text.record.specification.pages
+                        }
                     }
                 }
                 let hasEnded: Bool = copy.record.outcome != .pending && !isLost

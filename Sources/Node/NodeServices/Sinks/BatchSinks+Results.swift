@@ -32,7 +32,10 @@ extension BatchSinks {
     func requireTexts(of lines: [SinkEntry], in batch: Batch) async throws {
         _ = try await wholeResults(
             of: lines.compactMap { line in
-                line.stub.map { (line.record.specification.source, line.record.specification.pages, $0.body) }
+                // The summary has the whole result of a job with a PDF, but exports read the segment.
+                line.stub.map { ResultCodec.stub(of: $0) ?? $0 }.map {
+                    (line.record.specification.source, line.record.specification.pages, $0.body)
+                }
             }, in: batch)
     }
 
