@@ -42,7 +42,7 @@ std::string operator_of(const QPDFMatrix &matrix) {
 
 // Marks of direction and line breaking. The joiners are part of a word's spelling.
 bool is_invisible(unsigned code) {
-    return code == 0x061C || code == 0x200B || code == 0x200E || code == 0x200F || (code >= 0x202A && code <= 0x202E) ||
+    return code == 0xAD || code == 0x061C || code == 0x200B || code == 0x200E || code == 0x200F || (code >= 0x202A && code <= 0x202E) ||
            (code >= 0x2060 && code <= 0x206F) || code == 0xFEFF;
 }
 

@@ -25,7 +25,7 @@ extension PageReading {
         // Records have their order from their words, whatever the regions.
         let followsRegions: Bool = 2 * records.parts.count { $0.record == nil } > records.parts.count
         hasAmbiguousLayout =
-            records.isAmbiguous
+            records.isAmbiguous || tilt?.isAmbiguous == true || read.contains(where: \.isOverprinted)
             || followsRegions
                 && survey?.dividedInk?.hasUnstableOrder(ordered, of: lines, isRightToLeft: isRightToLeft) == true
         guard records.parts != LinePart.whole(lines) else { return }
@@ -47,6 +47,14 @@ extension PageReading {
         guard let curl = survey.removedCurl else { return }
         var request = ocr_request(decoded, number: context.number, profile: context.profile)
         try Self.check(ocr_page_warp(&page, &request, curl))
+    }
+}
+
+extension PositionedLine {
+    /// Whether two of a PDF's own words lie on each other, as under a level stamp, so that their lines are mixed.
+    fileprivate var isOverprinted: Bool {
+        let own: [PageBox] = words.filter { $0.isTypeset && $0.text.count(where: \.isLetter) > 2 }.map(\.box)
+        return zip(own, own.dropFirst()).contains { $0.intersection($1).area > min($0.area, $1.area) / 3 }
     }
 }
 

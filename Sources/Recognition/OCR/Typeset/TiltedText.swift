@@ -38,17 +38,16 @@ struct TiltedText {
             (toLevel, levelBoxes) = (map, words.map { TiltedText.level($0.box, by: map) })
         }
 
-        /// Blocks that are more likely to be the page's text come first.
-        var rank: (Int, Int) { (abs(degrees) >= Rules.stampDegrees.certain ? 1 : 0, -words.count) }
+        /// Blocks that are more likely to be the page's text come first. A tiled watermark may have the most words.
+        var rank: (Int, Double) { (-min(words.count, Rules.bodyWords), abs(degrees)) }
 
-        /// Whether a third of another block's words stand on or between its lines.
-        func sharesRows(with other: Block) -> Bool {
+        /// The number of another block's words that are level with its lines, and of those that are also within its width.
+        func rowCounts(of other: Block) -> (beside: Int, within: Int) {
             let (left, right) = (levelBoxes.map(\.left).min() ?? 0, levelBoxes.map(\.right).max() ?? 0)
-            let count: Int = other.words.count { word in
-                let (x, y) = toLevel.point(word.box.middle.x, word.box.middle.y)
-                return x > left && x < right && levelBoxes.contains { abs($0.middle.y - y) < $0.height }
+            let middles = other.words.map { toLevel.point($0.box.middle.x, $0.box.middle.y) }.filter { middle in
+                levelBoxes.contains { abs($0.middle.y - middle.y) < $0.height }
             }
-            return 3 * count >= other.words.count
+            return (middles.count, middles.count { $0.x > left && $0.x < right })
         }
 
         func isCovered(by other: Block) -> Bool {
@@ -63,6 +62,8 @@ struct TiltedText {
 
     /// Whether much text has another angle than the rest. Layout analysis assumes one skew, so its lines are wrong then.
     private(set) var hasSeveralAngles: Bool = false
+    /// Whether text at another angle may belong to the rows beside it, or a stamp may be the page's text.
+    private(set) var isAmbiguous: Bool = false
 
     /// Nil where all text is level.
     init?(_ text: ExistingText, on page: borrowing DecodedPage) {
@@ -79,7 +80,9 @@ struct TiltedText {
         }
         var hosts: [Block] = []
         for block in groups.map(Block.init).sorted(by: { $0.rank < $1.rank }) {
-            let crossed: Block? = hosts.first { $0.sharesRows(with: block) }
+            let crossed: Block? = hosts.first {
+                3 * $0.rowCounts(of: block).within >= block.words.count || $0.isCovered(by: block)
+            }
             if crossed == nil { hosts.append(block) }
             let host: Block = crossed ?? block
             let angle: Double = abs(block.degrees - host.degrees)
@@ -87,12 +90,24 @@ struct TiltedText {
                 block.words.allSatisfy(\.isPainted)
                 && (angle >= Rules.stampDegrees.certain
                     || angle > Rules.stampDegrees.covering && host.isCovered(by: block))
+            if block.words.allSatisfy(\.isPainted),
+                isStamp
+                    ? block.words.count > host.words.count
+                    : hosts.contains(where: {
+                        (Rules.stampDegrees.covering..<Rules.stampDegrees.certain).contains(
+                            abs($0.degrees - block.degrees)) && $0.rowCounts(of: block).beside > 0
+                    })
+            {
+                isAmbiguous = true
+            }
             guard isStamp || abs(host.degrees) >= Rules.leastDegrees else { continue }
             for word in block.words {
                 bands[Self.band(of: word.box), default: []].append((word.box, isStamp ? nil : host.toLevel))
             }
         }
-        let bodies: [Block] = hosts.filter { $0.rank.0 == 0 && $0.words.count >= Rules.bodyWords }
+        let bodies: [Block] = hosts.filter {
+            abs($0.degrees) < Rules.stampDegrees.certain && $0.words.count >= Rules.bodyWords
+        }
         hasSeveralAngles = bodies.count > 1 && !text.isScan && !text.hasKeptWords
     }
 

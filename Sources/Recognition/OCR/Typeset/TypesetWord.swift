@@ -66,7 +66,7 @@ struct TypesetWord {
     /// Shares of a word's height.
     private enum Gap {
         static let glued: ClosedRange<Double> = -0.25...0.125
-        static let kerned: ClosedRange<Double> = -0.12...0.03
+        static let kerned: ClosedRange<Double> = -0.12...0.1
         /// A letter of another size may be tucked so far under its neighbour.
         static let tucked: Double = -0.65
         static let phrase: Double = 1
