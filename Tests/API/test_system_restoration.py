@@ -46,8 +46,10 @@ class Restoration(InboxTest):
     def test_a_text_that_the_sink_has_lost_is_delivered_again(self) -> None:
         sink = self.folder / "sink"
         sink.mkdir()
+        self.submit("--sink", sink, "--outputs", "pdf-layer")
+        earlier = set(sink.glob("b/*.jsonl.zst"))
         self.ocr("pause")
-        self.ocr("submit", self.inbox, "--batch", "b", "--sink", sink, "--outputs", "pdf-layer")
+        self.ocr("relabel", "--batch", "b", "--match", "*", "--language", "deu", "--redo")
         sink.rename(self.folder / "away")
         sink.touch()
         self.ocr("resume")
@@ -60,7 +62,7 @@ class Restoration(InboxTest):
         self.ocr("pause")
         self.add("barrel")
         self.ocr("submit", self.inbox, "--batch", "b")
-        for segment in sink.glob("b/*.jsonl.zst"):
+        for segment in set(sink.glob("b/*.jsonl.zst")) - earlier:
             segment.write_bytes(bytes(segment.stat().st_size))
             self.assertIn("has lost the text", self.ocr("backup", "file", status=2))
             self.assertIn("delete a damaged segment", self.ocr("restore", "file", status=2))

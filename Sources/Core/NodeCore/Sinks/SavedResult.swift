@@ -56,6 +56,7 @@ package struct SavedResult: Sendable {
             delivered != nil
             && !lines.contains {
                 $0.record.outcome == .done && $0.record.specification.fingerprint?.version == latest.version
+                    && ($0.record.epoch >= record.epoch || $0.accountsFor(record))
             }
         let isLost: Bool = isUndelivered && latest.outcome == .done
         let lacksPages: Bool = latest.hasUnreadPages && !record.hasUnreadPages
