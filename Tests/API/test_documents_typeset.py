@@ -229,6 +229,7 @@ class TypesetTests(DocumentTest):
             ("(Due ) Tj /Span<</ActualText()>>BDC (-) Tj EMC (120 now) Tj ET", "Due -120 now", ""),
             ("(Due ) Tj /Span<</ActualText<feff200b>>>BDC (-) Tj EMC (120 now) Tj ET", "Due -120 now", ""),
             ("(Due -) Tj /Span<</ActualText<feff2060>>>BDC ( ) Tj EMC [278(120 now)] TJ ET", "Due -120 now", ""),
+            ("/Span<</ActualText(OPEN)>>BDC (OPEN) Tj EMC [( )200(DATA now)] TJ ET", "OPEN DATA now", ""),
             (span.format("Millar"), "paid Millar", "/ActualText, which was ignored: 1"),
             ("(1250 net) Tj /F 22 Tf 0 -3 Td (XX) Tj ET", "1250", "other text or a line crosses them: 1"),
             ("(Total ) Tj 1 g (-) Tj 0 g (1250) Tj ET", "1250", "sign does not show"),

@@ -48,15 +48,15 @@ bool is_invisible(unsigned code) {
 
 // Layout programs write indents and tabs as control characters, which would count as glyphs without a character.
 // An empty or invisible text would erase what is drawn.
-std::string without_controls(const std::string &actual_text) {
+std::string without_controls(const std::string &actual_text, bool may_erase) {
     std::string text = Object::newString(actual_text).getUTF8Value();
     std::replace_if(text.begin(), text.end(), [](char code) { return code > 0 && code < ' '; }, ' ');
     const std::string units = QUtil::utf8_to_utf16(text);
     for (size_t index = 2; index + 1 < units.size(); index += 2) {
         const unsigned unit = 256u * static_cast<unsigned char>(units[index]) + static_cast<unsigned char>(units[index + 1]);
-        if (!is_invisible(unit)) return Object::newString(units).unparseBinary();
+        if (!is_invisible(unit) && !(may_erase && (unit == 0x200C || unit == 0x200D))) return Object::newString(units).unparseBinary();
     }
-    return " null ";
+    return may_erase ? " () " : " null ";
 }
 
 // Whether an operator is part of a path or of an inline image.
@@ -69,13 +69,14 @@ bool is_graphics(const std::string &name) {
 class TextEditor : public Object::TokenFilter {
   public:
     TextEditor(const Changes &changes, unsigned kinds)
-        : changes(changes), omits_graphics((kinds & PDF_TEXT_GRAPHICS) != 0), omits_actual_text((kinds & PDF_TEXT_ACTUAL) != 0) {}
+        : changes(changes), omits_graphics((kinds & PDF_TEXT_GRAPHICS) != 0), omits_actual_text((kinds & PDF_TEXT_ACTUAL) != 0),
+          omits_marks((kinds & PDF_TEXT_INVISIBLE_MARKS) != 0) {}
 
     void handleToken(const QPDFTokenizer::Token &token) override {
         if (token.getType() == QPDFTokenizer::tt_string) string_start = pending.size();
         const bool is_actual_text = token.getType() == QPDFTokenizer::tt_string && last_name == "/ActualText";
         if (is_actual_text && !changes.ended_counts.empty()) {
-            pending += omits_actual_text || changes.wrapped_spans.count(text_count) != 0 ? " null " : without_controls(token.getValue());
+            pending += omits_actual_text || changes.wrapped_spans.count(text_count) != 0 ? " null " : without_controls(token.getValue(), omits_marks);
         } else {
             pending += token.getRawValue();
         }
@@ -121,7 +122,7 @@ class TextEditor : public Object::TokenFilter {
     }
 
     const Changes &changes;
-    const bool omits_graphics, omits_actual_text;
+    const bool omits_graphics, omits_actual_text, omits_marks;
     const Edit *active = nullptr;
     // The operands so far, and where the last string among them begins.
     std::string pending;

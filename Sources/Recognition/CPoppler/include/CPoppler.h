@@ -113,6 +113,8 @@ enum {
     PDF_TEXT_ACTUAL = 128,
     /// No text, but the strokes that are too thin for a redaction.
     PDF_TEXT_LINES = 256,
+    /// The glyphs whose /ActualText is empty or invisible. Other excerpts have them as they are drawn.
+    PDF_TEXT_INVISIBLE_MARKS = 512,
 };
 
 /// Text operators in a row that have one font, angle, colour and clip, with nothing painted between them.

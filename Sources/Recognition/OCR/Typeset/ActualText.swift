@@ -58,10 +58,6 @@ struct ActualText {
                 usedCount += max(differing[index].count, contradicts == nil ? 1 : 0)
             }
         }
-        for index in pieces.indices.dropLast() where !drawn.isEmpty {
-            let next: TypesetWord = pieces[index + 1]
-            pieces[index].dropEmptySpace(before: next)
-        }
         // A blank /ActualText leaves no piece.
         let kept: [[Unicode.Scalar]: [TypesetWord]] = Dictionary(grouping: drawn.isEmpty ? [] : pieces, by: \.scalars)
         let erased: [TypesetWord] = drawn.filter { word in

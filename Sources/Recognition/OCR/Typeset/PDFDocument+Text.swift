@@ -21,6 +21,7 @@ struct TextKinds: OptionSet {
     static let namedGlyphs: TextKinds = TextKinds(rawValue: UInt32(PDF_TEXT_NAMED_GLYPHS))
     static let actualText: TextKinds = TextKinds(rawValue: UInt32(PDF_TEXT_ACTUAL))
     static let lines: TextKinds = TextKinds(rawValue: UInt32(PDF_TEXT_LINES))
+    static let invisibleMarks: TextKinds = TextKinds(rawValue: UInt32(PDF_TEXT_INVISIBLE_MARKS))
     static let painted: TextKinds = [.inFront, .behind, .optional]
 }
 

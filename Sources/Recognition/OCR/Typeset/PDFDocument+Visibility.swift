@@ -48,6 +48,11 @@ extension PDFDocument {
         let drawn: [TypesetWord] =
             textKinds(ofPage: number).contains(.actualText)
             ? try self.pieces(.painted, without: .actualText, ofPage: number, rendering, limits: limits) : []
+        if !drawn.isEmpty {
+            try TypesetWord.dropMarkSpaces(in: &pieces) { () throws(Failure) in
+                try self.pieces(.painted, without: .invisibleMarks, ofPage: number, rendering, limits: limits)
+            }
+        }
         let actual = ActualText(pieces, drawn: drawn)
         pieces = actual.pieces
         var sorter = GlyphSorter(models: [])

@@ -1,6 +1,7 @@
 // The words that a page of a PDF has already, put together from the pieces that poppler finds.
 
 import CPageText
+import ClusterModel
 import PageLayout
 
 /// A word with its box in the pixels of the rendered page. That of a slanted word is turned until the word is level.
@@ -66,7 +67,6 @@ struct TypesetWord {
     /// Shares of a word's height.
     private enum Gap {
         static let glued: ClosedRange<Double> = -0.25...0.125
-        static let kerned: ClosedRange<Double> = -0.12...0.1
         /// A letter of another size may be tucked so far under its neighbour.
         static let tucked: Double = -0.65
         static let phrase: Double = 1
@@ -259,9 +259,23 @@ struct TypesetWord {
         }
     }
 
-    /// Drops a space that takes no room before the next piece. Browsers draw invisible characters in that way.
-    mutating func dropEmptySpace(before next: TypesetWord) {
-        if let gap = gap(to: next), Gap.kerned.contains(gap) { hasSpaceAfter = false }
+    /// Drops the spaces that stand for invisible marks, such as a soft hyphen. Browsers draw these as a space without an advance.
+    ///
+    /// - Parameter unmarked: the pieces without those marks. A kerned space may have no width either, but divides these too.
+    static func dropMarkSpaces(in pieces: inout [TypesetWord], unmarked: () throws(Failure) -> [TypesetWord])
+        throws(Failure)
+    {
+        let narrow: [Int] = pieces.indices.dropLast().filter {
+            pieces[$0].hasSpaceAfter && pieces[$0].gap(to: pieces[$0 + 1]).map(Gap.glued.contains) == true
+        }
+        guard !narrow.isEmpty else { return }
+        let ends: [PageBox] = try unmarked().filter(\.hasSpaceAfter).map(\.levelBox)
+        for index in narrow {
+            let (own, slack) = (pieces[index].levelBox, pieces[index].size / 10)
+            pieces[index].hasSpaceAfter = ends.contains {
+                abs($0.right - own.right) < slack && abs($0.bottom - own.bottom) < slack
+            }
+        }
     }
 
     private mutating func append(_ other: TypesetWord) {
