@@ -336,7 +336,7 @@ let package = Package(
             "Sources/Interfaces/Backups",
             uses:
                 """
-                AdminCodec CCompression ClusterModel GRPCCore NodeServices OCRClient Operations Reports Results
+                AdminCodec CCompression ClusterModel GRPCCore NodeCore NodeServices OCRClient Operations Reports Results
                 Submission SystemPackage SystemSupport Wire
                 """),
         library(

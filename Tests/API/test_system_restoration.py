@@ -24,6 +24,26 @@ class Restoration(InboxTest):
         self.ocr("restore", "done")
         self.assertEqual(self.words(), ["anchor"])
 
+    def test_a_relabelled_text_replaces_the_one_that_its_job_has_fallen_back_on(self) -> None:
+        self.submit()
+        self.ocr("pause")
+        self.ocr("relabel", "--batch", "b", "--match", "*", "--language", "deu", "--redo")
+        self.ocr("backup", "pending")
+        self.ocr("resume")
+        self.ocr("wait")
+        self.ocr("backup", "done")
+        (self.inbox / "anchor.png").unlink()
+        for ending, status in (["resume"], 1), (["cancel", "--batch", "b"], 0):
+            self.node = self.start(ending[0])
+            self.ocr("pause")
+            self.ocr("restore", "pending")
+            self.ocr(*ending)
+            self.ocr("wait", status=status)
+            self.ocr("backup", "done", status=2)
+            self.ocr("restore", "done")
+            self.ocr("wait")
+            self.assertIn('"language":"deu"', self.ocr("export", "--batch", "b"))
+
     def test_a_text_for_a_job_that_runs_again_reaches_its_replicas(self) -> None:
         for word in WORDS[1:8]:
             self.add(word)

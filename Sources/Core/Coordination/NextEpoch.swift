@@ -20,6 +20,9 @@ package enum NextEpoch {
     /// The epochs reserved for each quality value. A hash of the language picks one of them.
     private static let epochsPerQuality: UInt32 = 8
 
+    /// The epochs after that of a relabel which `isRelabel` still attributes to it.
+    private static let retryCount: UInt32 = 8
+
     private static let maximumQuality = 1_000
 
     /// Of a job that has no result: whoever has one meanwhile is right.
@@ -39,6 +42,11 @@ package enum NextEpoch {
     /// Somebody gives the job another language, and wins over a changed file: the new one is read all the same.
     package static func relabel(to language: String, after epoch: UInt32) -> UInt32 {
         sum(changedFile(after: epoch), 1 + hash(language) % languageCount)
+    }
+
+    /// Whether a relabel to that language has begun this epoch, or one a few retries before it.
+    package static func isRelabel(_ epoch: UInt32, to language: String) -> Bool {
+        hasRestarted(epoch) && epoch &- relabel(to: language, after: epoch - blockSize) < retryCount
     }
 
     /// A second pass in that language has given a better result.

@@ -4,6 +4,7 @@
 import ClusterModel
 import FoundationEssentials
 import GRPCCore
+import NodeCore
 import NodeServices
 import OCRClient
 import Reports
@@ -13,7 +14,7 @@ import Synchronization
 import SystemSupport
 internal import Wire
 
-/// The jobs of an existing backup that the new one has yet to match. Takes about 100 bytes for each.
+/// The jobs of an existing backup that the new one has yet to match. Takes about 200 bytes for each.
 final class ReplacedBackup: Sendable {
     /// Those of first passes, which also have the results of second passes. Nil if the file is a backup that cannot be read.
     private let sections: [BackupReader.Section]?
@@ -40,7 +41,7 @@ final class ReplacedBackup: Sendable {
                         guard !saved.isWithdrawn else { continue }
                         let result: JobResult? = try? ResultCodec.decode(Array(job.result), withOutputs: false)
                         let text = SavedText(
-                            version: saved.version, result: saved.result, hasUnreadPages: saved.hasUnreadPages,
+                            version: saved.version, result: saved.result, state: saved.state,
                             isOwn: result.map { members.contains($0.node.description) } ?? false)
                         jobs[section.header.batch.name, default: [:]][saved.id] = .some(
                             saved.hasText && result?.isWhole != false ? text : nil)
@@ -63,7 +64,7 @@ final class ReplacedBackup: Sendable {
         if case let old?? = jobs.withLock({ $0[batch.name]?[saved.id] }) {
             let isSameFile: Bool = saved.version.hash == old.version.hash
             guard saved.hasText || !isSameFile && (saved.isPending || saved.isWithdrawn),
-                old.hasUnreadPages || !saved.hasUnreadPages
+                !saved.state.fallsShort(of: old.state)
             else { return }
             if isSameFile {
                 guard saved.result == old.result || saved.version.epoch >= old.version.epoch else { return }
@@ -120,7 +121,7 @@ private struct SavedText {
     let version: FileVersion
     /// A hash of the result.
     let result: Int
-    let hasUnreadPages: Bool
+    let state: SavedResult.State
     /// Whether a member of this cluster recognised it, so that its epoch can be compared with the cluster's.
     let isOwn: Bool
 }
@@ -131,7 +132,7 @@ private struct SavedJob {
     let specification: JobSpecification
     let version: FileVersion
     let result: Int
-    let hasUnreadPages: Bool
+    let state: SavedResult.State
     let hasText: Bool
     let isPending: Bool
     /// A part beyond the end of its file.
@@ -141,7 +142,7 @@ private struct SavedJob {
         let record: Record = try BackupCodec.record(job.record)
         id = [record.specification.source.hashValue, record.specification.pages.hashValue].hashValue
         version = FileVersion(record.specification.fingerprint, epoch: record.epoch)
-        (result, hasUnreadPages) = (record.resultDigest.hashValue, record.hasUnreadPages)
+        (result, state) = (record.resultDigest.hashValue, SavedResult.State(record))
         (specification, isPending) = (record.specification, record.outcome == .pending)
         (hasText, isWithdrawn) = (record.outcome == .done || !job.earlier.isEmpty, record.part.isBeyondEnd)
     }

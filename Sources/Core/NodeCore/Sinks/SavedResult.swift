@@ -1,22 +1,49 @@
-// Decides whether a text from a backup replaces a later state of its job. A later epoch alone does not mean a better state.
+// Compares a text from a backup with a later state of its job. A later epoch alone does not mean a better state.
 
 package import ClusterModel
 internal import Coordination
 
 /// A done job whose whole result is in a backup.
 package struct SavedResult: Sendable {
-    /// A state of the same job in the cluster or its sink.
+    /// A state of the job in a cluster, a sink or a backup.
     package struct State: Sendable {
+        fileprivate let version: UInt64?
+        fileprivate let language: String
+        fileprivate let digest: Bits128?
         fileprivate let epoch: UInt32
         fileprivate let outcome: Outcome
-        fileprivate let version: UInt64?
         fileprivate let hasUnreadPages: Bool
-        /// Of its result, if that is known.
-        package var digest: Bits128?
+        fileprivate let isNotRelabelled: Bool
 
-        package init(epoch: UInt32, outcome: Outcome, fingerprint: SourceFingerprint?, hasUnreadPages: Bool) {
-            (self.epoch, self.outcome) = (epoch, outcome)
-            (version, self.hasUnreadPages) = (fingerprint?.version, hasUnreadPages)
+        package init(_ job: JobSpecification, _ part: FilePart, epoch: UInt32, digest: Bits128?) {
+            (version, language, self.digest, self.epoch) = (job.fingerprint?.version, job.language, digest, epoch)
+            (outcome, hasUnreadPages, isNotRelabelled) = (part.outcome, part.hasUnreadPages, part.isNotRelabelled)
+        }
+
+        package init(_ record: Record) {
+            self.init(record.specification, record.part, epoch: record.epoch, digest: record.resultDigest)
+        }
+
+        /// Whether both are done, and this one lacks pages, the relabelling or the improvement that `saved` has.
+        package func fallsShort(of saved: State) -> Bool {
+            guard outcome == .done, saved.outcome == .done, digest != saved.digest else { return false }
+            if hasUnreadPages != saved.hasUnreadPages { return hasUnreadPages }
+            guard version == saved.version, !saved.isNotRelabelled else { return false }
+            if isNotRelabelled { return language == saved.language }
+            // A job whose improved text was lost runs again with the options of the first pass.
+            if NextEpoch.isImproved(saved.epoch),
+                [saved.epoch, NextEpoch.repetition(after: saved.epoch)].contains(epoch)
+            {
+                return true
+            }
+            // A cancelled relabel returns to its earlier language.
+            return language != saved.language && isSameRun(as: saved)
+                && NextEpoch.isRelabel(saved.epoch, to: saved.language)
+        }
+
+        /// Whether the job has neither restarted nor been improved since `saved`.
+        fileprivate func isSameRun(as saved: State) -> Bool {
+            epoch == saved.epoch || epoch < NextEpoch.changedFile(after: saved.epoch) && !NextEpoch.isImproved(epoch)
         }
     }
 
@@ -25,7 +52,7 @@ package struct SavedResult: Sendable {
         case merge
         /// Its latest state lacks the text, and this one wins over it.
         case replace(RecordCopy)
-        /// It has restarted, there is no later text, and this one does not fit or may not be used.
+        /// It has restarted, there is no later text, and this one does not fit or might not be used.
         case conflict
     }
 
@@ -40,15 +67,11 @@ package struct SavedResult: Sendable {
     ///   - delivered: what the sink has of the job's source; nil if the batch has no sink.
     package func decide(_ held: State?, delivered: [SinkEntry]?) -> Decision {
         var record: Record = copy.record
+        let saved = State(record)
         let lines: [SinkEntry] = (delivered ?? []).filter {
             $0.record.specification.pages == record.specification.pages && !$0.record.part.isBeyondEnd
         }
-        let states: [State] =
-            lines.map(\.record).map {
-                State(
-                    epoch: $0.epoch, outcome: $0.outcome, fingerprint: $0.specification.fingerprint,
-                    hasUnreadPages: $0.hasUnreadPages)
-            } + [held].compactMap(\.self)
+        let states: [State] = [held].compactMap(\.self) + lines.map { State($0.record) }
         guard let latest = states.max(by: { ($0.epoch, $0.outcome) < ($1.epoch, $1.outcome) }),
             (latest.epoch, latest.outcome) >= (record.epoch, record.outcome)
         else { return .merge }
@@ -58,20 +81,15 @@ package struct SavedResult: Sendable {
                 $0.record.outcome == .done && $0.record.specification.fingerprint?.version == latest.version
                     && ($0.record.epoch >= record.epoch || $0.accountsFor(record))
             }
-        let isLost: Bool = isUndelivered && latest.outcome == .done
-        let lacksPages: Bool = latest.hasUnreadPages && !record.hasUnreadPages
-        guard latest.version == record.specification.fingerprint?.version else {
-            return isLost || latest.outcome != .done || lacksPages ? .conflict : .merge
+        let (isLost, isWorse) = (isUndelivered && latest.outcome == .done, latest.fallsShort(of: saved))
+        guard latest.version == saved.version else {
+            return isLost || isWorse || latest.outcome != .done ? .conflict : .merge
         }
         // The rerun may fall back on the stub of a later text, which is lost too.
         if isUndelivered, held?.outcome == .pending, latest.epoch > record.epoch { return .conflict }
-        let readsMore: Bool = latest.epoch == record.epoch && lacksPages
-        guard isLost || readsMore else { return .merge }
+        guard isLost || isWorse else { return .merge }
         // The text of a relabel or a second pass may be on its way to the sink.
-        guard
-            latest.epoch == record.epoch || latest.digest == record.resultDigest
-                || latest.epoch < NextEpoch.changedFile(after: record.epoch) && !NextEpoch.isImproved(latest.epoch)
-        else { return .conflict }
+        guard isWorse || latest.digest == saved.digest || latest.isSameRun(as: saved) else { return .conflict }
         record.epoch = NextEpoch.returning(to: record.epoch, after: latest.epoch)
         return .replace(RecordCopy(sequence: 0, record: record, result: copy.result))
     }

@@ -189,7 +189,7 @@ extension AdminService {
             // The file has lost these pages since.
             if found[key]?.line.part.isBeyondEnd == true, held.follows(saved) { continue }
             if !saved.conflicts(with: held) || isPart && saved.epoch < held.epoch {
-                wanted.append((job, found[key].flatMap(SavedResult.State.init)))
+                wanted.append((job, found[key].map { SavedResult.State($0, in: batch) }))
             } else if !isPart {
                 conflicts.append(Ocr_V1_SubmitRejection(record.specification.source, "the cluster has another version"))
             }
@@ -286,11 +286,9 @@ extension AdminService {
 }
 
 extension SavedResult.State {
-    fileprivate init?(_ job: Ocr_V1_JobDetail) {
-        guard let outcome = Outcome(name: job.line.outcome) else { return nil }
+    fileprivate init(_ job: Ocr_V1_JobDetail, in batch: BatchID) {
         self.init(
-            epoch: job.line.epoch, outcome: outcome, fingerprint: job.fingerprint,
-            hasUnreadPages: job.line.hasDamage && !job.line.unreadCodes.isEmpty)
-        digest = Bits128(hex: job.resultDigest)
+            JobSpecification(job, batch: batch), job.line.part, epoch: job.line.epoch,
+            digest: Bits128(hex: job.resultDigest))
     }
 }
