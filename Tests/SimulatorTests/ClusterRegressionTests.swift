@@ -127,6 +127,7 @@ import Testing
         arguments: [
             (113, "both sides of a partition left the PDF of a split file to the other"),
             (188, "the same, with a replica that was behind"),
+            (438, "replicas answered each other's earlier results without end"),
             (3_746, "a stale run of a changed file restarted its parts with the old version"),
         ] as [(UInt64, String)])
     func `a seed that went wrong with every fault enabled is in order`(_ seed: UInt64, _ what: String) {

@@ -157,7 +157,7 @@ extension Coordinator {
         try merge(Catalogue(batches: batch.batches), in: &step)
         var receipts: [CopyReceipt] = []
         var isAwaited: Bool = !batch.isProgress
-        for copy in batch.copies.prefix(Limits.replicationChunkCount) {
+        for (index, copy) in batch.copies.prefix(Limits.replicationChunkCount).enumerated() {
             let record = copy.record
             guard record.isConsistent, (record.outcome == .done) == (copy.result != nil),
                 copy.result?.digest == record.resultDigest
@@ -183,7 +183,9 @@ extension Coordinator {
                 step.report(.diverged(record.key, record.specification.source))
             }
             guard effect.changed || effect.new != record else { continue }
-            if effect.new != record { try oweBack(record.key, to: sender, ledger: step.ledger) }
+            // An earlier result follows its job. Answering it as an outdated copy would never end.
+            let isEarlierResult: Bool = index > 0 && batch.copies[index - 1].record.key == record.key
+            if effect.new != record, !isEarlierResult { try oweBack(record.key, to: sender, ledger: step.ledger) }
             guard effect.changed else { continue }
             if effect.old?.cohorts != effect.new.cohorts { auditLater(known.id, at: step.now) }
             if !ownShards.isReplica(of: record.key) { try owe(record.key, ledger: step.ledger) }
