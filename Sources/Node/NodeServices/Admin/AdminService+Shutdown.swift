@@ -86,7 +86,8 @@ extension AdminService {
                 $0.state == .unknown && $0 != .sinkUnchecked
             }
             return Self.verdict(
-                "\(lead); KEEP THE DISKS: \(verdict.reason)",
+                "\(lead); KEEP THE DISKS: \(verdict.reason)"
+                    + (verdict[.watches].state == .proved ? "" : "; `node watch ls` shows whether one is failing"),
                 exitCode: isStopped ? 0 : request.dryRun && !isUnknown ? 3 : 2)
         }
         return Self.verdict(
