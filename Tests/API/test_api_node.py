@@ -150,6 +150,13 @@ class OneNode(APITest):
                 self.assert_problem(self.node.call("POST", target, json={"failed": True}), 400, "no body")
                 self.assert_problem(self.node.call("POST", target, json={}), 404)
 
+    def test_overridden_parameters_cause_warnings(self) -> None:
+        query = "name=other.gif&variables=textord_noise_hfract=0.1%0Atextord_noise_hfract=0.2"
+        for route in "/v1/ocr?", "/v1/jobs?batch=overridden&":
+            headers = str(self.node.call("POST", route + query, files={"file": ("1.gif", SCAN)}).headers)
+            self.assertRegex(headers, "textord_noise_hfract was given more than once.*name has no effect")
+        self.node.final("/v1/batches/overridden")
+
     def test_uploads_keep_their_folders_or_say_that_they_do_not(self) -> None:
         files = [("file", (f"v{n}/1.gif", SCAN)) for n in (1, 2)]
         self.assertIn("folders=true", self.node.json("POST", "/v1/jobs?batch=flat", files=files)["warnings"][0])

@@ -55,7 +55,8 @@ import Testing
             ("-o a.csv --format dolma", .dolma, false), ("-o a.parquet", .jsonl, true), ("-o a.csv.gz", .csv, true),
             ("-o a.pdf", .pdf, true), ("-o a.sqlite.zst", .sqlite, true), ("-o a/ --format csv", .csv, true),
             ("-o a.zip --format text", .text, true), ("-o a.tar --format csv", .csv, true),
-            ("-o a.parquet --format pages", .pages, true),
+            ("-o a.parquet --format pages", .pages, true), ("-o a.pages.jsonl.zst", .pages, false),
+            ("-o a.csv.jsonl", .jsonl, false),
         ]
         for (flags, format, warns) in named + others {
             let words: [String] = flags.split(separator: " ").map(String.init)

@@ -28,7 +28,11 @@ package struct OutputName: Sendable {
         lastExtension = endings.first
         isCompressed = lastExtension == "zst"
         isArchive = endings.dropFirst(isCompressed ? 1 : 0).first == "tar"
-        formatExtension = endings.first { !Self.foreignPackings.contains($0) && $0 != "zst" && $0 != "tar" }
+        let named: [String] = endings.filter { !Self.foreignPackings.contains($0) && $0 != "zst" && $0 != "tar" }
+        let inner: ExportFormat? = named.dropFirst().first.flatMap(ExportFormat.init)
+        let isJSONLines: Bool = named.first.flatMap { Self.aliases[$0] ?? ExportFormat(rawValue: $0) } == .jsonl
+        // The dashboard's downloads have such names: `letters.pages.jsonl`.
+        formatExtension = isJSONLines && [.pages, .dolma, .opensearch].contains(inner) ? inner?.rawValue : named.first
         self.isFolder = isFolder || path.hasSuffix("/") || endings.contains("tar")
     }
 

@@ -60,7 +60,7 @@ extension API {
             (format.kind ?? .words).output
         ])
         return Response(bytes, type: format.mediaType).warning(
-            warnings + (format == .markdown ? advice : []) + call.styleWarnings + unused)
+            warnings + (format == .markdown ? advice : []) + call.styleWarnings + call.overrideWarnings + unused)
     }
 
     /// Runs work that blocks, and that can ask whether the task has been cancelled.

@@ -194,7 +194,7 @@ private final class Receipt: Sendable {
     func response(to call: Call, warnings more: [String], skippedCount: Int = 0) -> Response {
         let state: State = state.withLock { $0 }
         func sum(_ count: (SubmissionTally) -> UInt64) -> JSONValue { .unsigned(state.tallies.map(count).reduce(0, +)) }
-        let warnings: [String] = state.tallies.flatMap(\.warnings).map(call.spell) + more
+        let warnings: [String] = state.tallies.flatMap(\.warnings).map(call.spell) + more + call.overrideWarnings
         return JSONValue.object([
             ("batch", JSONValue(batch)), ("new", sum(\.new)), ("changed", sum(\.changed)), ("known", sum(\.known)),
             ("failed", sum(\.failed)), ("skipped", sum { $0.skippedTotal + UInt64(skippedCount) }),
