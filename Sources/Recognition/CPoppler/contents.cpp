@@ -361,7 +361,15 @@ void follow_annotations(QPDF &scratch, Findings &findings, QPDFObjectHandle page
 // Pixels in a point, along a row and along a column.
 std::pair<double, double> densities_of(Image image) {
     auto dictionary = image.object.getDict();
-    const double width = dictionary.getKey("/Width").getNumericValue(), height = dictionary.getKey("/Height").getNumericValue();
+    double width = dictionary.getKey("/Width").getNumericValue(), height = dictionary.getKey("/Height").getNumericValue();
+    // A scan in layers has its letters in a mask that is finer than its colours.
+    for (const char *name : {"/SMask", "/Mask"}) {
+        auto mask = dictionary.getKey(name);
+        if (!mask.isStream()) continue;
+        auto mask_width = mask.getDict().getKey("/Width"), mask_height = mask.getDict().getKey("/Height");
+        if (mask_width.isNumber()) width = std::max(width, mask_width.getNumericValue());
+        if (mask_height.isNumber()) height = std::max(height, mask_height.getNumericValue());
+    }
     const double across = std::hypot(image.place.a, image.place.b), up = std::hypot(image.place.c, image.place.d);
     return across > 0 && up > 0 ? std::pair(width / across, height / up) : std::pair(0.0, 0.0);
 }
