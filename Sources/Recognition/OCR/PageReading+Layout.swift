@@ -53,7 +53,8 @@ extension PageReading {
 extension PositionedLine {
     /// Whether two of a PDF's own words lie on each other, as under a level stamp, so that their lines are mixed.
     fileprivate var isOverprinted: Bool {
-        let own: [PageBox] = words.filter { $0.isTypeset && $0.text.count(where: \.isLetter) > 2 }.map(\.box)
+        let own: [PageBox] = words.filter { $0.isTypeset && $0.text.unicodeScalars.count(where: \.isAlphanumeric) > 2 }
+            .map(\.box)
         return zip(own, own.dropFirst()).contains { $0.intersection($1).area > min($0.area, $1.area) / 3 }
     }
 }

@@ -22,6 +22,10 @@ struct PhraseColumn {
         static let reach: Double = 0.7
         /// In line pitches: a wider one ends a paragraph.
         static let paragraphGap: Double = 1.2
+        /// The padding of cells adds less.
+        static let cellGap: Double = 1.08
+        /// Fewer paragraphs may stand beside each other by chance.
+        static let leastEntries: Int = 6
     }
 
     /// With more, it is several columns, or text with wide spaces.
@@ -128,6 +132,16 @@ struct PhraseColumn {
         abs(lines.count - other.lines.count) <= 1 && isLevel(with: other)
     }
 
+    /// Whether it has entries of several lines, and each of them has one entry or line of another column beside it.
+    func hasEntries(pairedWith other: PhraseColumn) -> Bool {
+        let own: [PageBox] = blocks(gap: Rules.cellGap).map { Phrase(joining: $0).box }
+        guard own.count >= Rules.leastEntries, 3 * own.count < 2 * lines.count else { return false }
+        return [other.blocks(gap: Rules.cellGap).map(Phrase.init(joining:)), other.lines].contains { entries in
+            abs(entries.count - own.count) <= 1
+                && own.share { box in entries.count { $0.box.intersection(box).height > 0 } == 1 } >= Rules.most
+        }
+    }
+
     /// Whether more than a wide space lies between it and a column on its right.
     func isFar(from other: PhraseColumn) -> Bool {
         other.left - right >= Rules.narrowestGutter * lines.flatMap(\.words).characterWidth
@@ -162,7 +176,8 @@ struct PhraseColumn {
 
     private static func areSorted(words: [[String]]) -> Bool {
         let keys: [[(Int, String)]] = words.map { $0.map { (Int($0.prefix(while: \.isNumber)) ?? 0, $0.lowercased()) } }
-        return keys.flatMap(\.neighbours).share { $0 <= $1 } >= Rules.most
+        return words.contains { Set($0.dropFirst()).count > 1 }
+            && keys.flatMap(\.neighbours).share { $0 <= $1 } >= Rules.most
             && keys.neighbours.allSatisfy { $0[$0.count * 3 / 4] < $1[$1.count / 4] }
     }
 }

@@ -86,7 +86,17 @@ package struct RecordLayout {
         guard depth <= Rules.depthLimit else { return }
         for columns in PhraseBand.columns(among: phrases) {
             for rest in examine(columns) { search(rest, depth: depth + 1) }
+            for (one, other) in columns.filter(\.isSubstantial).neighbours
+            where !(isInRecords(one) && isInRecords(other))
+                && (one.hasEntries(pairedWith: other) || other.hasEntries(pairedWith: one))
+            {
+                isAmbiguous = true
+            }
         }
+    }
+
+    private func isInRecords(_ column: PhraseColumn) -> Bool {
+        areInTables(column.phrases) || column.phrases.share { pieces[$0.positions[0]].record != nil } > 0.5
     }
 
     /// Adds the records that span all columns of a band, or else returns the parts that may have their own.
