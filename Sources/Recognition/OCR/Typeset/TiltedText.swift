@@ -38,6 +38,9 @@ struct TiltedText {
             (toLevel, levelBoxes) = (map, words.map { TiltedText.level($0.box, by: map) })
         }
 
+        /// The angles of an OCR layer are guesses.
+        var isPainted: Bool { words.allSatisfy(\.isPainted) }
+
         /// Blocks that are more likely to be the page's text come first. A tiled watermark may have the most words.
         var rank: (Int, Double) { (-min(words.count, Rules.bodyWords), abs(degrees)) }
 
@@ -48,6 +51,12 @@ struct TiltedText {
                 levelBoxes.contains { abs($0.middle.y - middle.y) < $0.height }
             }
             return (middles.count, middles.count { $0.x > left && $0.x < right })
+        }
+
+        /// Whether it is more than a word beside the lines of a larger text, at a slightly different angle.
+        func mayContinueRows(of host: Block) -> Bool {
+            (Rules.stampDegrees.covering..<Rules.stampDegrees.certain).contains(abs(host.degrees - degrees))
+                && host.words.count >= Rules.bodyWords && host.rowCounts(of: self).beside > 1
         }
 
         func isCovered(by other: Block) -> Bool {
@@ -87,16 +96,13 @@ struct TiltedText {
             let host: Block = crossed ?? block
             let angle: Double = abs(block.degrees - host.degrees)
             let isStamp: Bool =
-                block.words.allSatisfy(\.isPainted)
+                block.isPainted
                 && (angle >= Rules.stampDegrees.certain
                     || angle > Rules.stampDegrees.covering && host.isCovered(by: block))
-            if block.words.allSatisfy(\.isPainted),
+            if block.isPainted,
                 isStamp
-                    ? block.words.count > host.words.count
-                    : hosts.contains(where: {
-                        (Rules.stampDegrees.covering..<Rules.stampDegrees.certain).contains(
-                            abs($0.degrees - block.degrees)) && $0.rowCounts(of: block).beside > 0
-                    })
+                    ? block.words.count > max(host.words.count, Rules.bodyWords)
+                    : hosts.contains(where: block.mayContinueRows)
             {
                 isAmbiguous = true
             }

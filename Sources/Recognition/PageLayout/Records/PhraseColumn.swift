@@ -135,7 +135,9 @@ struct PhraseColumn {
     /// Whether it has entries of several lines, and each of them has one entry or line of another column beside it.
     func hasEntries(pairedWith other: PhraseColumn) -> Bool {
         let own: [PageBox] = blocks(gap: Rules.cellGap).map { Phrase(joining: $0).box }
-        guard own.count >= Rules.leastEntries, 3 * own.count < 2 * lines.count else { return false }
+        guard own.count >= Rules.leastEntries, 3 * own.count < 2 * lines.count, !hasValues, !other.hasValues else {
+            return false
+        }
         return [other.blocks(gap: Rules.cellGap).map(Phrase.init(joining:)), other.lines].contains { entries in
             abs(entries.count - own.count) <= 1
                 && own.share { box in entries.count { $0.box.intersection(box).height > 0 } == 1 } >= Rules.most
