@@ -120,7 +120,12 @@ extension ClusterQuestions {
             byNode[reachable ?? primary, default: []].append(key)
         }
         var found: [JobKey: Ocr_V1_JobDetail] = [:]
-        for (id, wanted) in byNode.sorted(by: { $0.key < $1.key }) {
+        let requests: [(NodeID, [JobKey])] = byNode.sorted { $0.key < $1.key }.flatMap { id, own in
+            stride(from: 0, to: own.count, by: Limits.lookupCount).map {
+                (id, Array(own[$0...].prefix(Limits.lookupCount)))
+            }
+        }
+        for (id, wanted) in requests {
             let details: [Ocr_V1_JobDetail]
             if id == facts.id {
                 details = try await own.lookupHere(wanted, withResult: withResult)

@@ -226,15 +226,10 @@ extension Record {
 extension ClusterQuestions {
     /// Those of the keys that have no job. Throws if a shard does not answer.
     func absent(_ keys: [JobKey]) async throws -> Set<JobKey> {
-        var absent: Set<JobKey> = []
-        for start in stride(from: 0, to: keys.count, by: Limits.lookupCount) {
-            let chunk = Array(keys[start...].prefix(Limits.lookupCount))
-            let (found, missing) = try await details(of: chunk)
-            guard missing.isEmpty else {
-                throw OperationError("\(missing.count) shards did not answer", code: "incomplete")
-            }
-            absent.formUnion(chunk.filter { found[$0] == nil })
+        let (found, missing) = try await details(of: keys)
+        guard missing.isEmpty else {
+            throw OperationError("\(missing.count) shards did not answer", code: "incomplete")
         }
-        return absent
+        return Set(keys).subtracting(found.keys)
     }
 }
