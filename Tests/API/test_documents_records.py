@@ -50,10 +50,11 @@ class RecordTests(DocumentTest):
     def test_wrapped_or_overprinted_rows_are_listed_for_review(self) -> None:
         def drawn(x: int, y: int, text: str) -> str:
             return f"BT /F 10 Tf {x} {y} Td ({text}) Tj ET "
-        names = "Reed Baker Stone Dunn Todd Frost Vale Hale".split()
+        names = ["Reed", "Baker", "Stone", "Dunn", "Todd", "Frost", "Vale", "Hale"]
         wrapped = "".join(
             drawn(20, 220 - 26 * y, f"John {name}, farmer of this parish,") + drawn(20, 208 - 26 * y, f"born 187{y}")
-            + drawn(220, 220 - 26 * y, f"Mary {names[y - 3]}, daughter of the late") + drawn(220, 208 - 26 * y, "miller")
+            + drawn(220, 220 - 26 * y, f"Mary {names[y - 3]}, daughter of the late")
+            + drawn(220, 208 - 26 * y, "miller")
             for y, name in enumerate(names))
         stamped = "".join(drawn(20, 220 - 16 * y, f"{y + 1} March 187{y}") + drawn(160, 220 - 16 * y, name)
                           for y, name in enumerate(names)) + drawn(24, 173, "12.04.2021 4711")
@@ -62,7 +63,8 @@ class RecordTests(DocumentTest):
         self.assertEqual(["ambiguous" in (row.get("remark") or "") for row in self.rows("in")], [True, True])
 
     def test_other_text_does_not_decide_the_tilt_of_a_register(self) -> None:
-        names = "Baker Reed Dunn Stone Frost Todd Hale Vale Jones West Lowe Young Noble Abbot Price Birch".split()
+        names = ["Baker", "Reed", "Dunn", "Stone", "Frost", "Todd", "Hale", "Vale"]
+        names += ["Jones", "West", "Lowe", "Young", "Noble", "Abbot", "Price", "Birch"]
         rows = [(f"{row + 1}.3.187{row}", *names[2 * row:2 * row + 2]) for row in range(8)]
         cells = " ".join(f"BT /F 10 Tf {40 + 135 * x} {150 - 16 * y} Td ({text}) Tj ET"
                          for y, row in enumerate(rows) for x, text in enumerate(row))

@@ -244,7 +244,8 @@ class TypesetTests(DocumentTest):
         page = pdf("BT /F 8 Tf 12 30 Td (we meet at night) Tj ET")
         samples = tool("pdftoppm", "-r", "300", "-mono", "-", given=page).split(b"\n", 2)[2]
         for key, kind in ("SMask", "/ColorSpace/DeviceGray"), ("Mask", "/ImageMask true/Decode[1 0]"):
-            ink = stream(f"/Subtype/Image/Width 200/Height 50/BitsPerComponent 8/ColorSpace/DeviceGray/{key} 6 0 R", bytes(10000))
+            ink = stream(f"/Subtype/Image/Width 200/Height 50/BitsPerComponent 8/ColorSpace/DeviceGray/{key} 6 0 R",
+                         bytes(10000))
             mask = stream(f"/Subtype/Image/Width 1200/Height 300/BitsPerComponent 1{kind}", samples)
             scan = self.write(f"{key}.pdf", pdf("288 0 0 72 0 0 cm /I Do", ink, mask, resources=PICTURE))
             self.assertEqual(self.ocr("run", scan).stdout.strip(), "we meet at night")
