@@ -80,12 +80,15 @@ class Departures(InboxTest):
         self.assertIn("keep the sources of the jobs that have failed (1)", self.ocr(*forecast))
         words = [BINARY, "submit", "-", "--batch", "b", "--data-dir", str(self.node.data)]
         with subprocess.Popen(words, env=ENVIRONMENT, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as submit:
-            until("it counts", lambda: "uploads in progress" in self.why())
+            until("it counts", lambda: "uploads in progress: 1" in self.why())
             self.assertIn("running requests: 1", self.ocr(*forecast, status=3))
+            self.ocr("pause", "--cluster")
             self.ocr("drain", "--allow-fewer-replicas", "--deadline", "4m", "--detach")
+            until("its records are safe", lambda: "drain: safe" in (self.node.folder / "log").read_text())
             submit.communicate(bytes(self.inbox / "anchor.png"), LIMIT_SECONDS)
         self.assertEqual((submit.returncode, self.node.process.wait(LIMIT_SECONDS)), (0, 0))
         self.node = second
+        self.ocr("resume", "--cluster")
         self.assertEqual(self.words(), ["anchor"])
 
     def why(self) -> str:

@@ -86,6 +86,7 @@ extension Coordinator {
         guard let drain, drain.directive.mode == .leave, drain.phase == .safe else { return false }
         return entries.contains {
             $0.specification.origin == node && $0.specification.source.isPath && $0.sinkEntry == nil && !$0.isBeyondEnd
+                && !$0.holdsDrain
         }
     }
 

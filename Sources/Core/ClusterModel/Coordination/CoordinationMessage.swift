@@ -270,6 +270,8 @@ package struct Submission: Hashable, Sendable {
     /// Whether a job that came through another node stays as it is, although its fingerprint differs. The same path may be
     /// another file there.
     package var keepsOtherOrigin: Bool = false
+    /// Whether a drain of the submitting node waits for its command, and then lists the files again. Not sent to peers.
+    package var holdsDrain: Bool = false
 
     /// Few entries have a copy. Stored inline, it would more than double the memory of the chunks in flight.
     private indirect enum Boxed: Hashable, Sendable { case copy(RecordCopy) }

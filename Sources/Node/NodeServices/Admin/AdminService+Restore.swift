@@ -255,7 +255,9 @@ extension AdminService {
         try await sinks.requireTexts(of: delivered, in: batch)
         // First, so that no job runs that has ended since the backup was taken.
         if let sink { try await sinks.restore(Array(superseded), of: batch, from: sink.index) }
-        try await changes.admitAll(entries)
+        var awaited: [Submission] = entries
+        for index in awaited.indices { awaited[index].holdsDrain = departure.end == nil }
+        try await changes.admitAll(awaited)
         try await sinks.admitToReader(unread, of: batch)
         return shortfall
     }

@@ -118,7 +118,9 @@ extension AdminService {
                 let flight = try await call.backpressure.begin()
                 if !header.dryRun { try await requireSameProfile(batch) }
                 let submission = try await call.intake?.receive(chunk) ?? 0
-                var answer = try await admissions.begin(chunk.entries, to: batch, header, submission: submission)
+                var answer = try await admissions.begin(
+                    chunk.entries, to: batch, header, submission: submission,
+                    holdsDrain: call.running.withLock { $0 != nil } && departure.end == nil)
                 answer.flight = flight
                 answer.told.chunk = chunkNumber
                 answer.told.batch = batch.id.name

@@ -40,7 +40,7 @@ package struct Admissions: ClusterUser {
     /// - Parameter compared: the clashes of the entries, if these are known.
     func begin(
         _ entries: [Ocr_V1_SubmitEntry], to batch: Batch, _ header: Ocr_V1_SubmitHeader, submission: UInt64,
-        compared: [SourceReference: PathClash]? = nil
+        holdsDrain: Bool = false, compared: [SourceReference: PathClash]? = nil
     ) async throws -> SubmissionAnswer {
         guard entries.count <= Limits.submissionChunkCount else {
             throw OperationError.badUsage("a chunk has at most \(Limits.submissionChunkCount) entries")
@@ -149,6 +149,7 @@ package struct Admissions: ClusterUser {
         rejections += try await sinks.adopt(versions, of: batch, isDryRun: header.dryRun).entries
         progress.sunkCount = UInt64(adopted.deliveredCount)
         var answer = SubmissionAnswer(told: progress, entryCount: entries.count, rejectedKeys: rejections.map(\.key))
+        for index in rejections.indices { rejections[index].holdsDrain = holdsDrain }
         // Apart from the others, whose counts the client is told.
         if !header.dryRun, !rejections.isEmpty { answer.rejectionReply = loop.enqueue { .submit($0, rejections) } }
         if header.dryRun {
@@ -158,6 +159,7 @@ package struct Admissions: ClusterUser {
         } else if submissions.isEmpty {
             answer.told.note(Admission())
         } else {
+            for index in submissions.indices { submissions[index].holdsDrain = holdsDrain }
             answer.reply = loop.enqueue { .submit($0, submissions) }
             guard submissions.contains(where: \.keepsOtherOrigin) else { return answer }
             // Every chunk in flight keeps its entries, which take several times the memory when decoded.
@@ -166,7 +168,8 @@ package struct Admissions: ClusterUser {
                 let entries: [Ocr_V1_SubmitEntry] = try Ocr_V1_SubmitChunk(serializedBytes: kept).entries
                 let found = try await self.clashes(of: entries, in: batch.id).filter { clashes[$0.key] == nil }
                 let clashing = entries.filter { found[SourceReference(bytes: Array($0.source))] != nil }
-                return try await begin(clashing, to: batch, header, submission: submission, compared: found)
+                return try await begin(
+                    clashing, to: batch, header, submission: submission, holdsDrain: holdsDrain, compared: found)
             }
         }
         return answer
