@@ -91,6 +91,20 @@ class Departures(InboxTest):
         self.ocr("resume", "--cluster")
         self.assertEqual(self.words(), ["anchor"])
 
+    def test_a_drain_names_a_submission_that_is_interrupted_while_it_waits(self) -> None:
+        self.start("second", seed=self.node)
+        data = ["--data-dir", str(self.node.data)]
+        with subprocess.Popen([BINARY, "submit", "-", "--batch", "b", *data], env=ENVIRONMENT,
+                              stdin=subprocess.PIPE, bufsize=0) as submit:
+            assert submit.stdin
+            submit.stdin.write(bytes(self.inbox / "anchor.png") + b"\n")
+            until("it is recorded", lambda: "submissions in progress: 1" in self.why())
+            with subprocess.Popen([BINARY, "drain", "--allow-fewer-replicas", "--deadline", "4m", *data],
+                                  env=ENVIRONMENT, stdout=subprocess.PIPE, text=True) as drain:
+                until("it drains", lambda: "draining within" in (self.node.folder / "log").read_text())
+                submit.kill()
+                self.assertIn("unfinished submission", drain.communicate(timeout=LIMIT_SECONDS)[0])
+
     def why(self) -> str:
         return command("status", "--why", "--json", "--data-dir", self.node.data, cwd=self.folder).stdout
 

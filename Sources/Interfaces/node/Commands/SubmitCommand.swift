@@ -16,7 +16,8 @@ package struct SubmitCommand: AsyncParsableCommand {
             objects with that key prefix.
 
             The cluster lists S3 prefixes itself and continues if this command ends. Any other interrupted submission \
-            is reported as unfinished until the same command completes it, or `node batch accept` accepts it. An input \
+            that has sent a source is reported as unfinished until the same command completes it, or \
+            `node batch accept` accepts it. An input \
             that cannot be submitted becomes a failed job, and the exit status is 1.
 
             With --watch, the cluster keeps submitting new files until you run `node watch stop`, and the watch fails \

@@ -32,9 +32,10 @@ extension ClusterSurvey {
             "with damage or no PDF": damaged.values.reduce(0, +),
         ]
         let folders: [String] = Set(batches.compactMap(\.sink).filter { SourceReference(text: $0).isPath }).sorted()
-        let isInterrupted: Bool = completenessStatus(of: nil).unfinished.contains { !$0.active }
+        // One that is still running may be interrupted while the drain waits for it.
+        let isUnfinished: Bool = !completenessStatus(of: nil).unfinished.isEmpty
         return (folders.isEmpty ? "" : ", EXCEPT the storage of \(folders.joined(separator: ", "))")
-            + (isInterrupted ? "; keep the sources of the interrupted submissions" : "")
+            + (isUnfinished ? "; keep the sources of any unfinished submission" : "")
             + counts.filter { $1 > 0 }.map { "; keep the sources of the jobs \($0) (\($1))" }.joined()
     }
 }
