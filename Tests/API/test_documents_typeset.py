@@ -303,6 +303,17 @@ class TypesetTests(DocumentTest):
         self.assertIn("lists", replaced["text"])
         self.assertIn("OCR layer", replaced["remark"])
 
+    def test_a_layer_is_kept_where_recognition_fails_and_differences_are_counted(self) -> None:
+        text = "BT /F 14 Tf 12 50 Td (This register lists every anchor) Tj 0 -30 Td (which went with {}) Tj ET".format
+        inverted = f"q -1 0 0 -1 288 72 cm {text('those ships')} Q"
+        self.write("in/a.pdf", scanned(inverted, inverted))
+        self.write("in/b.pdf", scanned(text("1250 ships"), text("1350 ships")))
+        kept, reread = self.rows("in")
+        self.assertIn("register lists every anchor", kept["text"])
+        self.assertIn("the new reading is worse", kept["remark"])
+        self.assertIn("1250", reread["text"])
+        self.assertRegex(reread["remark"], "read differently.*: 1$")
+
     def test_a_layer_survives_however_its_scan_is_drawn(self) -> None:
         # The scan is too faint for OCR in its second line, and has a bar over the last word.
         shown = "BT /F 14 Tf 12 44 Td (The anchor is here) Tj"

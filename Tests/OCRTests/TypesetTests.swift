@@ -44,6 +44,8 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
     @Test func `spaced-out letters become words`() throws {
         let letters = try zip("NOTICEOF", [0, 30, 60, 90, 120, 150, 200, 230]).map { try typeset(String($0), x: $1) }
         #expect(texts(TypesetWord.assembled(letters)) == ["NOTICE", "OF"])
+        let digits = try zip("1,25073", [0, 24, 48, 72, 96, 136, 160]).map { try typeset(String($0), x: $1) }
+        #expect(texts(TypesetWord.assembled(digits)) == ["1,250", "73"])
     }
 
     @Test func `letters in cells stay apart`() throws {
@@ -295,6 +297,7 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
             ("Bill", true, "Bille", 90, "Bille"), ("05", true, "+0.5%", 85, "+0.5%"), ("±3", true, "+3", 94, "±3"),
             ("±3", false, "+3", 94, "+3"), ("Jörg", true, "Jérg", 70, "Jörg"), ("Jérg", true, "Jörg", 70, "Jörg"),
             ("Łódź", true, "t6dz", 70, "Łódź"), ("Müller", true, "Miiller", 96, "Müller"),
+            ("tbe-", true, "the-", 80, "tbe-"), ("1250", true, "1350", 80, "1250"), ("the", false, "he", 70, "the"),
         ] as [(String, Bool, String, Float, String)])
     func `a layer's word replaces a worse reading where the scan shows it`(
         own: String, isShown: Bool, read: String, confidence: Float, expected: String

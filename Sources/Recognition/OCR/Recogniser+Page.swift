@@ -16,7 +16,7 @@ struct PageJob {
     let limits: RecognitionLimits
     let deadline: ProcessorClock.Instant
     /// Set where the layer is kept although the user did not ask for that.
-    var foreignLayer: ForeignLayer?
+    var preferredLayer: PreferredLayer?
 
     /// Whether the page is read once, as it lies and in a known language.
     var isPlain: Bool {
@@ -26,9 +26,10 @@ struct PageJob {
     var writesLayer: Bool { profile.outputs.contains { $0 == .pdf || $0 == .pdfLayer } }
 }
 
-/// An OCR layer in a script that a language does not read.
-struct ForeignLayer {
-    let language: String
+/// An OCR layer that is kept because recognition fails on its scan.
+struct PreferredLayer {
+    /// As a clause.
+    let reason: String
     /// The boxes of its words where the page shows other words.
     let labelled: [PageBox]
     /// Those other words, with boxes in shares of the rendering.
@@ -80,7 +81,7 @@ extension Recogniser {
             let isReplaced: Bool =
                 existing.map { $0.hasHiddenWords && ($0.needsRecognition || $0.hasPictures) } ?? false
             layer.replacesHiddenText =
-                job.foreignLayer != nil
+                job.preferredLayer != nil
                 || existing?.hasKeptWords != true
                     && (isReplaced || document.textKinds(ofPage: number).contains(.hidden))
         } else {
@@ -106,16 +107,14 @@ extension Recogniser {
                 &page, job, existing: existing, keepsLayout: isAudited, keepsPicture: keepsPicture, used: used)
         }
         if isAudited, let document = decoder.document,
-            let foreign = try audit(&read, &layer, ofPage: number, in: document, existing, page, job),
+            let preferred = try audit(&read, &layer, ofPage: number, in: document, existing, page, job),
             job.profile.existingText == .replace, !read.result.isBlank
         {
             var keeping: PageJob = given
-            (keeping.profile.existingText, keeping.foreignLayer) = (.keep, foreign)
+            (keeping.profile.existingText, keeping.preferredLayer) = (.keep, preferred)
             var kept: ReadPage = try self.read(file, keeping, keepsPicture: keepsPicture, used: used)
             kept.result.notes.add(
-                remark:
-                    "page \(job.number): its OCR layer was kept unchecked, because \(foreign.language) does not read its script"
-            )
+                remark: "page \(job.number): its OCR layer was kept unchecked, because \(preferred.reason)")
             return kept
         }
         read.result.rotationDegrees = (read.result.rotationDegrees + 360 - 90 * ownTurns) % 360
@@ -142,11 +141,11 @@ extension Recogniser {
 
     /// Merges an OCR layer into a reading, marks the words that it still lacks, and keeps those in its text layer.
     ///
-    /// - Returns: the page's OCR layer, if the language reads neither its script nor the scan.
+    /// - Returns: the page's OCR layer, if the scan was read poorly and the layer has another script or more real words.
     private func audit(
         _ read: inout ReadText, _ layer: inout PageLayer, ofPage number: Int, in document: PDFDocument,
         _ existing: ExistingText?, _ page: borrowing DecodedPage, _ job: PageJob
-    ) throws(Failure) -> ForeignLayer? {
+    ) throws(Failure) -> PreferredLayer? {
         let removed: TextKinds =
             job.writesLayer && layer.replacesHiddenText
             ? document.removableText(ofPage: number, limits: job.limits).kinds : []
@@ -179,7 +178,7 @@ extension Recogniser {
                 &read.result.notes, ofPage: job.number, omitted: read.omitted + (existing?.omittedSmallPrint ?? []),
                 merge: merge)
         }
-        if job.writesLayer, job.foreignLayer != nil {
+        if job.writesLayer, job.preferredLayer != nil {
             let rewritten: [PositionedLine] = TextAudit.rewriting(own.entries, in: lines)
             try read.reading.replace(rewritten, of: page, job, judgesInk: false, isLayerOnly: true)
         } else if job.writesLayer {
@@ -189,11 +188,15 @@ extension Recogniser {
                 try read.reading.replace(changed, of: page, job, judgesInk: false, isLayerOnly: true)
             }
         }
-        guard !isReadWell, let language = own.unfitLanguage else { return nil }
-        let labelled: [TextAudit.Entry] = own.entries.filter(audit.isLabelled)
+        guard !isReadWell, own.unfitLanguage != nil || merge?.isLayerBetter == true else { return nil }
+        let reason: String = own.unfitLanguage.map { "\($0) does not read its script" } ?? "the new reading is worse"
+        // A word that is upside down may be misread with full confidence.
+        let labelled: [TextAudit.Entry] = own.entries.filter {
+            (own.unfitLanguage != nil || $0.word.quarterTurns == 0) && audit.isLabelled($0)
+        }
         var labels: [PositionedWord] = audit.labels(on: labelled)
         for index in labels.indices { labels[index].box = labels[index].box.mapped(page.inFile.left.then(page.shown)) }
-        return ForeignLayer(language: language, labelled: labelled.compactMap(\.origin), labels: labels)
+        return PreferredLayer(reason: reason, labelled: labelled.compactMap(\.origin), labels: labels)
     }
 
     /// Recognises the whole page, and lays its typeset words over that.

@@ -1,7 +1,7 @@
 // Gives the reading of a scan the words that its earlier OCR layer has better (docs/guides/pdfs.md#existing-text).
 //
 // Invariants:
-// - The layer adds letters or changes digits only where the scan shows the word's strokes, so redacted words stay out.
+// - Unless the scan shows a word's strokes, the layer changes no digit and adds at most one letter, and none to a name.
 // - No word of the layer is added where a reading stays.
 
 import PageLayout
@@ -22,6 +22,8 @@ struct LayerMerge {
         /// Of a word's length, to lie on another, and to touch it.
         static let coveredShare: Double = 0.5
         static let touchedShare: Double = 0.3
+        /// A layer is better with so many times the dictionary words of the reading, at least so many, and of this length.
+        static let better: (ratio: Double, count: Int, length: Int) = (1.2, 8, 4)
         /// In characters. Longer texts are not compared.
         static let lengthLimit: Int = 60
     }
@@ -31,6 +33,8 @@ struct LayerMerge {
     private(set) var correctedCount: Int = 0
     /// Those that no reading confirms.
     private(set) var uncheckedCount: Int = 0
+    /// Whether the layer has many more dictionary words than the reading, as of handwriting or a dark or rotated scan.
+    private(set) var isLayerBetter: Bool = false
     private let isReliable: Bool
     private let isInDictionary: (String) -> Bool
     private let isReadable: (Unicode.Scalar) -> Bool
@@ -51,6 +55,11 @@ struct LayerMerge {
         isReliable =
             confident.count >= Rules.reliable.count
             && Double(confident.count(where: keys.contains)) >= Rules.reliable.share * Double(confident.count)
+        let counts: [Int] = [
+            layer.filter(\.isOnLetters).map(\.word.placed), lines.flatMap(\.words).filter { !$0.isTypeset },
+        ]
+        .map { $0.count { $0.text.count(where: \.isLetter) >= Rules.better.length && isKnown($0.text) } }
+        isLayerBetter = counts[0] >= Rules.better.count && Double(counts[0]) >= Rules.better.ratio * Double(counts[1])
         for index in lines.indices { correct(line: index, from: layer) }
         if isReliable { complete(from: TextAudit(entries, against: self.lines)) }
     }
@@ -91,10 +100,11 @@ struct LayerMerge {
         if areKnown, !isReadKnown, words.count > 1 ? maySplit(read, into: words) : text.count(where: \.isLetter) > 2 {
             return read.confidence < Rules.certain
         }
-        guard isReliable, words.count == 1 else { return false }
-        return Self.letters(text) == Self.letters(read.text)
-            ? read.confidence < Rules.confident
-            : (areKnown || !isReadKnown) && read.confidence < TextAudit.plausibleConfidence
+        // A dictionary says nothing of the first part of a hyphenated word.
+        let isAsGood: Bool =
+            areKnown || !isReadKnown || text.last == "-" || Self.letters(text) == Self.letters(read.text)
+        let isClose: Bool = words.count == 1 && (areKnown || Self.letters(text).count == Self.letters(read.text).count)
+        return isReliable && isAsGood && read.confidence < (isClose ? Rules.confident : TextAudit.plausibleConfidence)
     }
 
     /// Whether a different text neither loses a part of a reading, nor adds what the scan may have redacted.
@@ -104,7 +114,8 @@ struct LayerMerge {
             && withPlainSigns(text) != withPlainSigns(read.text)
             && !omitsPart(text.filter { $0 != " " }, of: read)
             && (isShown || own == other && !text.contains(where: \.isMathSymbol)
-                || own.count <= max(other.count, 1) && !text.contains(where: \.isNumber))
+                || own.count <= max(other.count + (text.first?.isLowercase == true ? 1 : 0), 1)
+                    && !text.contains(where: \.isNumber))
     }
 
     /// Layers also have spaces within names and numbers.
@@ -216,7 +227,7 @@ struct LayerMerge {
         return !core.isEmpty && plain.drop(while: "\"'([«„¿¡$£€".contains).starts(with: core)
             && plain.reversed().drop(while: "\"')]».,;:!?%-".contains).starts(with: core.reversed())
             && (core.allSatisfy { $0.isNumber || ".,:/-".contains($0) }
-                || core.split(omittingEmptySubsequences: false, whereSeparator: "-'".contains).allSatisfy { part in
+                || core.split(omittingEmptySubsequences: false, whereSeparator: "-'.".contains).allSatisfy { part in
                     !part.isEmpty && part.allSatisfy(\.isLetter)
                         && (part.allSatisfy(\.isUppercase) || !part.dropFirst().contains(where: \.isUppercase))
                 })

@@ -92,7 +92,8 @@ struct ExistingText {
                     confidence: isSuspect ? WordOverlay.suspectWordConfidence : 100, isTypeset: true),
                 trust: word.trust, quarterTurns: (word.quarterTurns + (runsLeftward ? 2 : 0) + turns) & 3,
                 phrase: word.phrase,
-                isErased: isUncovered && Self.isErased(word), isSteep: abs(word.slant?.degrees ?? 0) > Self.steepDegrees
+                isErased: isUncovered && Self.isErased(word),
+                isSteep: abs(word.slant?.degrees ?? 0) > Self.steepDegrees
             )
         }
     }
@@ -211,8 +212,8 @@ extension Recogniser {
         let isScan: Bool = text.isScan || 2 * unseen.count { $0.isPainted && $0.isOfLayer } > text.words.count
         func isKept(_ word: UnseenText.Word) -> Bool {
             guard isScan || !word.isPainted else { return false }
-            guard let labelled = job.foreignLayer?.labelled else { return !word.isPainted || word.isOfLayer }
-            return word.ground == .strokes && !labelled.contains(word.typeset.pageBox)
+            guard let labelled = job.preferredLayer?.labelled else { return !word.isPainted || word.isOfLayer }
+            return word.isOnLetters && !labelled.contains(word.typeset.pageBox)
         }
         var layer: [TypesetWord] = unseen.filter(isKept).map(\.typeset)
         var sorter = GlyphSorter(models: [])
@@ -226,7 +227,7 @@ extension Recogniser {
             text.remarks.append("words of its kept OCR layer that may be redacted: \(count)")
         }
         let toPixels: PageMap = .scale(text.rendering.sheet.width, text.rendering.sheet.height)
-        for var label in job.foreignLayer?.labels ?? [] {
+        for var label in job.preferredLayer?.labels ?? [] {
             label.box = label.box.mapped(toPixels)
             if !text.smallPrint.joined().contains(where: { $0.box.intersection(label.box).area > label.box.area / 2 }) {
                 text.smallPrint.append([label])
@@ -275,7 +276,7 @@ extension Recogniser {
                     word: word, source: own.isOfLayer ? .layer : .concealed,
                     isForeign: sorter.areForeign([own.typeset]),
                     isRemoved: isRemoved && own.ground == .strokes && !text.hasKeptWords,
-                    isShown: own.ground == .strokes, origin: own.typeset.pageBox))
+                    isShown: own.ground == .strokes, isOnLetters: own.isOnLetters, origin: own.typeset.pageBox))
         }
         return (entries, sorter.areForeign(layer) ? language : nil)
     }

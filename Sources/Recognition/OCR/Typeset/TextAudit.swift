@@ -1,6 +1,6 @@
 // Compares the finished reading of a page with all the words that its PDF has, however the page was classified and read.
 //
-// Invariant: a word of the PDF is in the reading, has a plausible reading at its location, or is counted in a remark.
+// Invariant: a word of the PDF is in the reading, or is counted in a remark, unless it is visible text with a plausible reading.
 
 import ClusterModel
 import PageLayout
@@ -16,6 +16,8 @@ struct TextAudit {
         var isRemoved: Bool = false
         /// Whether it is unseen, but the scan has strokes that fit it.
         var isShown: Bool = false
+        /// As in `UnseenText.Word`.
+        var isOnLetters: Bool = false
         /// Of an unseen word, its box in the rendering.
         var origin: PageBox?
     }
@@ -47,6 +49,8 @@ struct TextAudit {
 
     /// The words that nothing in the reading stands for.
     private(set) var missing: [Entry] = []
+    /// Of the words of an OCR layer whose plausible reading has other letters or digits.
+    private(set) var rereadCount: Int = 0
     private let readings: [PositionedWord]
     /// The words of the PDF. A reading that is among them is no noise.
     private let vocabulary: Set<String>
@@ -77,7 +81,12 @@ struct TextAudit {
             }.reduce(0) {
                 $0 + Double(readings[$1].text.unicodeScalars.count) * Self.share(of: boxes[$1], on: entry.word)
             }
-            if letterCount >= Rules.letterShare * Double(max(key.count, 1)) { continue }
+            if letterCount >= Rules.letterShare * Double(max(key.count, 1)) {
+                let read: [Unicode.Scalar] = near.flatMap { readings[$0].text.unicodeScalars }.filter(\.isAlphanumeric)
+                let own: [Unicode.Scalar] = entry.word.placed.text.unicodeScalars.filter(\.isAlphanumeric)
+                if entry.source == .layer, !read.contains(own) { rereadCount += 1 }
+                continue
+            }
             // An OCR layer may lie beside the words of its scan.
             if entry.source != .visible, let moved = byKey[key]?.first(where: { !matched.contains($0) }) {
                 matched.insert(moved)
@@ -137,6 +146,7 @@ struct TextAudit {
         let counts: [(String, Int)] = [
             ("words that may be missing where the PDF's embedded text is unreliable", count(.visible)),
             ("words of its OCR layer that were not recognised (see --existing-text)", count(.layer)),
+            ("words of its OCR layer that were read differently (see --existing-text)", rereadCount),
             ("words taken unchecked from its OCR layer", uncheckedCount),
             ("readings replaced by a word of its OCR layer", merge?.correctedCount ?? 0),
             ("words left out as covered, clipped or too faint", count(.concealed)),

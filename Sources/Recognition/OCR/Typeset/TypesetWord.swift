@@ -449,9 +449,12 @@ extension TypesetWord {
                 $0.phrase == first.phrase && $0.glyphs.count <= kernedCount && !$0.glyphs[0].scalar.isEastAsian
             }
             rest = rest.dropFirst(max(run.count, 1))
-            let letters: [TypesetWord] = run.filter { $0.glyphs.count == 1 && $0.glyphs[0].scalar.properties.isCased }
             let gaps: [Double] = zip(run, run.dropFirst()).map { $0.gap(to: $1) ?? 0 }
             let usual: Double = gaps.isEmpty ? 0 : gaps.sorted()[gaps.count / 2]
+            // Digits and signs also stand alone in tables and formulas, but never so closely.
+            let letters: [TypesetWord] = run.filter {
+                $0.glyphs.count == 1 && ($0.glyphs[0].scalar.properties.isCased || usual < Gap.glued.upperBound)
+            }
             guard Set(letters.map(\.scalars)).count >= spacedOutCount, 4 * letters.count >= 3 * run.count,
                 usual < (run.allSatisfy { $0.glyphs.count == 1 } ? Gap.phrase / 2 : Gap.space),
                 3 * gaps.count(where: { abs($0 - usual) < Gap.spacedOut }) >= 2 * gaps.count

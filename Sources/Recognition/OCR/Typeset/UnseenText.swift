@@ -20,6 +20,8 @@ struct UnseenText {
         var typeset: TypesetWord
         let isPainted: Bool
         var ground: Ground
+        /// It lies on strokes, or on any letters in a layer whose boxes rarely fit, as those of handwriting do.
+        var isOnLetters: Bool = false
 
         /// Whether it is likely to be part of an OCR layer.
         var isOfLayer: Bool { isPainted ? ground == .marks || ground == .strokes : ground != .covered }
@@ -81,13 +83,15 @@ struct UnseenText {
 
     /// - Parameter fits: by the index of each word that lies on marks.
     private mutating func noteStrokes(_ fits: [Int: WordPicture.Fit]) {
-        let isInexact: Bool =
+        let rarelyFits: Bool =
             fits.count >= Self.inexactLayer.count
             && Double(fits.values.count(where: \.isExact)) < Self.inexactLayer.exact * Double(fits.count)
-            && Double(fits.values.count(where: \.isLoose)) >= Self.inexactLayer.loose * Double(fits.count)
+        let isInexact: Bool =
+            rarelyFits && Double(fits.values.count(where: \.isLoose)) >= Self.inexactLayer.loose * Double(fits.count)
         let details: [Double] = fits.values.map(\.detail).sorted()
         for (index, fit) in fits {
             let isMosaic: Bool = fit.detail < Self.mosaicDetail * details[details.count / 2]
+            words[index].isOnLetters = rarelyFits && fit.hasLetters && !isMosaic
             // In tight type, words touch each other. Names and numbers, which may have been redacted, must still fit exactly.
             let isTight: Bool =
                 fit.isLoose && words[index].typeset.scalars.allSatisfy(\.properties.isLowercase)
@@ -103,6 +107,7 @@ struct UnseenText {
             }.map { judged[$0].ground }
             if beside.contains(.marks), !beside.contains(.strokes) { words[index].ground = .marks }
         }
+        for index in words.indices where words[index].ground == .strokes { words[index].isOnLetters = true }
     }
 }
 
@@ -110,7 +115,8 @@ struct UnseenText {
 private struct ScanGreys {
     /// A darker ground is a cover, unless the whole page has it.
     static let darkestPaper: Int = 112
-    /// The level to which dark paper is raised.
+    /// Paper below the first level is raised to the second, so that its shadows are no covers.
+    private static let dimPaper: Int = 160
     private static let raisedPaper: Int = 200
     /// Samples along each side of the page, and of a word.
     private static let grid: (page: Int, word: Int) = (30, 8)
@@ -125,11 +131,11 @@ private struct ScanGreys {
         (self.pixels, self.width) = (pixels, width)
         sheet = PageBox(left: 0, top: 0, right: Double(width), bottom: Double(pixels.count / width))
         let page: [Int] = samples(in: sheet, grid: Self.grid.page)
-        guard 2 * page.count(where: { $0 < Self.darkestPaper }) > page.count, !words.isEmpty else { return }
+        guard 2 * page.count(where: { $0 < Self.dimPaper }) > page.count, !words.isEmpty else { return }
         let levels: [Int] = words.flatMap { samples(in: $0, grid: Self.grid.word) }.sorted()
         let (dark, paper, light) = (levels[levels.count / 20], levels[levels.count / 2], levels[19 * levels.count / 20])
-        guard paper < Self.darkestPaper else { return }
-        let isNegative: Bool = light - paper > paper - dark
+        guard paper < Self.dimPaper else { return }
+        let isNegative: Bool = paper < Self.darkestPaper && light - paper > paper - dark
         tones = isNegative ? tones.reversed() : tones.map { min($0 * Self.raisedPaper / max(paper, 1), 0xFF) }
     }
 
@@ -152,6 +158,8 @@ private struct WordPicture {
     struct Fit {
         let isExact: Bool
         let isLoose: Bool
+        /// Wherever they begin and end.
+        let hasLetters: Bool
         /// The share of the columns with ink that differ from the next.
         let detail: Double
     }
@@ -238,7 +246,12 @@ private struct WordPicture {
         let bodies: [Range<Int>] = Rules.bodyTops.map { $0..<($0 + loose.body.count) }
         loose.body = bodies.map { ($0, strokes[$0].joined().count) }.max { $0.1 < $1.1 }?.0 ?? loose.body
         let isExact: Bool = fits(.exact)
-        return (.marks, Fit(isExact: isExact, isLoose: isExact || fits(loose), detail: detail(ink, in: loose.body)))
+        return (
+            .marks,
+            Fit(
+                isExact: isExact, isLoose: isExact || fits(loose), hasLetters: areLetters(strokes[loose.body], loose),
+                detail: detail(ink, in: loose.body))
+        )
     }
 
     private func detail(_ ink: [[Bool]], in body: Range<Int>) -> Double {
