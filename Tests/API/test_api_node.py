@@ -157,6 +157,17 @@ class OneNode(APITest):
             self.assertRegex(headers, "textord_noise_hfract was given more than once.*name has no effect")
         self.node.final("/v1/batches/overridden")
 
+    def test_a_repeated_key_of_a_body_is_refused(self) -> None:
+        body = '{"sources": ["/a:\\".png"], "sources": ["/b.png"]}'
+        self.assert_problem(self.node.call("POST", "/v1/batches", data=body), 400, "given twice")
+
+    def test_a_header_names_a_raw_upload_and_a_file_may_hold_an_option(self) -> None:
+        named = {"Content-Disposition": 'attachment; filename="leaf.gif"'}
+        self.assertIn("leaf.", self.node.call("POST", "/v1/jobs?batch=named", data=SCAN, headers=named).text)
+        self.node.final("/v1/batches/named")
+        files = {"file": ("1.gif", SCAN), "quality": ("quality.txt", "finest")}
+        self.assert_problem(self.node.call("POST", "/v1/ocr", files=files), 400, "quality")
+
     def test_uploads_keep_their_folders_or_say_that_they_do_not(self) -> None:
         files = [("file", (f"v{n}/1.gif", SCAN)) for n in (1, 2)]
         self.assertIn("folders=true", self.node.json("POST", "/v1/jobs?batch=flat", files=files)["warnings"][0])

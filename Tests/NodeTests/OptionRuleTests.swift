@@ -35,7 +35,8 @@ import Testing
 
     @Test func `a variable warns only if it is set twice`() throws {
         let typed = TypedOptions(["-c", "a=1", "-c", "b=1", "--variable", "a=2"])
-        #expect(try typed.warnings(for: RunCommand.self).map { $0.prefix(5) } == ["-c a "])
+        #expect(try typed.warnings(for: RunCommand.self).map { $0.prefix(15) } == ["the variable a "])
+        #expect(try TypedOptions(["-c", "a=1,b_c=1", "-c", "d=+,-="]).warnings(for: RunCommand.self).count == 1)
         #expect(try TypedOptions(["--deskew", "--no-deskew"]).warnings(for: RunCommand.self).count == 1)
     }
 
@@ -56,7 +57,8 @@ import Testing
             ("-o a.pdf", .pdf, true), ("-o a.sqlite.zst", .sqlite, true), ("-o a/ --format csv", .csv, true),
             ("-o a.zip --format text", .text, true), ("-o a.tar --format csv", .csv, true),
             ("-o a.parquet --format pages", .pages, true), ("-o a.pages.jsonl.zst", .pages, false),
-            ("-o a.csv.jsonl", .jsonl, false),
+            ("-o a.csv.jsonl", .jsonl, true), ("-o a.csv.1", .jsonl, true), ("-o a.hocr.xml.tar", .alto, true),
+            ("-o a.docx.tar", .text, true), ("-o a.alto.xml.tar", .alto, false), ("-o a.pdf.txt.tar", .text, false),
         ]
         for (flags, format, warns) in named + others {
             let words: [String] = flags.split(separator: " ").map(String.init)

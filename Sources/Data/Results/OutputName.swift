@@ -18,13 +18,15 @@ package struct OutputName: Sendable {
     /// The last extension, and the last one that is neither an archive nor a compression; in lower case.
     package let lastExtension: String?
     private let formatExtension: String?
+    /// What follows each dot, in lower case.
+    private let parts: [String]
 
     /// - Parameter isFolder: whether a folder is asked for in another way than by a final slash.
     package init(_ path: String, isFolder: Bool = false) {
         let name: Substring = path.split(separator: "/", omittingEmptySubsequences: false).last ?? ""
+        parts = name.split(separator: ".").dropFirst().map { $0.lowercased() }
         // The digits of `letters-1.2` are no extension.
-        let endings: [String] = name.split(separator: ".").dropFirst().map { $0.lowercased() }.reversed()
-            .prefix { $0.contains(where: \.isLetter) }
+        let endings: [String] = parts.reversed().prefix { $0.contains(where: \.isLetter) }
         lastExtension = endings.first
         isCompressed = lastExtension == "zst"
         isArchive = endings.dropFirst(isCompressed ? 1 : 0).first == "tar"
@@ -39,14 +41,28 @@ package struct OutputName: Sendable {
     /// The format of a single document with this name.
     package var kind: TreeKind? { lastExtension.flatMap { Self.kinds[$0] } }
 
-    private var namedFormat: ExportFormat? {
-        formatExtension.flatMap {
-            Self.aliases[$0] ?? ExportFormat(rawValue: $0) ?? ExportFormat(rawValue: Self.kinds[$0]?.rawValue ?? "")
-        }
+    private var namedFormat: ExportFormat? { formatExtension.flatMap(Self.format) }
+
+    private static func format(of ending: String) -> ExportFormat? {
+        aliases[ending] ?? ExportFormat(rawValue: ending) ?? ExportFormat(rawValue: kinds[ending]?.rawValue ?? "")
     }
 
     /// The format of an export with this name and no `--format`.
     package var format: ExportFormat { namedFormat ?? (isFolder ? .text : .jsonl) }
+
+    /// Names a format or compression before the last extension that the output will not have, as in `a.csv.1`.
+    package func warning(aboutOtherFormatThan format: String) -> String? {
+        let chosen: [String] = parts.filter { $0 != "zst" && $0 != "tar" }.suffix(1)
+        // In `scan.pdf.txt`, the first extension is the source's.
+        let inner: [String] = parts.filter { !chosen.contains($0) && ($0 != "pdf" || formatExtension == nil) }
+        let other: String? = inner.last { part in
+            guard let named = Self.format(of: part) else {
+                return lastExtension == nil && (Self.foreignPackings.contains(part) || part == "zst" || part == "tar")
+            }
+            return named.rawValue != format
+        }
+        return other.map { ".\($0) has no effect inside a name, so the output will be in the format \(format)" }
+    }
 
     /// Says how an export will differ from what its name promises; nil if it will not.
     package func warning(about plan: ExportPlan) -> String? {
@@ -58,9 +74,10 @@ package struct OutputName: Sendable {
         }
         if isCompressed, !plan.isCompressed { return "\(outcome), which cannot be compressed" }
         if isFolder, plan.format.tree == nil, isArchive || formatExtension == nil { return outcome }
-        guard let formatExtension, !isArchive else { return nil }
+        if let other = warning(aboutOtherFormatThan: plan.format.rawValue) { return other }
+        guard let formatExtension else { return nil }
         if namedFormat != nil { return makesFolder ? "\(outcome), with a file for each source" : nil }
-        return isFolder
+        return isFolder && !isArchive
             ? nil : "no format has the extension .\(formatExtension), so \(outcome)"
     }
 }

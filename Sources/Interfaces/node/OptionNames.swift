@@ -2,6 +2,7 @@
 
 import ArgumentParser
 import FoundationEssentials
+import Operations
 import Results
 
 /// Options with several spellings.
@@ -77,10 +78,9 @@ struct TypedOptions {
         let opposed: [String] = values.keys.filter { values["--no" + $0.dropFirst()] != nil }.sorted().map {
             $0 + Self.lastWins
         }
+        let variables: [String] = VariableAssignments.warnings(about: values["--variable"] ?? [])
         // Describing a command takes as long as starting the program.
-        guard !repeated.isEmpty else { return opposed }
-        let variables: [String] = Dictionary(grouping: Set(repeated["--variable"] ?? [])) { $0.prefix { $0 != "=" } }
-            .filter { $0.value.count > 1 }.keys.sorted().map { "-c \($0)" + Self.lastWins }
+        guard !repeated.isEmpty else { return opposed + variables }
         return try opposed + variables
             + DeclaredOption.all(of: command).filter { !$0.isRepeating }.compactMap { option in
                 guard let name = option.spellings.first, let given = repeated[OptionNames.key(name)] else { return nil }

@@ -159,9 +159,13 @@ package struct Call: Sendable {
         } catch {
             throw Self.brokenBody
         }
-        do { return try JSONDecoder().decode(JSONValue.self, from: Data(bytes.readableBytesView)) } catch {
+        guard let body = try? JSONDecoder().decode(JSONValue.self, from: Data(bytes.readableBytesView)) else {
             throw OperationError.badUsage("the body is not JSON", hint: "files are uploaded with POST /v1/jobs")
         }
+        guard body.hasEveryMember(of: bytes.readableBytesView) else {
+            throw OperationError.badUsage("a key of the body is given twice", hint: "put several values in an array")
+        }
+        return body
     }
 
     /// The announced size of the body.

@@ -115,6 +115,25 @@ package indirect enum Schema: Sendable {
 }
 
 extension JSONValue: Decodable {
+    private var memberCount: Int {
+        switch self {
+        case .object(let members): members.reduce(members.count) { $0 + $1.1.memberCount }
+        case .array(let items): items.reduce(0) { $0 + $1.memberCount }
+        default: 0
+        }
+    }
+
+    /// Whether nothing was lost in decoding a document. The decoder keeps only one value of a repeated key.
+    func hasEveryMember(of document: some Sequence<UInt8>) -> Bool {
+        var (isQuoted, isEscaped) = (false, false)
+        let colonCount: Int = document.count { byte in
+            if byte == UInt8(ascii: "\""), !isEscaped { isQuoted.toggle() }
+            isEscaped = byte == UInt8(ascii: "\\") && !isEscaped
+            return byte == UInt8(ascii: ":") && !isQuoted
+        }
+        return colonCount <= memberCount
+    }
+
     /// Reads any JSON document. The members of objects are sorted by name.
     package init(from decoder: any Decoder) throws {
         let value: any SingleValueDecodingContainer = try decoder.singleValueContainer()

@@ -108,9 +108,8 @@ extension Call {
     /// About the parameters of a request for recognition that others override.
     var overrideWarnings: [String] {
         let isForm: Bool = (try? MultipartReader(contentType: request.headers[.contentType] ?? "")) != nil
-        let assignments: Set<Substring> = Set(text("variables")?.split(whereSeparator: \.isNewline) ?? [])
-        return Dictionary(grouping: assignments) { $0.prefix { $0 != "=" } }.filter { $0.value.count > 1 }.keys.sorted()
-            .map { "the variable \($0) was given more than once; the last value is used" }
+        let assignments: [String] = text("variables")?.split(whereSeparator: \.isNewline).map(String.init) ?? []
+        return VariableAssignments.warnings(about: assignments)
             + (isForm && text("name") != nil ? ["name has no effect on a form, whose parts name their files"] : [])
     }
 }

@@ -119,8 +119,10 @@ final class IncomingFiles: Sendable {
         // Only a trial: room is taken as the bytes arrive.
         if let announced = call.bodyByteCount, announced <= limit { _ = try room.take(announced) }
         try call.admitBody(upTo: limit, hint: Self.hint)
-        let reception = Reception(self)
-        if form == nil { try await reception.take([.part(field: "", fileName: call.text("name") ?? "")]) }
+        let reception = Reception(self, parameters: Set(Profile.options.map(\.name)))
+        let name: String? =
+            call.text("name") ?? call.request.headers[.contentDisposition].flatMap(MultipartReader.fileName)
+        if form == nil { try await reception.take([.part(field: "", fileName: name ?? "")]) }
         var received: Int = 0
         do {
             for try await piece in call.request.body {
@@ -159,8 +161,10 @@ final class IncomingFiles: Sendable {
         let parts = Mutex(Parts())
         private let owner: IncomingFiles
         private let disk = BlockingQueue("incoming")
+        /// The fields that are options even if they come from a file, as a list of words does.
+        private let parameters: Set<String>
 
-        init(_ owner: IncomingFiles) { self.owner = owner }
+        init(_ owner: IncomingFiles, parameters: Set<String>) { (self.owner, self.parameters) = (owner, parameters) }
 
         func take(_ events: [MultipartReader.Event]) async throws {
             try await disk.run { [self] in
@@ -177,7 +181,7 @@ final class IncomingFiles: Sendable {
             switch event {
             case .part(let field, let fileName):
                 parts.files.last?.close()
-                parts.isInFile = fileName != nil || field == "file"
+                parts.isInFile = fileName != nil && !parameters.contains(field) || field == "file"
                 guard parts.isInFile ? parts.files.count < fileLimit : parts.fields.count < fieldLimit else {
                     throw OperationError.refused(
                         "too-large", "a form has at most \(fileLimit) files and \(fieldLimit) other fields",

@@ -84,11 +84,17 @@ struct MultipartReader: Sendable {
 
     private static func part(header: ArraySlice<UInt8>) throws(OperationError) -> Event {
         let lines: [String] = header.split { lineEnd.contains($0) }.map { String(decoding: $0, as: UTF8.self) }
-        let named = lines.first { $0.lowercased().hasPrefix("content-disposition:") }.map { parameters(of: $0[...]) }
-        guard let field = named?["name"] else { throw .badUsage("a multipart part has no name") }
-        let plain: String? = named?["filename"]
-        return .part(
-            field: field, fileName: named?["filename*"].flatMap(extendedValue) ?? plain.flatMap(encodedWord) ?? plain)
+        let disposition: String = lines.first { $0.lowercased().hasPrefix("content-disposition:") } ?? ""
+        guard let field = parameters(of: disposition[...])["name"] else {
+            throw .badUsage("a multipart part has no name")
+        }
+        return .part(field: field, fileName: fileName(in: disposition))
+    }
+
+    /// The file name of a Content-Disposition header.
+    static func fileName(in disposition: String) -> String? {
+        let named: [String: String] = parameters(of: disposition[...])
+        return named["filename*"].flatMap(extendedValue) ?? named["filename"].map { encodedWord($0) ?? $0 }
     }
 
     /// Reads `utf-8''M%C3%BCller` (RFC 8187). RFC 7578 forbids it, but .NET sends it for a name that is not ASCII.

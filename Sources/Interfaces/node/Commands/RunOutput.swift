@@ -93,6 +93,9 @@ package struct RunOutput: ParsableArguments {
                     "no format has the extension .\(ending), so \(name) will be \(kinds[0] == .text ? "plain text" : kinds[0].rawValue); "
                         + "--format selects one of \(TreeKind.names)"))
         }
+        if asked.isEmpty, let warning = OutputName(name).warning(aboutOtherFormatThan: (implied ?? .text).rawValue) {
+            Output.show(.warning(warning))
+        }
         return (.file(path), asked.isEmpty ? [implied ?? .text] : asked)
     }
 }
