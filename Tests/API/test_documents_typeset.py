@@ -308,11 +308,21 @@ class TypesetTests(DocumentTest):
         inverted = f"q -1 0 0 -1 288 72 cm {text('those ships')} Q"
         self.write("in/a.pdf", scanned(inverted, inverted))
         self.write("in/b.pdf", scanned(text("1250 ships"), text("1350 ships")))
-        kept, reread = self.rows("in")
+        years = "q -1 0 0 -1 288 72 cm BT /F 14 Tf 12 50 Td (1869 1908 1866 1890) Tj ET Q "
+        self.write("in/c.pdf", scanned(years + "BT /F 14 Tf 12 50 Td (Cancelled by order) Tj ET", years))
+        kept, reread, noted = self.rows("in")
+        self.assertCountEqual(noted["text"].split(), ["1869", "1908", "1866", "1890", "Cancelled", "by", "order"])
         self.assertIn("register lists every anchor", kept["text"])
         self.assertIn("the new reading is worse", kept["remark"])
         self.assertIn("1250", reread["text"])
         self.assertRegex(reread["remark"], "read differently.*: 1$")
+
+    def test_two_stamps_of_different_styles_on_one_line_stay_whole(self) -> None:
+        stamps = {12: "Case 4:08-2214    Document 26    Page 1 of 2", 30: "Case 4:08-2214  Document 27  Page 1 of 2"}
+        drawing = "".join(f"0.{left} g BT /F 12 Tf {left} 40 Td ({text}) Tj ET " for left, text in stamps.items())
+        (row,) = self.rows(self.write("in.pdf", pdf(drawing)))
+        for text in stamps.values():
+            self.assertIn(" ".join(text.split()), " ".join(row["text"].split()))
 
     def test_a_layer_survives_however_its_scan_is_drawn(self) -> None:
         # The scan is too faint for OCR in its second line, and has a bar over the last word.

@@ -26,16 +26,6 @@ struct PageJob {
     var writesLayer: Bool { profile.outputs.contains { $0 == .pdf || $0 == .pdfLayer } }
 }
 
-/// An OCR layer that is kept because recognition fails on its scan.
-struct PreferredLayer {
-    /// As a clause.
-    let reason: String
-    /// The boxes of its words where the page shows other words.
-    let labelled: [PageBox]
-    /// Those other words, with boxes in shares of the rendering.
-    let labels: [PositionedWord]
-}
-
 /// What a page gave.
 struct ReadPage {
     var result: PageResult
@@ -108,7 +98,7 @@ extension Recogniser {
         }
         if isAudited, let document = decoder.document,
             let preferred = try audit(&read, &layer, ofPage: number, in: document, existing, page, job),
-            job.profile.existingText == .replace, !read.result.isBlank
+            job.profile.existingText == .replace
         {
             var keeping: PageJob = given
             (keeping.profile.existingText, keeping.preferredLayer) = (.keep, preferred)
@@ -141,7 +131,7 @@ extension Recogniser {
 
     /// Merges an OCR layer into a reading, marks the words that it still lacks, and keeps those in its text layer.
     ///
-    /// - Returns: the page's OCR layer, if the scan was read poorly and the layer has another script or more real words.
+    /// - Returns: the page's OCR layer, if it is better than the reading.
     private func audit(
         _ read: inout ReadText, _ layer: inout PageLayer, ofPage number: Int, in document: PDFDocument,
         _ existing: ExistingText?, _ page: borrowing DecodedPage, _ job: PageJob
@@ -188,15 +178,11 @@ extension Recogniser {
                 try read.reading.replace(changed, of: page, job, judgesInk: false, isLayerOnly: true)
             }
         }
-        guard !isReadWell, own.unfitLanguage != nil || merge?.isLayerBetter == true else { return nil }
-        let reason: String = own.unfitLanguage.map { "\($0) does not read its script" } ?? "the new reading is worse"
-        // A word that is upside down may be misread with full confidence.
-        let labelled: [TextAudit.Entry] = own.entries.filter {
-            (own.unfitLanguage != nil || $0.word.quarterTurns == 0) && audit.isLabelled($0)
-        }
-        var labels: [PositionedWord] = audit.labels(on: labelled)
-        for index in labels.indices { labels[index].box = labels[index].box.mapped(page.inFile.left.then(page.shown)) }
-        return PreferredLayer(reason: reason, labelled: labelled.compactMap(\.origin), labels: labels)
+        guard merge?.isLayerBetter == true || !isReadWell && own.unfitLanguage != nil
+        else { return nil }
+        return PreferredLayer(
+            own.entries, to: lines, audit, unfitLanguage: own.unfitLanguage, toShares: page.inFile.left.then(page.shown)
+        )
     }
 
     /// Recognises the whole page, and lays its typeset words over that.

@@ -22,7 +22,8 @@ struct LayerMerge {
         /// Of a word's length, to lie on another, and to touch it.
         static let coveredShare: Double = 0.5
         static let touchedShare: Double = 0.3
-        /// A layer is better with so many times the dictionary words of the reading, at least so many, and of this length.
+        /// A layer is better with so many times the dictionary words of the reading, which have this length.
+        /// With less than this count, it needs more than twice as many.
         static let better: (ratio: Double, count: Int, length: Int) = (1.2, 8, 4)
         /// In characters. Longer texts are not compared.
         static let lengthLimit: Int = 60
@@ -33,7 +34,7 @@ struct LayerMerge {
     private(set) var correctedCount: Int = 0
     /// Those that no reading confirms.
     private(set) var uncheckedCount: Int = 0
-    /// Whether the layer has many more dictionary words than the reading, as of handwriting or a dark or rotated scan.
+    /// Whether recognition failed on much of what the layer has, as on handwriting or a dark or rotated scan.
     private(set) var isLayerBetter: Bool = false
     private let isReliable: Bool
     private let isInDictionary: (String) -> Bool
@@ -55,13 +56,21 @@ struct LayerMerge {
         isReliable =
             confident.count >= Rules.reliable.count
             && Double(confident.count(where: keys.contains)) >= Rules.reliable.share * Double(confident.count)
-        let counts: [Int] = [
-            layer.filter(\.isOnLetters).map(\.word.placed), lines.flatMap(\.words).filter { !$0.isTypeset },
-        ]
-        .map { $0.count { $0.text.count(where: \.isLetter) >= Rules.better.length && isKnown($0.text) } }
-        isLayerBetter = counts[0] >= Rules.better.count && Double(counts[0]) >= Rules.better.ratio * Double(counts[1])
+        isLayerBetter = isBetter(layer.filter(\.isOnLetters).map(\.word))
         for index in lines.indices { correct(line: index, from: layer) }
         if isReliable { complete(from: TextAudit(entries, against: self.lines)) }
+    }
+
+    private func isBetter(_ layer: [WordOverlay.Word]) -> Bool {
+        let read: [String] = lines.flatMap(\.words).filter { !$0.isTypeset }.map(\.text)
+        let texts: Set<String> = Set(read)
+        let rotatedCount: Int = layer.filter { $0.quarterTurns != 0 }.map(\.placed.text).count {
+            !texts.contains($0) && !$0.unicodeScalars.contains(where: \.isEastAsian)
+        }
+        func isWord(_ text: String) -> Bool { text.count(where: \.isLetter) >= Rules.better.length && isKnown(text) }
+        let (own, other) = (layer.map(\.placed.text).count(where: isWord), read.count(where: isWord))
+        return 2 * rotatedCount > layer.count
+            || own >= min(Rules.better.count, 2 * other + 1) && Double(own) >= Rules.better.ratio * Double(other)
     }
 
     // MARK: Similar words
@@ -76,7 +85,12 @@ struct LayerMerge {
             else { return [read] }
             var own = PositionedLine(words: under.map(\.word.placed), box: read.box, quarterTurns: line.quarterTurns)
             own.order(isPageRightToLeft: read.isRightToLeft)
-            guard prefers(own.words.map(\.text), to: read, areShown: under.allSatisfy(\.isShown)) else { return [read] }
+            let isInverted: Bool = under.allSatisfy {
+                $0.isShown && $0.word.quarterTurns == (line.quarterTurns + 2) & 3
+            }
+            guard isInverted || prefers(own.words.map(\.text), to: read, areShown: under.allSatisfy(\.isShown)) else {
+                return [read]
+            }
             correctedCount += under.count
             return own.words.enumerated().map { position, word in
                 var taken: PositionedWord = read

@@ -91,14 +91,15 @@ extension PDFDocument {
         return PaintedText(visible: visible, hidden: hidden, ink: ink, remarks: remarks)
     }
 
-    /// Of the visible words that may be crossed out: they have obscured glyphs, or lie mostly under a repeated letter or a
-    /// label. A watermark that leaves every glyph visible does not count.
+    /// Of the visible words that may be crossed out: they have obscured glyphs, or lie mostly under a repeated letter or
+    /// another word. A watermark that leaves every glyph visible does not count.
     private static func crossedCount(in pieces: [TypesetWord]) -> Int {
         let overtyped: [Int] = TypesetWord.overlaps(in: pieces, by: leastOverlap).flatMap { [($0, $1), ($1, $0)] }
             .filter { pair in
                 let (own, other): (TypesetWord, TypesetWord) = (pieces[pair.0], pieces[pair.1])
                 return own.scalars != other.scalars && other.size < watermarkSize * own.size && other.slant == nil
-                    && (other.size >= stampSize * own.size || other.glyphs.count > 1 && Set(other.scalars).count == 1)
+                    && (other.size >= stampSize * own.size || own.glyphs.count > 1 && own.overprints(other)
+                        || other.glyphs.count > 1 && Set(other.scalars).count == 1)
                     && [own, other].allSatisfy { $0.glyphs.contains { $0.isSeen && $0.scalar.isAlphanumeric } }
                     && 2 * own.pageBox.intersection(other.box.grown(0, -other.box.height / 5)).area > own.pageBox.area
             }.map(\.0)

@@ -93,7 +93,7 @@ struct ExistingText {
                 trust: word.trust, quarterTurns: (word.quarterTurns + (runsLeftward ? 2 : 0) + turns) & 3,
                 phrase: word.phrase,
                 isErased: isUncovered && Self.isErased(word),
-                isSteep: abs(word.slant?.degrees ?? 0) > Self.steepDegrees
+                isSteep: word.isOverprint || abs(word.slant?.degrees ?? 0) > Self.steepDegrees
             )
         }
     }
@@ -227,12 +227,14 @@ extension Recogniser {
             text.remarks.append("words of its kept OCR layer that may be redacted: \(count)")
         }
         let toPixels: PageMap = .scale(text.rendering.sheet.width, text.rendering.sheet.height)
-        for var label in job.preferredLayer?.labels ?? [] {
-            label.box = label.box.mapped(toPixels)
-            if !text.smallPrint.joined().contains(where: { $0.box.intersection(label.box).area > label.box.area / 2 }) {
-                text.smallPrint.append([label])
+        for var line in job.preferredLayer?.readings ?? [] {
+            for index in line.indices { line[index].box = line[index].box.mapped(toPixels) }
+            line.removeAll { read in
+                text.smallPrint.joined().contains { $0.box.intersection(read.box).area > read.box.area / 2 }
             }
+            text.smallPrint.append(line)
         }
+        text.omittedSmallPrint += job.preferredLayer?.omitted ?? []
         var omitted: [TypesetWord] = unseen.filter { !isKept($0) }.map(\.typeset)
         for index in omitted.indices { omitted[index].trust = .hidden }
         text.words = text.words.filter { $0.trust != .hidden } + layer + omitted

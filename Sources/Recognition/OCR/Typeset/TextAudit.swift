@@ -107,10 +107,10 @@ struct TextAudit {
     private func isLabel(_ read: PositionedWord, on entry: Entry) -> Bool {
         let share: Double = Self.share(of: read.box, on: entry.word)
         guard share > Rules.label.share, !vocabulary.contains(read.text) else { return false }
-        // Recognition may divide a word.
+        // Recognition may divide a word, or miss a part of it.
         let whole: String = readings.filter { Self.share(of: $0.box, on: entry.word) > Rules.letterShare }.map(\.text)
             .joined()
-        guard whole != entry.word.placed.text else { return false }
+        guard whole != entry.word.placed.text, !entry.word.placed.text.contains(read.text) else { return false }
         // Another script is confidently read as the letters that it resembles.
         let mayBeMisread: Bool =
             entry.isForeign && read.text.count == entry.word.placed.text.count && share > Rules.letterShare
@@ -207,8 +207,9 @@ struct TextAudit {
         return shared.area > 0 && 2 * shared.height >= min(read.height, own.height) ? shared.width / read.width : 0
     }
 
-    /// Letters and digits in no order, because the PDF has right-to-left words reversed.
+    /// Letters and digits. Beyond ASCII they are in no order, because the PDF has right-to-left words reversed.
     static func key(_ text: String) -> [Unicode.Scalar] {
-        text.unicodeScalars.filter(\.isAlphanumeric).sorted()
+        let own: [Unicode.Scalar] = text.unicodeScalars.filter(\.isAlphanumeric)
+        return own.allSatisfy(\.isASCII) ? own : own.sorted()
     }
 }

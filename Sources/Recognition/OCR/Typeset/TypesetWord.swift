@@ -57,6 +57,8 @@ struct TypesetWord {
     private(set) var phrase: Int = 0
     /// It overlaps another word or the edge of its form field, so that its ink cannot be read.
     private(set) var isOverlapped: Bool = false
+    /// Its line is printed over another line, as a second stamp may be.
+    private(set) var isOverprint: Bool = false
     /// The page has other marks there, such as the letters of a scan.
     var isOverInk: Bool = false
     var trust: Trust = .sound
@@ -82,6 +84,8 @@ struct TypesetWord {
     private static let leastAdvance: Double = 0.02
     /// Of the greatest angle between two letters on a curve.
     private static let curveCosine: Double = 0.8
+    /// Pairs of different words that must overlap for one run to be printed over another.
+    private static let overprintCount: Int = 3
     /// Single letters in a row that make a spaced-out line.
     private static let spacedOutCount: Int = 4
     /// Letters of such a line that kerning may bring close enough for poppler to join them.
@@ -296,7 +300,8 @@ extension TypesetWord {
                     || $0.scalar.value < 0x20 && min($0.box.width, $0.box.height) < piece.size / 8
             }
         }
-        let (columns, others) = verticalWords(among: withCurvesJoined(withMarksAttached(withoutShadows(parts))))
+        let distinct: [TypesetWord] = separatingOverprints(parts).flatMap(withoutShadows)
+        let (columns, others) = verticalWords(among: withCurvesJoined(withMarksAttached(distinct)))
         var words: [TypesetWord] = []
         for var piece in others {
             let gap: Double? = words.last.flatMap { $0.gap(to: piece) }
@@ -337,13 +342,14 @@ extension TypesetWord {
     }
 
     /// Whether a piece that touches this one is a word of its own: because either is the raised mark of a footnote, because
-    /// their digits stand on different baselines, or because it is the same sign below this one, as in a list.
+    /// their digits overlap or stand on different baselines, or because it is the same sign below this one, as in a list.
     private func isApart(from next: TypesetWord) -> Bool {
         let last: Glyph = glyphs[glyphs.count - 1]
         let (own, other) = (last.box.levelled(quarterTurns: quarterTurns), next.levelBox)
         let rise: Double = (own.bottom - other.bottom) / max(own.height, other.height)
         let areNumbers: [Bool] = [last, next.glyphs[0]].map { $0.scalar.properties.numericType != nil }
-        return areNumbers == [true, true] && abs(rise) > Gap.raised / 4
+        return areNumbers == [true, true]
+            && (abs(rise) > Gap.raised / 4 || own.right - other.left > Gap.glued.upperBound * size)
             || areNumbers[1] && rise > Gap.raised && next.size < size
             || (areNumbers[0] || glyphs.count == 1) && -rise > Gap.raised && size < next.size
                 && next.glyphs[0].scalar.isAlphanumeric
@@ -398,6 +404,35 @@ extension TypesetWord {
         return pieces
     }
 
+    /// The pieces without the runs that are printed over another, and then those of each such run.
+    private static func separatingOverprints(_ pieces: [TypesetWord]) -> [[TypesetWord]] {
+        let words: [TypesetWord] = pieces.filter {
+            $0.glyphs[0].run != nil && $0.slant == nil && $0.glyphs.contains(where: \.scalar.isAlphanumeric)
+        }
+        var counts: [[Int]: Int] = [:]
+        for (one, other) in overlaps(in: words, by: Gap.overlap).map({ (words[$0], words[$1]) })
+        where one.overprints(other) {
+            counts[[one, other].compactMap(\.glyphs[0].run).sorted(), default: 0] += 1
+        }
+        let runs: Set<Int> = Set(counts.filter { $1 >= overprintCount && $0[0] != $0[1] }.map(\.key[1]))
+        guard !runs.isEmpty else { return [pieces] }
+        var groups: [Int: [TypesetWord]] = [:]
+        for var piece in pieces {
+            let run: Int = piece.glyphs[0].run ?? -1
+            piece.isOverprint = runs.contains(run)
+            groups[piece.isOverprint ? run : -1, default: []].append(piece)
+        }
+        return groups.sorted { $0.key < $1.key }.map(\.value)
+    }
+
+    /// Whether a word that overlaps this one is another word of about its size on its line, and no shadow.
+    func overprints(_ other: TypesetWord) -> Bool {
+        (scalars != other.scalars || abs(levelBox.left - other.levelBox.left) >= size / 2)
+            && quarterTurns == other.quarterTurns && abs(size - other.size) < size / 3
+            && abs(levelBox.bottom - other.levelBox.bottom) < size / 2
+            && !glyphs.allSatisfy(other.repeats) && !other.glyphs.allSatisfy(repeats)
+    }
+
     /// Text that is drawn twice counts once: for a shadow, for bold type, or in parts under different clips.
     private static func withoutShadows(_ pieces: [TypesetWord]) -> [TypesetWord] {
         var pieces: [TypesetWord] = pieces
@@ -409,6 +444,7 @@ extension TypesetWord {
             let isShadow: Bool =
                 own.scalars == copy.scalars && own.box.intersection(copy.box).area > 0.4 * own.box.area
                 && abs(own.levelBox.top - copy.levelBox.top) < own.size / 2
+                && abs(own.levelBox.left - copy.levelBox.left) < own.size / 2
             guard own.slant?.degrees == copy.slant?.degrees, isShadow || copy.glyphs.allSatisfy(own.repeats) else {
                 continue
             }

@@ -190,6 +190,8 @@ private struct WordPicture {
         static let edgeShare: Double = 0.05
         /// Levels by which marks differ from their ground.
         static let contrast: Int = 12
+        /// From this level, a dark ground is a shadow if the word is clearly darker still.
+        static let darkestShadow: Int = 40
         /// Of the box, the most that is ink.
         static let inkShare: Double = 0.55
         /// Of a row between two lines, the most that is ink.
@@ -232,7 +234,8 @@ private struct WordPicture {
     func measured() -> (ground: UnseenText.Ground, fit: Fit?) {
         let levels: [Int] = rows[Rules.margin..<(Rules.margin + Rules.height)].flatMap { $0[columns] }.sorted()
         let (darkest, paper) = (levels[levels.count / 100], levels[2 * levels.count / 3])
-        guard paper >= ScanGreys.darkestPaper else { return (.covered, nil) }
+        let isDark: Bool = paper < ScanGreys.darkestPaper
+        if isDark, paper < Rules.darkestShadow || 2 * darkest > paper { return (.covered, nil) }
         guard paper - darkest >= Rules.contrast else { return (.blank, nil) }
         let threshold: Int = (darkest + paper) / 2
         guard levels[Int(Rules.inkShare * Double(levels.count))] > threshold else { return (.covered, nil) }
@@ -246,6 +249,7 @@ private struct WordPicture {
         let bodies: [Range<Int>] = Rules.bodyTops.map { $0..<($0 + loose.body.count) }
         loose.body = bodies.map { ($0, strokes[$0].joined().count) }.max { $0.1 < $1.1 }?.0 ?? loose.body
         let isExact: Bool = fits(.exact)
+        if isDark, !isExact { return (.covered, nil) }
         return (
             .marks,
             Fit(

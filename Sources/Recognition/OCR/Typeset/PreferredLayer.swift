@@ -1,0 +1,45 @@
+// An OCR layer that is kept because recognition fails on its scan, and what stays of that reading.
+
+import PageLayout
+
+struct PreferredLayer {
+    /// As a clause.
+    let reason: String
+    /// The boxes of its words where the page shows other words.
+    let labelled: [PageBox]
+    /// Those other words, and the plausible lines beside the layer, with boxes in shares of the rendering.
+    let readings: [[PositionedWord]]
+    /// The other readings beside the layer.
+    let omitted: [PositionedWord]
+
+    /// - Parameters:
+    ///   - unfitLanguage: the language, if it does not read the layer's script.
+    ///   - toShares: from the pixels of `lines`.
+    init(
+        _ entries: [TextAudit.Entry], to lines: [PositionedLine], _ audit: TextAudit, unfitLanguage: String?,
+        toShares: PageMap
+    ) {
+        reason = unfitLanguage.map { "\($0) does not read its script" } ?? "the new reading is worse"
+        // A word that is upside down may be misread with full confidence.
+        let replaced: [TextAudit.Entry] = entries.filter {
+            (unfitLanguage != nil || $0.word.quarterTurns == 0) && audit.isLabelled($0)
+        }
+        labelled = replaced.compactMap(\.origin)
+        let labels: [PositionedWord] = audit.labels(on: replaced)
+        let taken: [PageBox] =
+            entries.filter { $0.isOnLetters || $0.isForeign || $0.word.quarterTurns != 0 }.map(\.word.placed.box)
+            + labels.map(\.box)
+        let beside: [[PositionedWord]] = lines.map { line in
+            line.words.filter { read in
+                !read.isTypeset && 4 * taken.reduce(0) { $0 + $1.intersection(read.box).area } < read.box.area
+            }
+        }
+        let plausible: [[PositionedWord]] = AddedWords.plausible(among: beside)
+        omitted = AddedWords.omitted(beside, plausible)
+        readings = (labels.map { [$0] } + plausible).map { line in
+            var words: [PositionedWord] = line
+            for index in words.indices { words[index].box = words[index].box.mapped(toShares) }
+            return words
+        }
+    }
+}
