@@ -84,6 +84,8 @@ import Testing
         #expect(
             try change(#"{"kind":"retry","batch":"b","reason":"timeout"}"#)
                 == .retryFailed(batch: "b", reason: "timeout"))
+        #expect(throws: OperationError.self) { try change(#"{"kind":"retry","bacth":"b"}"#) }
+        #expect(throws: OperationError.self) { try change(#"{"kind":"retry","batch":"a","batch":"b"}"#) }
         #expect(try change(#"{"kind":"retry","job":"ab"}"#) == .retry(job: "ab"))
         #expect(try change(#"{"kind":"drain","node":"a"}"#) == .drain(node: "a", isTrial: true))
         #expect(try change(#"{"kind":"drain","node":"a","is_trial":false}"#) == .drain(node: "a", isTrial: false))

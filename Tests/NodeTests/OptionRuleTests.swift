@@ -58,7 +58,8 @@ import Testing
             ("-o a.zip --format text", .text, true), ("-o a.tar --format csv", .csv, true),
             ("-o a.parquet --format pages", .pages, true), ("-o a.pages.jsonl.zst", .pages, false),
             ("-o a.csv.jsonl", .jsonl, true), ("-o a.csv.1", .jsonl, true), ("-o a.hocr.xml.tar", .alto, true),
-            ("-o a.docx.tar", .text, true), ("-o a.alto.xml.tar", .alto, false), ("-o a.pdf.txt.tar", .text, false),
+            ("-o a.parquet.1", .jsonl, true), ("-o .csv", .csv, false), ("-o a.docx.tar", .text, true),
+            ("-o a.alto.xml.tar", .alto, false), ("-o a.pdf.txt.tar", .text, false),
         ]
         for (flags, format, warns) in named + others {
             let words: [String] = flags.split(separator: " ").map(String.init)

@@ -24,7 +24,7 @@ package struct OutputName: Sendable {
     /// - Parameter isFolder: whether a folder is asked for in another way than by a final slash.
     package init(_ path: String, isFolder: Bool = false) {
         let name: Substring = path.split(separator: "/", omittingEmptySubsequences: false).last ?? ""
-        parts = name.split(separator: ".").dropFirst().map { $0.lowercased() }
+        parts = name.drop { $0 != "." }.split(separator: ".").map { $0.lowercased() }
         // The digits of `letters-1.2` are no extension.
         let endings: [String] = parts.reversed().prefix { $0.contains(where: \.isLetter) }
         lastExtension = endings.first
@@ -57,7 +57,7 @@ package struct OutputName: Sendable {
         let inner: [String] = parts.filter { !chosen.contains($0) && ($0 != "pdf" || formatExtension == nil) }
         let other: String? = inner.last { part in
             guard let named = Self.format(of: part) else {
-                return lastExtension == nil && (Self.foreignPackings.contains(part) || part == "zst" || part == "tar")
+                return lastExtension == nil && part.contains(where: \.isLetter)
             }
             return named.rawValue != format
         }

@@ -2,6 +2,7 @@
 
 import ClusterModel
 import FoundationEssentials
+import Results
 
 /// A change that a page asks for. Decoded from JSON: {"kind": "retry", "batch": …}.
 package enum Change: Hashable, Sendable {
@@ -83,6 +84,14 @@ package enum Change: Hashable, Sendable {
         decoder.keyDecodingStrategy = .convertFromSnakeCase
         guard let form = try? decoder.decode(Form.self, from: Data(json)) else {
             throw OperationError("the change is not a JSON object with a `kind`", kind: .badUsage)
+        }
+        // Without a misspelt `batch`, a retry would apply to all batches.
+        let known: [String] = Mirror(reflecting: form).children.compactMap { $0.label?.lowercased() }
+        guard let body = try? JSONDecoder().decode(JSONValue.self, from: Data(json)), body.hasEveryMember(of: json),
+            case .object(let members) = body
+        else { throw .badUsage("a key of the change is given twice") }
+        for (key, _) in members where !known.contains(key.lowercased().filter { $0 != "_" }) {
+            throw .badUsage("a change has no `\(key)`")
         }
         func named(_ value: String?, _ key: String) throws(OperationError) -> String {
             guard let value, !value.isEmpty else {

@@ -82,7 +82,7 @@ package struct Call: Sendable {
     package let spell: Spelling
     /// The unknown and repeated parameters of a dashboard route, which releases have always accepted.
     private(set) var ignored: [String] = []
-    private let route: Route
+    package let route: Route
     private var arguments: [(String, JSONValue)] = []
 
     /// Above 1,000 sources of ordinary length.

@@ -119,7 +119,7 @@ final class IncomingFiles: Sendable {
         // Only a trial: room is taken as the bytes arrive.
         if let announced = call.bodyByteCount, announced <= limit { _ = try room.take(announced) }
         try call.admitBody(upTo: limit, hint: Self.hint)
-        let reception = Reception(self, parameters: Set(Profile.options.map(\.name)))
+        let reception = Reception(self, parameters: Set(call.route.parameters.map(\.name)).subtracting(["name"]))
         let name: String? =
             call.text("name") ?? call.request.headers[.contentDisposition].flatMap(MultipartReader.fileName)
         if form == nil { try await reception.take([.part(field: "", fileName: name ?? "")]) }

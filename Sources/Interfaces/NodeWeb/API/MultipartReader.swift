@@ -91,9 +91,9 @@ struct MultipartReader: Sendable {
         return .part(field: field, fileName: fileName(in: disposition))
     }
 
-    /// The file name of a Content-Disposition header.
+    /// The file name of a Content-Disposition header, which may lack its type.
     static func fileName(in disposition: String) -> String? {
-        let named: [String: String] = parameters(of: disposition[...])
+        let named: [String: String] = parameters(of: ";" + disposition[...])
         return named["filename*"].flatMap(extendedValue) ?? named["filename"].map { encodedWord($0) ?? $0 }
     }
 
