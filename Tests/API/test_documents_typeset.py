@@ -310,7 +310,9 @@ class TypesetTests(DocumentTest):
         self.write("in/b.pdf", scanned(text("1250 ships"), text("1350 ships")))
         years = "q -1 0 0 -1 288 72 cm BT /F 14 Tf 12 50 Td (1869 1908 1866 1890) Tj ET Q "
         self.write("in/c.pdf", scanned(years + "BT /F 14 Tf 12 50 Td (Cancelled by order) Tj ET", years))
-        kept, reread, noted = self.rows("in")
+        self.write("in/d.pdf", scanned(f"0.3 g 70 0 218 72 re f 0 g {text('those ships')}", text("those ships")))
+        kept, reread, noted, shaded = self.rows("in")
+        self.assertEqual(shaded["text"].split(), kept["text"].split())
         self.assertCountEqual(noted["text"].split(), ["1869", "1908", "1866", "1890", "Cancelled", "by", "order"])
         self.assertIn("register lists every anchor", kept["text"])
         self.assertIn("the new reading is worse", kept["remark"])
@@ -350,8 +352,11 @@ class TypesetTests(DocumentTest):
         expected = ["The", "anchor", "is", "here", "buried", "at", "Ashford", "4"]
         for name, row in zip(cases, self.rows("in"), strict=True):
             with self.subTest(name):
-                self.assertRegex(row.get("remark") or "", "OCR layer.*: 4;.*covered.*: 1")
-                self.assertIn("'unread_ink': True", repr(row))
+                if name == "turned":
+                    self.assertEqual(row["text"].split(), expected)
+                else:
+                    self.assertRegex(row.get("remark") or "", "OCR layer.*: 4;.*covered.*: 1")
+                    self.assertIn("'unread_ink': True", repr(row))
                 written = tool("pdftotext", next((self.folder / "out").rglob(f"{name}*")), "-")
                 self.assertEqual(written.decode().split(), expected)
                 self.assertEqual(next((self.folder / "kept").rglob(f"{name}*")).read_text().split()[:8], expected)

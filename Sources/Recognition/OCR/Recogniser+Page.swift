@@ -156,8 +156,15 @@ extension Recogniser {
             merge = LayerMerge(
                 own.entries, into: lines, isReadable: engine.hasCharacter, isInDictionary: engine.hasWord)
         }
-        if let merge, merge.correctedCount + merge.uncheckedCount > 0 {
-            try read.reading.replace(merge.lines, of: page, job, judgesInk: false, isLayerOnly: false)
+        if let merge {
+            if merge.correctedCount + merge.uncheckedCount > 0 {
+                try read.reading.replace(merge.lines, of: page, job, judgesInk: false, isLayerOnly: false)
+            }
+            if job.profile.quality == .plain, existing?.isScan != false,
+                try engine(for: read.language, in: job.directory).seeksColumns(job.profile)
+            {
+                try read.reading.arrange(by: nil, of: page, number: job.number, profile: job.profile)
+            }
             let merged: PageResult = read.reading.result(of: page, job.profile.coordinates)
             (read.result.text, read.result.wordCount) = (merged.text, merged.wordCount)
             (read.result.confidence, lines) = (merged.confidence, try read.reading.lines())

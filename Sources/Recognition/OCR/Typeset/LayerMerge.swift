@@ -56,20 +56,20 @@ struct LayerMerge {
         isReliable =
             confident.count >= Rules.reliable.count
             && Double(confident.count(where: keys.contains)) >= Rules.reliable.share * Double(confident.count)
-        isLayerBetter = isBetter(layer.filter(\.isOnLetters).map(\.word))
+        isLayerBetter = isBetter(layer.filter(\.isOnLetters))
         for index in lines.indices { correct(line: index, from: layer) }
         if isReliable { complete(from: TextAudit(entries, against: self.lines)) }
     }
 
-    private func isBetter(_ layer: [WordOverlay.Word]) -> Bool {
+    private func isBetter(_ layer: [TextAudit.Entry]) -> Bool {
         let read: [String] = lines.flatMap(\.words).filter { !$0.isTypeset }.map(\.text)
         let texts: Set<String> = Set(read)
-        let rotatedCount: Int = layer.filter { $0.quarterTurns != 0 }.map(\.placed.text).count {
-            !texts.contains($0) && !$0.unicodeScalars.contains(where: \.isEastAsian)
-        }
+        let rotated: [String] = layer.filter(\.isRotated).map(\.word.placed.text)
+        let isMisread: Bool =
+            Double(rotated.count(where: texts.contains)) < Rules.reliable.share * Double(rotated.count)
         func isWord(_ text: String) -> Bool { text.count(where: \.isLetter) >= Rules.better.length && isKnown(text) }
-        let (own, other) = (layer.map(\.placed.text).count(where: isWord), read.count(where: isWord))
-        return 2 * rotatedCount > layer.count
+        let (own, other) = (layer.map(\.word.placed.text).count(where: isWord), read.count(where: isWord))
+        return isMisread && 2 * rotated.count > layer.count
             || own >= min(Rules.better.count, 2 * other + 1) && Double(own) >= Rules.better.ratio * Double(other)
     }
 
@@ -118,7 +118,8 @@ struct LayerMerge {
         let isAsGood: Bool =
             areKnown || !isReadKnown || text.last == "-" || Self.letters(text) == Self.letters(read.text)
         let isClose: Bool = words.count == 1 && (areKnown || Self.letters(text).count == Self.letters(read.text).count)
-        return isReliable && isAsGood && read.confidence < (isClose ? Rules.confident : TextAudit.plausibleConfidence)
+        return (isReliable || isClose && areKnown && areShown) && isAsGood
+            && read.confidence < (isClose ? Rules.confident : TextAudit.plausibleConfidence)
     }
 
     /// Whether a different text neither loses a part of a reading, nor adds what the scan may have redacted.

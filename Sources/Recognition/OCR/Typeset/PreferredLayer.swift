@@ -20,21 +20,22 @@ struct PreferredLayer {
         toShares: PageMap
     ) {
         reason = unfitLanguage.map { "\($0) does not read its script" } ?? "the new reading is worse"
-        // A word that is upside down may be misread with full confidence.
-        let replaced: [TextAudit.Entry] = entries.filter {
-            (unfitLanguage != nil || $0.word.quarterTurns == 0) && audit.isLabelled($0)
-        }
+        let replaced: [TextAudit.Entry] = entries.filter { !$0.isRotated && audit.isLabelled($0) }
         labelled = replaced.compactMap(\.origin)
         let labels: [PositionedWord] = audit.labels(on: replaced)
         let taken: [PageBox] =
-            entries.filter { $0.isOnLetters || $0.isForeign || $0.word.quarterTurns != 0 }.map(\.word.placed.box)
+            entries.filter { $0.isOnLetters || $0.isForeign || $0.isRotated }.map(\.word.placed.box)
             + labels.map(\.box)
         let beside: [[PositionedWord]] = lines.map { line in
             line.words.filter { read in
                 !read.isTypeset && 4 * taken.reduce(0) { $0 + $1.intersection(read.box).area } < read.box.area
             }
         }
-        let plausible: [[PositionedWord]] = AddedWords.plausible(among: beside)
+        // Digits alone do not show which way up they were read.
+        let isRotated: Bool = 2 * entries.count(where: \.isRotated) > entries.count
+        let plausible: [[PositionedWord]] = AddedWords.plausible(among: beside).map { line in
+            isRotated && !line.contains { $0.text.contains(where: \.isLetter) } ? [] : line
+        }
         omitted = AddedWords.omitted(beside, plausible)
         readings = (labels.map { [$0] } + plausible).map { line in
             var words: [PositionedWord] = line

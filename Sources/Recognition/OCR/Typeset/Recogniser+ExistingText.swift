@@ -25,6 +25,8 @@ struct ExistingText {
 
     /// Words that are slanted by more cross the lines of the page.
     private static let steepDegrees: Double = 10
+    /// Recognition misreads words that are slanted by more.
+    fileprivate static let skewDegrees: Double = 4
 
     /// Whether images are most of the page.
     var isScan: Bool { rest.imageShare >= 0.5 }
@@ -273,12 +275,17 @@ extension Recogniser {
         for (own, var word) in zip(unseen, text.located(unseen.map(\.typeset), on: page)) {
             let isRemoved: Bool = own.isPainted ? isGone(own.typeset) : removed.contains(.hidden)
             word.trust = .kept
+            let degrees: Double = (own.typeset.slant?.degrees ?? 0) + page.inFile.left_degrees.remainder(dividingBy: 90)
+            let isRotated: Bool =
+                (word.quarterTurns != 0 || own.typeset.slant != nil && abs(degrees) > ExistingText.skewDegrees)
+                && !own.typeset.scalars.contains(where: \.isEastAsian)
             entries.append(
                 TextAudit.Entry(
                     word: word, source: own.isOfLayer ? .layer : .concealed,
                     isForeign: sorter.areForeign([own.typeset]),
                     isRemoved: isRemoved && own.ground == .strokes && !text.hasKeptWords,
-                    isShown: own.ground == .strokes, isOnLetters: own.isOnLetters, origin: own.typeset.pageBox))
+                    isShown: own.ground == .strokes, isOnLetters: own.isOnLetters, isRotated: isRotated,
+                    origin: own.typeset.pageBox))
         }
         return (entries, sorter.areForeign(layer) ? language : nil)
     }

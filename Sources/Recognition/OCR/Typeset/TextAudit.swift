@@ -18,6 +18,8 @@ struct TextAudit {
         var isShown: Bool = false
         /// As in `UnseenText.Word`.
         var isOnLetters: Bool = false
+        /// Whether it was too far from level for recognition, which may then misread it with full confidence.
+        var isRotated: Bool = false
         /// Of an unseen word, its box in the rendering.
         var origin: PageBox?
     }

@@ -404,7 +404,7 @@ extension TypesetWord {
         return pieces
     }
 
-    /// The pieces without the runs that are printed over another, and then those of each such run.
+    /// The pieces without the runs that are printed across a longer one, and then those of each such run.
     private static func separatingOverprints(_ pieces: [TypesetWord]) -> [[TypesetWord]] {
         let words: [TypesetWord] = pieces.filter {
             $0.glyphs[0].run != nil && $0.slant == nil && $0.glyphs.contains(where: \.scalar.isAlphanumeric)
@@ -414,7 +414,11 @@ extension TypesetWord {
         where one.overprints(other) {
             counts[[one, other].compactMap(\.glyphs[0].run).sorted(), default: 0] += 1
         }
-        let runs: Set<Int> = Set(counts.filter { $1 >= overprintCount && $0[0] != $0[1] }.map(\.key[1]))
+        let lengths: [Int?: Int] = Dictionary(grouping: words, by: \.glyphs[0].run).mapValues(\.count)
+        let runs: Set<Int> = Set(
+            counts.filter { $1 >= overprintCount && $0[0] != $0[1] }.keys.map {
+                lengths[$0[0], default: 0] < lengths[$0[1], default: 0] ? $0[0] : $0[1]
+            })
         guard !runs.isEmpty else { return [pieces] }
         var groups: [Int: [TypesetWord]] = [:]
         for var piece in pieces {

@@ -132,10 +132,12 @@ private struct ScanGreys {
         sheet = PageBox(left: 0, top: 0, right: Double(width), bottom: Double(pixels.count / width))
         let page: [Int] = samples(in: sheet, grid: Self.grid.page)
         guard 2 * page.count(where: { $0 < Self.dimPaper }) > page.count, !words.isEmpty else { return }
-        let levels: [Int] = words.flatMap { samples(in: $0, grid: Self.grid.word) }.sorted()
-        let (dark, paper, light) = (levels[levels.count / 20], levels[levels.count / 2], levels[19 * levels.count / 20])
+        let levels: [[Int]] = words.map { samples(in: $0, grid: Self.grid.word).sorted() }
+        let paper: Int = levels.map { $0[$0.count / 2] }.sorted()[levels.count / 2]
         guard paper < Self.dimPaper else { return }
-        let isNegative: Bool = paper < Self.darkestPaper && light - paper > paper - dark
+        // Word by word, because the paper beside a shadow is light too.
+        let lightCount: Int = levels.count { $0[$0.count / 20] + $0[19 * $0.count / 20] > 2 * $0[$0.count / 2] }
+        let isNegative: Bool = paper < Self.darkestPaper && 2 * lightCount > levels.count
         tones = isNegative ? tones.reversed() : tones.map { min($0 * Self.raisedPaper / max(paper, 1), 0xFF) }
     }
 
@@ -192,6 +194,8 @@ private struct WordPicture {
         static let contrast: Int = 12
         /// From this level, a dark ground is a shadow if the word is clearly darker still.
         static let darkestShadow: Int = 40
+        /// Between the rows in which the level of the paper is sought.
+        static let paperStep: Int = 5
         /// Of the box, the most that is ink.
         static let inkShare: Double = 0.55
         /// Of a row between two lines, the most that is ink.
@@ -222,12 +226,22 @@ private struct WordPicture {
         let length = Int(box.width / step)
         self.word = word
         columns = Rules.sideMargin..<(Rules.sideMargin + length)
-        rows = (-Rules.margin..<(Rules.height + Rules.margin)).map { row in
+        let sampled: [[Int]] = (-Rules.margin..<(Rules.height + Rules.margin)).map { row in
             (-Rules.sideMargin..<(length + Rules.sideMargin)).map { column in
                 let (x, y) = toPixels.point(box.left + step * Double(column), box.top + step * Double(row))
                 return greys.level(x, y)
             }
         }
+        rows = Self.withoutShadow(sampled)
+    }
+
+    /// Raises the columns under a shadow to the paper of the others. Unlike a bar, it also darkens the margins.
+    private static func withoutShadow(_ rows: [[Int]]) -> [[Int]] {
+        let papers: [Int] = stride(from: 0, to: rows.count, by: Rules.paperStep).reduce(rows[0]) {
+            zip($0, rows[$1]).map(max)
+        }
+        guard let darkest = papers.min(), let lightest = papers.max(), 4 * darkest < 3 * lightest else { return rows }
+        return rows.map { zip($0, papers).map { $1 < Rules.darkestShadow ? $0 : min($0 * lightest / $1, lightest) } }
     }
 
     /// Only marks have a fit.
