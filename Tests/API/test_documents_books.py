@@ -112,7 +112,7 @@ class BookTests(DocumentTest):
         choice = {"type": "Choice", "items": [{"id": f"{server.url}/small.jpg", "width": 90}, first]}
         manifests = {
             1: {"type": "Manifest", "items": [{"type": "Canvas", "items": [{"items": [{"body": choice}]}]}]},
-            2: {"@type": "sc:Manifest", "sequences": [{"canvases": [{"images": [{"resource": old}]}]}]},
+            2: {"@type": "sc:Manifest", "sequences": [{}, *[{"canvases": [{"images": [{"resource": old}]}]}] * 2]},
             3: {"type": "Manifest", "items": [{"type": "Canvas", "items": [{"items": [{"body": new}]}]}]},
         }
         for version, manifest in manifests.items():

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import itertools
 import json
+import math
 import os
 
-from documents import DocumentTest, pdf
+from documents import DocumentTest, pdf, stream, tool
 from record_pages import RecordPage
 
 BETTER = ("--quality", "better")
@@ -89,6 +91,31 @@ class RecordTests(DocumentTest):
             drawing = f"1 {tilt} {-tilt} 1 0 0 cm {drawing}"
             text = self.ocr("run", self.write(f"{step}.pdf", pdf(drawing, size="400 160"))).stdout
             self.assertEqual(text.split(), " ".join(map(" ".join, rows)).split())
+
+    def test_a_skewed_page_keeps_its_lines_as_text_and_as_a_scan_with_a_layer(self) -> None:
+        names = ["Adam", "Bert", "Carl", "Dora", "Emil", "Fred"]
+        rows = [(f"{row + 3} May 186{row}", f"{name} Miller", f"{name} Stone") for row, name in enumerate(names)]
+        bodies = {"table": rows, "prose": [("On {} the farmer {} married {} here".format(*row),) for row in rows]}
+        expected = {}
+        for (kind, lines), degrees in itertools.product(bodies.items(), (-5, 1.5, 7)):
+            cosine, sine = math.cos(math.radians(degrees)), math.sin(math.radians(degrees))
+            cells = " ".join(f"BT /F 12 Tf {40 + 135 * x} {150 - 18 * y} Td ({text}) Tj ET"
+                             for y, line in enumerate(lines) for x, text in enumerate(line))
+            drawing = f"q {cosine:f} {sine:f} {-sine:f} {cosine:f} 0 0 cm {cells} Q"
+            digital = pdf(drawing, size="432 216")
+            keys = "/Subtype/Image/Width 1200/Height 600/ColorSpace/DeviceRGB/BitsPerComponent 8/Filter/DCTDecode"
+            scan = stream(keys, tool("pdftoppm", "-r", "200", "-jpeg", "-", given=digital))
+            layered = pdf(f"3 Tr {drawing} 432 0 0 216 0 0 cm /I Do", scan, resources="/XObject<</I 5 0 R>>",
+                          size="432 216")
+            for name, content in (f"{kind}{degrees}.pdf", digital), (f"{kind}{degrees}-scan.pdf", layered):
+                self.write(f"in/{name}", content)
+                expected[name] = " ".join(map(" ".join, lines)).split()
+        self.ocr("run", "in", "--to", "out", "--format", "text,pdf")
+        for name, words in expected.items():
+            with self.subTest(name):
+                text = next((self.folder / "out").rglob(f"{name}.txt"))
+                self.assertEqual(text.read_text().split(), words)
+                self.assertEqual(tool("pdftotext", "-raw", text.with_suffix(".pdf"), "-").decode().split(), words)
 
     def test_an_ambiguous_layout_is_listed_for_review(self) -> None:
         page = RecordPage("couples", 1)

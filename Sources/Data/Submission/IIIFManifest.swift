@@ -57,8 +57,15 @@ enum IIIFManifest {
         if manifest.text("type")?.hasSuffix("Collection") == true {
             throw SubmissionError("\(name) is a IIIF collection", hint: "submit each of its manifests")
         }
-        let canvases: [Node] = manifest["sequences"].first?["canvases"] ?? manifest["items"]
-        return canvases.map { canvas in
+        let sequences: [[Node]] = manifest["sequences"].map { $0["canvases"] }
+        let first: [[[UInt8]]] = images(on: sequences.first ?? manifest["items"])
+        // Further sequences usually put the same canvases in another order.
+        var seen: Set<[[UInt8]]> = Set(first + [[]])
+        return first + sequences.dropFirst().flatMap(images).filter { seen.insert($0).inserted }
+    }
+
+    private static func images(on canvases: [Node]) -> [[[UInt8]]] {
+        canvases.map { canvas in
             let bodies: [Node] =
                 canvas["images"].flatMap { $0["resource"] }
                 + canvas["items"].flatMap { $0["items"] }.flatMap { $0["body"] }
@@ -87,10 +94,12 @@ enum IIIFManifest {
         guard body.text("type")?.lowercased().hasSuffix("image") ?? true else { return nil }
         for service in body["service"] {
             let kind: String = ["type", "context", "profile"].compactMap(service.text).joined(separator: " ")
-            guard var base = service.text("id"), kind.lowercased().contains("image") else { continue }
+            guard var base = service.text("id") else { continue }
             if base.hasSuffix("/info.json") { base.removeLast("/info.json".count) }
             while base.hasSuffix("/") { base.removeLast() }
-            if kind.contains("ImageService3") || kind.contains("image/3") { return base + "/full/max/0/default.jpg" }
+            if kind.contains("ImageService3") || kind.contains("image/3") || kind.hasPrefix("level") {
+                return base + "/full/max/0/default.jpg"
+            }
             if kind.contains("ImageService2") || kind.contains("image/2") { return base + "/full/full/0/default.jpg" }
             if ["ImageService1", "image/1", "image-api/"].contains(where: kind.contains) {
                 return base + "/full/full/0/native.jpg"

@@ -60,9 +60,13 @@ extension PositionedLine {
 }
 
 extension [PositionedLine] {
-    /// The lines as `PageLayout` takes them, without the skew that a survey has found or the tilt of a PDF's text.
+    /// The lines as `PageLayout` takes them, without the skew of a scan or the tilt of a PDF's text.
     func layout(in survey: PageSurvey?, tilt: TiltedText? = nil) -> [LayoutLine] {
-        let level: PageMap = survey?.facts.to_level ?? .scale(1, 1)
+        let slopes: [Double] = filter { $0.quarterTurns == 0 }.flatMap { line in
+            line.words.map { $0.isTypeset ? 0 : line.slope }
+        }
+        let slope: Double = slopes.sorted().dropFirst(slopes.count / 2).first ?? 0
+        let level: PageMap = survey?.facts.to_level ?? PageMap(a: 1, b: -slope, c: slope, d: 1, x: 0, y: 0)
         return map { line in
             // Like a sideways line, a stamp is no part of a record.
             let isStamp: Bool = line.words.allSatisfy { tilt?.isStamp($0.box) == true } && !line.words.isEmpty

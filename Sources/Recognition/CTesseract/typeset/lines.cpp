@@ -66,6 +66,25 @@ PageText lines_of(tesseract::TessBaseAPI &api) {
     return text;
 }
 
+// Lays the baseline along words that rise or fall steadily by more than their height.
+void follow_slant(Line &line) {
+    const Point first = line.words.front().box.middle(), last = line.words.back().box.middle();
+    if (std::abs(last.y - first.y) >= std::abs(last.x - first.x)) return;
+    const double slope = (last.y - first.y) / (last.x - first.x);
+    const auto middle_at = [&](double x) { return first.y + slope * (x - first.x); };
+    std::vector<double> heights;
+    double deviation = 0;
+    for (const Word &word : line.words) {
+        heights.push_back(word.box.height() - std::abs(slope) * word.box.width());
+        deviation = std::max(deviation, std::abs(word.box.middle().y - middle_at(word.box.middle().x)));
+    }
+    const double height = quantile(heights, 0.5);
+    if (line.words.size() < 3 || std::abs(last.y - first.y) < height || 4 * deviation >= height) return;
+    line.height = height;
+    line.descenders = line.ascenders = descender_share * height;
+    for (Point *end : {&line.from, &line.to}) end->y = middle_at(end->x) + height / 2 - line.descenders;
+}
+
 // A new line, or one of typeset words only, takes its measures from its words.
 void fill(Line &line, const ocr_line &given, bool is_new) {
     std::vector<Word> words;
@@ -87,6 +106,7 @@ void fill(Line &line, const ocr_line &given, bool is_new) {
         {{right, top + inset}, {left, top + inset}}, {{right - inset, bottom}, {right - inset, top}}};
     // A text layer, which has no typeset words, is written along the baseline.
     std::tie(line.from, line.to) = baselines[is_typeset ? 0 : given.quarter_turns & 3];
+    if (given.quarter_turns == 0) follow_slant(line);
 }
 
 // Puts a level line between those of the block in which it lies. False where it lies in none.

@@ -23,10 +23,8 @@ struct ExistingText {
     var pictureArea: PageBox?
     fileprivate(set) var ink: TextInk?
 
-    /// Words that are slanted by more cross the lines of the page.
-    private static let steepDegrees: Double = 10
-    /// Recognition misreads words that are slanted by more.
-    fileprivate static let skewDegrees: Double = 4
+    /// Recognition misreads words that are slanted by more, and finds lines that cross theirs.
+    fileprivate static let steepDegrees: Double = 4
 
     /// Whether images are most of the page.
     var isScan: Bool { rest.imageShare >= 0.5 }
@@ -277,7 +275,7 @@ extension Recogniser {
             word.trust = .kept
             let degrees: Double = (own.typeset.slant?.degrees ?? 0) + page.inFile.left_degrees.remainder(dividingBy: 90)
             let isRotated: Bool =
-                (word.quarterTurns != 0 || own.typeset.slant != nil && abs(degrees) > ExistingText.skewDegrees)
+                (word.quarterTurns != 0 || own.typeset.slant != nil && abs(degrees) > ExistingText.steepDegrees)
                 && !own.typeset.scalars.contains(where: \.isEastAsian)
             entries.append(
                 TextAudit.Entry(

@@ -84,9 +84,9 @@ struct TextAudit {
                 $0 + Double(readings[$1].text.unicodeScalars.count) * Self.share(of: boxes[$1], on: entry.word)
             }
             if letterCount >= Rules.letterShare * Double(max(key.count, 1)) {
-                let read: [Unicode.Scalar] = near.flatMap { readings[$0].text.unicodeScalars }.filter(\.isAlphanumeric)
-                let own: [Unicode.Scalar] = entry.word.placed.text.unicodeScalars.filter(\.isAlphanumeric)
-                if entry.source == .layer, !read.contains(own) { rereadCount += 1 }
+                if entry.source == .layer, !Self.isRespaced(entry, as: near.map { readings[$0] }, among: entries) {
+                    rereadCount += 1
+                }
                 continue
             }
             // An OCR layer may lie beside the words of its scan.
@@ -96,6 +96,17 @@ struct TextAudit {
                 missing.append(entry)
             }
         }
+    }
+
+    /// Whether the readings on a word only divide it, or join it to its neighbours.
+    private static func isRespaced(_ entry: Entry, as near: [PositionedWord], among entries: [Entry]) -> Bool {
+        let read: [PositionedWord] = near.filter { share(of: $0.box, on: entry.word) > Rules.label.share }
+        let under: [String] = entries.filter { own in
+            read.contains {
+                $0.box.intersection(own.word.placed.box).area > 0 && share(of: $0.box, on: own.word) > Rules.label.share
+            }
+        }.map(\.word.placed.text)
+        return key(read.map(\.text).joined()) == key(under.joined())
     }
 
     /// Whether the page clearly shows another word there, such as "REDACTED".
