@@ -84,8 +84,6 @@ import Testing
         #expect(
             try change(#"{"kind":"retry","batch":"b","reason":"timeout"}"#)
                 == .retryFailed(batch: "b", reason: "timeout"))
-        #expect(throws: OperationError.self) { try change(#"{"kind":"retry","bacth":"b"}"#) }
-        #expect(throws: OperationError.self) { try change(#"{"kind":"retry","batch":"a","batch":"b"}"#) }
         #expect(try change(#"{"kind":"retry","job":"ab"}"#) == .retry(job: "ab"))
         #expect(try change(#"{"kind":"drain","node":"a"}"#) == .drain(node: "a", isTrial: true))
         #expect(try change(#"{"kind":"drain","node":"a","is_trial":false}"#) == .drain(node: "a", isTrial: false))
@@ -101,7 +99,8 @@ import Testing
         for wrong in [
             #"{"kind":"cancel"}"#, #"{"kind":"remove","batch":""}"#, #"{"kind":"resume"}"#,
             "", "[]", "{}", #"{"kind":"drain"}"#, #"{"kind":"format","node":"a"}"#, #"{"kind":"redo"}"#,
-            #"{"kind":"redo","below":0}"#,
+            #"{"kind":"redo","below":0}"#, #"{"kind":"retry","Batch":"b"}"#, #"{"kind":"retry","batch":1}"#,
+            #"{"kind":"retry","batch":"a","batch":"b"}"#, #"{"kind":"dismiss","batch":"b","job":"ab"}"#,
         ] {
             #expect(throws: OperationError.self) { try change(wrong) }
         }

@@ -57,7 +57,7 @@ package struct OutputName: Sendable {
         let inner: [String] = parts.filter { !chosen.contains($0) && ($0 != "pdf" || formatExtension == nil) }
         let other: String? = inner.last { part in
             guard let named = Self.format(of: part) else {
-                return lastExtension == nil && part.contains(where: \.isLetter)
+                return Self.foreignPackings.contains(part) || lastExtension == nil && part.contains(where: \.isLetter)
             }
             return named.rawValue != format
         }

@@ -49,93 +49,82 @@ package enum Change: Hashable, Sendable {
         }
     }
 
-    private struct Form: Decodable {
-        var kind: String
-        var batch: String?
-        var reason: String?
-        var job: String?
-        /// Any job of the file.
-        var file: String?
-        var node: String?
-        var cluster: Bool?
-        var isTrial: Bool?
-        var allowFewerReplicas: Bool?
-        var below: Float?
-        var language: String?
-        var models: String?
-        var quality: String?
-        var rotatesPages: Bool?
+    /// The members of a change that were not used yet.
+    private struct Form {
+        var members: [String: JSONValue]
 
-        var options: [String: String]?
+        mutating func text(_ key: String) -> String? {
+            take(key) { if case .text(let text) = $0 { text } else { nil } }
+        }
 
-        var reading: Reading {
+        mutating func flag(_ key: String) -> Bool? { take(key) { if case .bool(let flag) = $0 { flag } else { nil } } }
+
+        /// A value of another type stays unused.
+        mutating func take<Value>(_ key: String, _ convert: (JSONValue) -> Value?) -> Value? {
+            let value: Value? = members[key].flatMap(convert)
+            if value != nil { members[key] = nil }
+            return value
+        }
+
+        mutating func required(_ key: String) throws(OperationError) -> String {
+            guard let value = text(key), !value.isEmpty else { throw .badUsage("the change is missing `\(key)`") }
+            return value
+        }
+
+        mutating func reading() -> Reading {
             let named: [String: String?] = [
-                "models": models, "quality": quality, "rotate_pages": rotatesPages == true ? "true" : nil,
+                "models": text("models"), "quality": text("quality"),
+                "rotate_pages": flag("rotates_pages") == true ? "true" : nil,
             ]
+            let others: [(String, String)]? = take("options") {
+                if case .object(let members) = $0 { members.map { ($0, $1.plainText) } } else { nil }
+            }
             return Reading(
-                language: language.flatMap { $0.isEmpty ? nil : $0 },
-                options: named.compactMapValues(\.self).filter { !$0.value.isEmpty }.merging(options ?? [:]) { $1 })
+                language: text("language").flatMap { $0.isEmpty ? nil : $0 },
+                options: named.compactMapValues(\.self).filter { !$0.value.isEmpty }.merging(others ?? []) { $1 })
         }
     }
 
-    /// Throws `OperationError` for what is no change.
+    /// Throws `OperationError` for what is no change, and for an unused key: a misspelt `batch` would mean all batches.
     package init(json: [UInt8]) throws(OperationError) {
-        let decoder = JSONDecoder()
-        decoder.keyDecodingStrategy = .convertFromSnakeCase
-        guard let form = try? decoder.decode(Form.self, from: Data(json)) else {
-            throw OperationError("the change is not a JSON object with a `kind`", kind: .badUsage)
-        }
-        // Without a misspelt `batch`, a retry would apply to all batches.
-        let known: [String] = Mirror(reflecting: form).children.compactMap { $0.label?.lowercased() }
-        guard let body = try? JSONDecoder().decode(JSONValue.self, from: Data(json)), body.hasEveryMember(of: json),
-            case .object(let members) = body
-        else { throw .badUsage("a key of the change is given twice") }
-        for (key, _) in members where !known.contains(key.lowercased().filter { $0 != "_" }) {
-            throw .badUsage("a change has no `\(key)`")
-        }
-        func named(_ value: String?, _ key: String) throws(OperationError) -> String {
-            guard let value, !value.isEmpty else {
-                throw OperationError("the change '\(form.kind)' is missing `\(key)`", kind: .badUsage)
-            }
-            return value
-        }
-        switch form.kind {
+        guard let body = try? JSONDecoder().decode(JSONValue.self, from: Data(json)), case .object(let members) = body
+        else { throw .badUsage("the change is not a JSON object with a `kind`") }
+        guard body.hasEveryMember(of: json) else { throw .badUsage("a key of the change is given twice") }
+        var form = Form(members: Dictionary(members.filter { if case .null = $1 { false } else { true } }) { $1 })
+        try self.init(try form.required("kind"), &form)
+        if let key = form.members.keys.min() { throw .badUsage("this change cannot use `\(key)`") }
+    }
+
+    private init(_ kind: String, _ form: inout Form) throws(OperationError) {
+        switch kind {
         case "retry":
-            if let job = form.job {
-                self = .retry(job: job)
-            } else if let file = form.file {
-                self = .retryFile(job: file)
-            } else {
-                self = .retryFailed(batch: form.batch, reason: form.reason)
-            }
+            self =
+                form.text("job").map(Change.retry) ?? form.text("file").map(Change.retryFile)
+                ?? .retryFailed(batch: form.text("batch"), reason: form.text("reason"))
         case "redo":
-            if let job = form.job {
-                self = .redo(job: job, form.reading)
-            } else if let below = form.below, below > 0, below <= 100 {
-                self = .redoLowConfidence(batch: form.batch, below: below, form.reading)
+            if let job = form.text("job") {
+                self = .redo(job: job, form.reading())
+            } else if let below = form.take("below", { Float($0.line) }), below > 0, below <= 100 {
+                self = .redoLowConfidence(batch: form.text("batch"), below: below, form.reading())
             } else {
-                throw OperationError(
-                    "the change 'redo' is missing `job`, or `below` with a confidence", kind: .badUsage)
+                throw .badUsage("the change 'redo' is missing `job`, or `below` with a confidence")
             }
         // None of these ever means all batches.
-        case "cancel":
-            self =
-                if let file = form.file { .cancelFile(job: file) } else {
-                    .cancel(batch: try named(form.batch, "batch"))
-                }
-        case "dismiss": self = .dismiss(batch: try named(form.batch, "batch"), reason: form.reason)
-        case "remove": self = .remove(batch: try named(form.batch, "batch"))
-        case "resume" where form.cluster == true: self = .resumeCluster
-        case "pause": self = .pause(node: try named(form.node, "node"))
-        case "resume": self = .resume(node: try named(form.node, "node"))
+        case "cancel" where form.members["file"] != nil: self = .cancelFile(job: try form.required("file"))
+        case "cancel": self = .cancel(batch: try form.required("batch"))
+        case "dismiss": self = .dismiss(batch: try form.required("batch"), reason: form.text("reason"))
+        case "remove": self = .remove(batch: try form.required("batch"))
+        case "resume" where form.flag("cluster") == true: self = .resumeCluster
+        case "pause": self = .pause(node: try form.required("node"))
+        case "resume": self = .resume(node: try form.required("node"))
         case "drain":
             // Whoever forgets to say so gets the trial.
             self = .drain(
-                node: try named(form.node, "node"), isTrial: form.isTrial ?? true,
-                allowsFewerReplicas: form.allowFewerReplicas ?? false)
+                node: try form.required("node"), isTrial: form.flag("is_trial") ?? true,
+                allowsFewerReplicas: form.flag("allow_fewer_replicas") ?? false)
         default:
             throw OperationError(
-                "unknown change '\(form.kind)'",
+                "unknown change '\(kind)'",
                 hint: "expected one of retry, redo, cancel, dismiss, remove, pause, resume, drain",
                 kind: .badUsage)
         }

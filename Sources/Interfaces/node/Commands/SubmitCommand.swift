@@ -111,6 +111,9 @@ package struct SubmitCommand: AsyncParsableCommand {
     package func run() async throws {
         try await runCommand {
             let list = try recognition.byPath.list(sources, manifest: manifest, isNullSeparated: isNullSeparated)
+            if sources == ["-"], interval != nil || queue != nil {
+                Output.show(.warning("--interval and --queue have no effect on standard input"))
+            }
             let context = client.context { [readsInput = list.readsInput] event in
                 if case .watching(let watches) = event { return report(watches, isFinal: !readsInput) }
                 Output.show(event, showsProgress: !json)
