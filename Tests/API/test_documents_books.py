@@ -110,9 +110,10 @@ class BookTests(DocumentTest):
         }
         first = {"width": 900, "service": {"@id": f"{server.url}/one", "@type": "ImageService1"}}
         choice = {"type": "Choice", "items": [{"id": f"{server.url}/small.jpg", "width": 90}, first]}
+        sequence = {"canvases": [{"@id": "one", "images": [{"resource": old}]}]}
         manifests = {
             1: {"type": "Manifest", "items": [{"type": "Canvas", "items": [{"items": [{"body": choice}]}]}]},
-            2: {"@type": "sc:Manifest", "sequences": [{}, *[{"canvases": [{"images": [{"resource": old}]}]}] * 2]},
+            2: {"@type": "sc:Manifest", "sequences": [{}, sequence, sequence]},
             3: {"type": "Manifest", "items": [{"type": "Canvas", "items": [{"items": [{"body": new}]}]}]},
         }
         for version, manifest in manifests.items():

@@ -14,6 +14,13 @@ BETTER = ("--quality", "better")
 SEEDS = range(1, 7 if os.environ.get("OCR_LONG") else 2)
 
 
+def layered(drawing: str) -> bytes:
+    """A scan of some text, which is also its OCR layer."""
+    keys = "/Subtype/Image/Width 1200/Height 600/ColorSpace/DeviceRGB/BitsPerComponent 8/Filter/DCTDecode"
+    scan = stream(keys, tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(drawing, size="432 216")))
+    return pdf(f"3 Tr {drawing} 432 0 0 216 0 0 cm /I Do", scan, resources="/XObject<</I 5 0 R>>", size="432 216")
+
+
 class RecordTests(DocumentTest):
     def test_records_stay_together(self) -> None:
         families = ("register", "annals", "cards", "inverted")
@@ -102,12 +109,8 @@ class RecordTests(DocumentTest):
             cells = " ".join(f"BT /F 12 Tf {40 + 135 * x} {150 - 18 * y} Td ({text}) Tj ET"
                              for y, line in enumerate(lines) for x, text in enumerate(line))
             drawing = f"q {cosine:f} {sine:f} {-sine:f} {cosine:f} 0 0 cm {cells} Q"
-            digital = pdf(drawing, size="432 216")
-            keys = "/Subtype/Image/Width 1200/Height 600/ColorSpace/DeviceRGB/BitsPerComponent 8/Filter/DCTDecode"
-            scan = stream(keys, tool("pdftoppm", "-r", "200", "-jpeg", "-", given=digital))
-            layered = pdf(f"3 Tr {drawing} 432 0 0 216 0 0 cm /I Do", scan, resources="/XObject<</I 5 0 R>>",
-                          size="432 216")
-            for name, content in (f"{kind}{degrees}.pdf", digital), (f"{kind}{degrees}-scan.pdf", layered):
+            for suffix, content in ("", pdf(drawing, size="432 216")), ("-scan", layered(drawing)):
+                name = f"{kind}{degrees}{suffix}.pdf"
                 self.write(f"in/{name}", content)
                 expected[name] = " ".join(map(" ".join, lines)).split()
         self.ocr("run", "in", "--to", "out", "--format", "text,pdf")
@@ -116,6 +119,12 @@ class RecordTests(DocumentTest):
                 text = next((self.folder / "out").rglob(f"{name}.txt"))
                 self.assertEqual(text.read_text().split(), words)
                 self.assertEqual(tool("pdftotext", "-raw", text.with_suffix(".pdf"), "-").decode().split(), words)
+
+    def test_rows_with_two_skews_are_listed_for_review(self) -> None:
+        cells = " ".join(f"BT /F 9 Tf {x} {150 - 14 * y} Td ({text}) Tj ET" for y in range(6)
+                         for x, text in ((0, f"{y + 3} May 186{y}"), (72, "Adam Miller"), (144, "Anna Stone")))
+        spread = layered(f"q 1 0.035 -0.035 1 12 0 cm {cells} Q q 1 -0.035 0.035 1 230 0 cm {cells} Q")
+        self.assertIn("ambiguous layout", self.ocr("run", self.write("in.pdf", spread)).stderr)
 
     def test_an_ambiguous_layout_is_listed_for_review(self) -> None:
         page = RecordPage("couples", 1)

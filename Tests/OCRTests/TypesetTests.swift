@@ -347,6 +347,14 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         #expect(ProseLayout.ordered(line(0, 0, count: 1) + line(0, 50, count: 1) + right) == nil)
     }
 
+    @Test func `rows that layout analysis takes for one line stay apart`() {
+        var words = [word("Adam", 0), word("1841", 100), word("Bert", 0, y: 50), word("1842", 100, y: 50)]
+        (words[2].phrase, words[3].phrase) = (1, 1)
+        let tall = PositionedLine(
+            words: [], box: words[0].placed.box.union(words[3].placed.box), baseline: 56, height: 90)
+        #expect(WordOverlay(words, on: [tall]).lines.flatMap(\.words).map(\.text) == words.map(\.placed.text))
+    }
+
     @Test func `vowel marks follow their letters`() {
         for visual in ["\u{5E8}\u{5B5}\u{5D1}\u{5B0}", "\u{5B5}\u{5E8}\u{5B0}\u{5D1}"] {
             #expect(overlaid([word(visual, 0)], on: []) == ["\u{5D1}\u{5B0}\u{5E8}\u{5B5}"])

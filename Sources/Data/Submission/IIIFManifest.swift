@@ -58,14 +58,13 @@ enum IIIFManifest {
             throw SubmissionError("\(name) is a IIIF collection", hint: "submit each of its manifests")
         }
         let sequences: [[Node]] = manifest["sequences"].map { $0["canvases"] }
-        let first: [[[UInt8]]] = images(on: sequences.first ?? manifest["items"])
+        var canvases: [Node] = sequences.first ?? manifest["items"]
         // Further sequences usually put the same canvases in another order.
-        var seen: Set<[[UInt8]]> = Set(first + [[]])
-        return first + sequences.dropFirst().flatMap(images).filter { seen.insert($0).inserted }
-    }
-
-    private static func images(on canvases: [Node]) -> [[[UInt8]]] {
-        canvases.map { canvas in
+        for sequence in sequences.dropFirst() {
+            let seen: Set<String?> = Set(canvases.map { $0.text("id") })
+            canvases += sequence.filter { $0["id"].isEmpty ? !$0["images"].isEmpty : !seen.contains($0.text("id")) }
+        }
+        return canvases.map { canvas in
             let bodies: [Node] =
                 canvas["images"].flatMap { $0["resource"] }
                 + canvas["items"].flatMap { $0["items"] }.flatMap { $0["body"] }

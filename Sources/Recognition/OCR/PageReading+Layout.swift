@@ -24,11 +24,12 @@ extension PageReading {
             findsTables: survey != nil)
         // Records have their order from their words, whatever the regions.
         let followsRegions: Bool = 2 * records.parts.count { $0.record == nil } > records.parts.count
+        let mayMixRows: Bool = records.parts.contains { $0.record != nil } && read.hasSeveralSkews
         hasAmbiguousLayout =
-            records.isAmbiguous || tilt?.isAmbiguous == true || read.contains(where: \.isOverprinted)
+            mayMixRows || records.isAmbiguous || tilt?.isAmbiguous == true || read.contains(where: \.isOverprinted)
             || followsRegions
                 && survey?.dividedInk?.hasUnstableOrder(ordered, of: lines, isRightToLeft: isRightToLeft) == true
-        guard records.parts != LinePart.whole(lines) else { return }
+        guard records.parts != LinePart.whole(lines), survey != nil || !mayMixRows else { return }
         func fromOne(_ index: Int?) -> Int32 { index.map { Int32($0 + 1) } ?? 0 }
         let parts: [ocr_line_part] = records.parts.map {
             ocr_line_part(
@@ -60,12 +61,24 @@ extension PositionedLine {
 }
 
 extension [PositionedLine] {
-    /// The lines as `PageLayout` takes them, without the skew of a scan or the tilt of a PDF's text.
-    func layout(in survey: PageSurvey?, tilt: TiltedText? = nil) -> [LayoutLine] {
+    /// Slopes at these quantiles that differ by more belong to different sheets, as in an open book.
+    private static let oneSkew: (low: Double, high: Double, difference: Double) = (0.15, 0.85, 0.02)
+
+    fileprivate var hasSeveralSkews: Bool {
+        slope(atQuantile: Self.oneSkew.high) - slope(atQuantile: Self.oneSkew.low) > Self.oneSkew.difference
+    }
+
+    /// Among the words of level lines. `TiltedText` has the angles of typeset ones.
+    private func slope(atQuantile share: Double) -> Double {
         let slopes: [Double] = filter { $0.quarterTurns == 0 }.flatMap { line in
             line.words.map { $0.isTypeset ? 0 : line.slope }
         }
-        let slope: Double = slopes.sorted().dropFirst(slopes.count / 2).first ?? 0
+        return slopes.sorted().dropFirst(Int(share * Double(slopes.count))).first ?? 0
+    }
+
+    /// The lines as `PageLayout` takes them, without the skew of a scan or the tilt of a PDF's text.
+    func layout(in survey: PageSurvey?, tilt: TiltedText? = nil) -> [LayoutLine] {
+        let slope: Double = slope(atQuantile: 0.5)
         let level: PageMap = survey?.facts.to_level ?? PageMap(a: 1, b: -slope, c: slope, d: 1, x: 0, y: 0)
         return map { line in
             // Like a sideways line, a stamp is no part of a record.

@@ -69,7 +69,7 @@ struct LayerMerge {
             Double(rotated.count(where: texts.contains)) < Rules.reliable.share * Double(rotated.count)
         func isWord(_ text: String) -> Bool { text.count(where: \.isLetter) >= Rules.better.length && isKnown(text) }
         let (own, other) = (layer.map(\.word.placed.text).count(where: isWord), read.count(where: isWord))
-        return isMisread && 2 * rotated.count > layer.count
+        return (isMisread || layer.contains(where: \.word.isSteep)) && 2 * rotated.count > layer.count
             || own >= min(Rules.better.count, 2 * other + 1) && Double(own) >= Rules.better.ratio * Double(other)
     }
 
@@ -85,10 +85,10 @@ struct LayerMerge {
             else { return [read] }
             var own = PositionedLine(words: under.map(\.word.placed), box: read.box, quarterTurns: line.quarterTurns)
             own.order(isPageRightToLeft: read.isRightToLeft)
-            let isInverted: Bool = under.allSatisfy {
-                $0.isShown && $0.word.quarterTurns == (line.quarterTurns + 2) & 3
+            let isRotated: Bool = under.allSatisfy {
+                $0.isShown && $0.isRotated && ($0.word.isSteep || $0.word.quarterTurns != line.quarterTurns)
             }
-            guard isInverted || prefers(own.words.map(\.text), to: read, areShown: under.allSatisfy(\.isShown)) else {
+            guard isRotated || prefers(own.words.map(\.text), to: read, areShown: under.allSatisfy(\.isShown)) else {
                 return [read]
             }
             correctedCount += under.count

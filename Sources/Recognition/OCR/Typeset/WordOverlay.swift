@@ -304,6 +304,10 @@ struct WordOverlay {
         where lineIndices[index] == nil && words[index].phrase == words[neighbour].phrase {
             lineIndices[index] = lineIndices[neighbour]
         }
+        for own in Dictionary(grouping: words.indices, by: { lineIndices[$0] }).filter({ $0.key != nil }).values
+        where areStacked(own) {
+            for index in own { lineIndices[index] = nil }
+        }
         var phrases: [[Int]] = []
         for (index, lineIndex) in lineIndices.enumerated() {
             if let lineIndex {
@@ -331,6 +335,16 @@ struct WordOverlay {
             added.append(line)
         }
         lines += added
+    }
+
+    /// Whether some words stand above each other, as where layout analysis has taken two ruled rows for one line.
+    private func areStacked(_ indices: [Int]) -> Bool {
+        let boxes: [PageBox] = indices.filter { words[$0].placed.text.count >= Rules.speckLength }.map { words[$0].box }
+            .sorted { $0.left < $1.left }
+        return zip(boxes, boxes.dropFirst()).contains {
+            let shared: PageBox = $0.intersection($1)
+            return 2 * shared.width > min($0.width, $1.width) && 4 * shared.height < min($0.height, $1.height)
+        }
     }
 
     private mutating func add(_ word: Int, to line: Int) {
