@@ -58,13 +58,15 @@ import Testing
             ("-o a.zip --format text", .text, true), ("-o a.tar --format csv", .csv, true),
             ("-o a.parquet --format pages", .pages, true), ("-o a.pages.jsonl.zst", .pages, false),
             ("-o a.csv.jsonl", .jsonl, true), ("-o a.csv.1", .jsonl, true), ("-o a.hocr.xml.tar", .alto, true),
-            ("-o a.parquet.1", .jsonl, true), ("-o .csv", .csv, false), ("-o a.docx.tar", .text, true),
+            ("-o a.parquet.1", .jsonl, true), ("-o a.zst.csv", .csv, true), ("--to a.parquet", .text, true),
+            ("-o .csv", .csv, false), ("-o a.docx.tar", .text, true),
             ("-o a.alto.xml.tar", .alto, false), ("-o a.pdf.txt.tar", .text, false),
         ]
         for (flags, format, warns) in named + others {
             let words: [String] = flags.split(separator: " ").map(String.init)
             let plan: ExportPlan = try ExportCommand.parse(["--batch", "b"] + words).plan()
-            let warning: String? = OutputName(words[1]).warning(about: plan)
+            let warning: String? = OutputName(words[1], isFolder: words[0] == "--to" && words[1] != "-").warning(
+                about: plan)
             #expect(plan.format == format && (warning != nil) == warns, "\(flags)")
         }
     }

@@ -52,12 +52,15 @@ package struct OutputName: Sendable {
 
     /// Names a format or compression before the last extension that the output will not have, as in `a.csv.1`.
     package func warning(aboutOtherFormatThan format: String) -> String? {
-        let chosen: [String] = parts.filter { $0 != "zst" && $0 != "tar" }.suffix(1)
+        let unpacked: [String] = parts.dropLast([isCompressed, isArchive].count(where: \.self))
+        let packings: Set<String> = Self.foreignPackings.union(["zst", "tar"])
         // In `scan.pdf.txt`, the first extension is the source's.
-        let inner: [String] = parts.filter { !chosen.contains($0) && ($0 != "pdf" || formatExtension == nil) }
+        let inner: [String] = unpacked.filter {
+            packings.contains($0) || $0 != unpacked.last && ($0 != "pdf" || formatExtension == nil)
+        }
         let other: String? = inner.last { part in
             guard let named = Self.format(of: part) else {
-                return Self.foreignPackings.contains(part) || lastExtension == nil && part.contains(where: \.isLetter)
+                return packings.contains(part) || lastExtension == nil && part.contains(where: \.isLetter)
             }
             return named.rawValue != format
         }
@@ -77,7 +80,6 @@ package struct OutputName: Sendable {
         if let other = warning(aboutOtherFormatThan: plan.format.rawValue) { return other }
         guard let formatExtension else { return nil }
         if namedFormat != nil { return makesFolder ? "\(outcome), with a file for each source" : nil }
-        return isFolder && !isArchive
-            ? nil : "no format has the extension .\(formatExtension), so \(outcome)"
+        return "no format has the extension .\(formatExtension), so \(outcome)"
     }
 }

@@ -92,7 +92,7 @@ package enum Change: Hashable, Sendable {
         guard body.hasEveryMember(of: json) else { throw .badUsage("a key of the change is given twice") }
         var form = Form(members: Dictionary(members.filter { if case .null = $1 { false } else { true } }) { $1 })
         try self.init(try form.required("kind"), &form)
-        if let key = form.members.keys.min() { throw .badUsage("this change cannot use `\(key)`") }
+        if let key = form.members.keys.min() { throw .badUsage("this change has no `\(key)` of that type") }
     }
 
     private init(_ kind: String, _ form: inout Form) throws(OperationError) {
