@@ -120,11 +120,11 @@ class RecordTests(DocumentTest):
                 self.assertEqual(text.read_text().split(), words)
                 self.assertEqual(tool("pdftotext", "-raw", text.with_suffix(".pdf"), "-").decode().split(), words)
 
-    def test_rows_with_two_skews_are_listed_for_review(self) -> None:
+    def test_rows_with_two_skews_stay_together(self) -> None:
         cells = " ".join(f"BT /F 9 Tf {x} {150 - 14 * y} Td ({text}) Tj ET" for y in range(6)
                          for x, text in ((0, f"{y + 3} May 186{y}"), (72, "Adam Miller"), (144, "Anna Stone")))
         spread = layered(f"q 1 0.035 -0.035 1 12 0 cm {cells} Q q 1 -0.035 0.035 1 230 0 cm {cells} Q")
-        self.assertIn("ambiguous layout", self.ocr("run", self.write("in.pdf", spread)).stderr)
+        self.assertEqual(self.ocr("run", self.write("in.pdf", spread)).stdout.count("1863 Adam Miller Anna Stone"), 2)
 
     def test_an_ambiguous_layout_is_listed_for_review(self) -> None:
         page = RecordPage("couples", 1)

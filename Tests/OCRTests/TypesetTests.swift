@@ -297,7 +297,8 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
             ("Bill", true, "Bille", 90, "Bille"), ("05", true, "+0.5%", 85, "+0.5%"), ("±3", true, "+3", 94, "±3"),
             ("±3", false, "+3", 94, "+3"), ("Jörg", true, "Jérg", 70, "Jörg"), ("Jérg", true, "Jörg", 70, "Jörg"),
             ("Łódź", true, "t6dz", 70, "Łódź"), ("Müller", true, "Miiller", 96, "Müller"),
-            ("tbe-", true, "the-", 80, "tbe-"), ("1250", true, "1350", 80, "1250"), ("the", false, "he", 70, "the"),
+            ("à", true, "4", 88, "à"), ("tbe-", true, "the-", 80, "tbe-"), ("1250", true, "1350", 80, "1250"),
+            ("the", false, "he", 70, "the"),
         ] as [(String, Bool, String, Float, String)])
     func `a layer's word replaces a worse reading where the scan shows it`(
         own: String, isShown: Bool, read: String, confidence: Float, expected: String

@@ -61,15 +61,21 @@ enum IIIFManifest {
         var canvases: [Node] = sequences.first ?? manifest["items"]
         // Further sequences usually put the same canvases in another order.
         for sequence in sequences.dropFirst() {
-            let seen: Set<String?> = Set(canvases.map { $0.text("id") })
-            canvases += sequence.filter { $0["id"].isEmpty ? !$0["images"].isEmpty : !seen.contains($0.text("id")) }
+            let seen: Set<[String]> = Set(canvases.map(identity))
+            let ids: Set<String?> = Set(canvases.map { $0.text("id") } + [nil])
+            canvases += sequence.filter {
+                images(on: $0).isEmpty ? !ids.contains($0.text("id")) : !seen.contains(identity($0))
+            }
         }
-        return canvases.map { canvas in
-            let bodies: [Node] =
-                canvas["images"].flatMap { $0["resource"] }
-                + canvas["items"].flatMap { $0["items"] }.flatMap { $0["body"] }
-            return bodies.flatMap(urls).map { Array($0.utf8) }
-        }
+        return canvases.map { images(on: $0).map { Array($0.utf8) } }
+    }
+
+    private static func identity(_ canvas: Node) -> [String] { [canvas.text("id") ?? ""] + images(on: canvas) }
+
+    private static func images(on canvas: Node) -> [String] {
+        let bodies: [Node] =
+            canvas["images"].flatMap { $0["resource"] } + canvas["items"].flatMap { $0["items"] }.flatMap { $0["body"] }
+        return bodies.flatMap(urls)
     }
 
     /// One alternative of a choice, and all images of anything else.

@@ -252,6 +252,10 @@ class Finder {
             return 2 * column.count > grid.size();
         }) - columns.begin());
         std::vector<bool> continues(rows.size());
+        std::vector<double> pitches;
+        for (size_t index = 1; index < rows.size(); index++) pitches.push_back(rows[index].middle - rows[index - 1].middle);
+        // A heading between rows has more space above it than a wrapped line.
+        const double wrap_pitch = std::min(2.5 * size, 1.25 * quantile(pitches, 0.25));
         const auto has_key = [&](size_t index) { return key < columns.size() && is_filled(grid[index][key]); };
         for (size_t first = 0, end = 1; first < rows.size(); first = end++) {
             while (end < rows.size() && !rule_between(rows[end - 1].middle, rows[end].middle, rows[end - 1])) end++;
@@ -261,7 +265,7 @@ class Finder {
             bool is_keyed = has_key(first);
             for (size_t index = first + 1; index < end; index++) {
                 // An entry that has run out of room.
-                bool is_wrapped = !has_key(index) && rows[index].middle - rows[index - 1].middle < 2.5 * size;
+                bool is_wrapped = !has_key(index) && pitches[index - 1] < wrap_pitch;
                 for (size_t column = 0; column < columns.size(); column++) {
                     const Phrase &cell = grid[index][column], &above = grid[index - 1][column];
                     if (!is_filled(cell)) continue;

@@ -19,14 +19,16 @@ extension PageReading {
         let read: [PositionedLine] = try lines()
         let (lines, isRightToLeft) = (read.layout(in: survey), read.areRightToLeft)
         let ordered: [LinePart] = survey?.regions?.order(lines, isRightToLeft: isRightToLeft) ?? LinePart.whole(lines)
+        let levelled: [LayoutLine] = tilt == nil ? lines : read.layout(in: survey, tilt: tilt)
         let records = RecordLayout(
-            ordered, of: tilt == nil ? lines : read.layout(in: survey, tilt: tilt), isRightToLeft: isRightToLeft,
+            ordered, of: levelled, isRightToLeft: isRightToLeft,
             findsTables: survey != nil)
         // Records have their order from their words, whatever the regions.
         let followsRegions: Bool = 2 * records.parts.count { $0.record == nil } > records.parts.count
         let mayMixRows: Bool = records.parts.contains { $0.record != nil } && read.hasSeveralSkews
         hasAmbiguousLayout =
             mayMixRows || records.isAmbiguous || tilt?.isAmbiguous == true || read.contains(where: \.isOverprinted)
+            || levelled.haveDetachedValues(in: records.parts)
             || followsRegions
                 && survey?.dividedInk?.hasUnstableOrder(ordered, of: lines, isRightToLeft: isRightToLeft) == true
         guard records.parts != LinePart.whole(lines), survey != nil || !mayMixRows else { return }

@@ -12,6 +12,8 @@ private enum Rules {
     /// With so few it barely counts as a table, and needs this share of legible cells.
     static let fewRows: Int = 5
     static let clearShare: Double = 0.9
+    /// So many numbers in a row are a column, which belongs to the texts if this share of them stands beside one.
+    static let values: (count: Int, share: Double) = (5, 0.8)
 }
 
 extension PageInk {
@@ -55,6 +57,31 @@ extension [LayoutLine] {
                 && (Double(full) < Rules.firmShare * Double(rows.count)
                     || phrases.share { $0.legibleShare > 0.5 }
                         < (full <= Rules.fewRows ? Rules.clearShare : Rules.firmShare))
+        }
+    }
+
+    /// Whether a column of numbers is read apart from the texts on its rows, whatever analysis led to that.
+    ///
+    /// - Parameter parts: of these lines, in reading order.
+    package func haveDetachedValues(in parts: [LinePart]) -> Bool {
+        let phrases: [Phrase] = parts.filter { self[$0.line].isLevel && !$0.words.isEmpty }.map {
+            Phrase(Swift.Array(self[$0.line].words[$0.words]), position: 0, isRightToLeft: false)
+        }
+        func isValue(_ phrase: Phrase) -> Bool { phrase.hasDigit && !phrase.characters.contains(where: \.isLetter) }
+        let columns: [[Phrase]] = phrases.runs { run, next in
+            let last: Phrase = run[run.count - 1]
+            return isValue(next) && isValue(last) && last.box.intersection(next.box).width > 0
+        }
+        return columns.contains { column in
+            // Line numbers and the scale of a chart have equal steps.
+            let steps: [Double] = column.map {
+                Double(String($0.characters.filter { $0.isNumber || $0 == "." })) ?? .nan
+            }
+            .neighbours.map { (1_000 * abs($1 - $0)).rounded() }
+            return column.count >= Rules.values.count
+                && !steps.contains { step in steps.share { $0 == step } >= Rules.values.share }
+                && column.share { value in phrases.contains { $0.isLevel(with: value) && !isValue($0) } }
+                    >= Rules.values.share
         }
     }
 

@@ -25,6 +25,8 @@ struct LayerMerge {
         /// A layer is better with so many times the dictionary words of the reading, which have this length.
         /// With less than this count, it needs more than twice as many.
         static let better: (ratio: Double, count: Int, length: Int) = (1.2, 8, 4)
+        /// A layer has several skews if, without one word in so many at each extreme, their angles differ by more.
+        static let skews: (part: Int, degrees: Double) = (8, 2.5)
         /// In characters. Longer texts are not compared.
         static let lengthLimit: Int = 60
     }
@@ -67,6 +69,10 @@ struct LayerMerge {
         let rotated: [String] = layer.filter(\.isRotated).map(\.word.placed.text)
         let isMisread: Bool =
             Double(rotated.count(where: texts.contains)) < Rules.reliable.share * Double(rotated.count)
+        // Recognition assumes one skew for a page.
+        let angles: [Double] = layer.map(\.degrees).sorted()
+        let ends: Int = angles.count / Rules.skews.part
+        if ends > 0, angles[angles.count - 1 - ends] - angles[ends] > Rules.skews.degrees { return true }
         func isWord(_ text: String) -> Bool { text.count(where: \.isLetter) >= Rules.better.length && isKnown(text) }
         let (own, other) = (layer.map(\.word.placed.text).count(where: isWord), read.count(where: isWord))
         return (isMisread || layer.contains(where: \.word.isSteep)) && 2 * rotated.count > layer.count
@@ -162,7 +168,7 @@ struct LayerMerge {
         }
         // Among letters, a symbol is more likely an error of the layer.
         let isNumber: Bool = text.contains(where: \.isNumber)
-        return isReliable && (2 * own.count <= text.count || Self.areSimilar(text, read))
+        return isReliable && (2 * own.count <= max(text.count, 2) || Self.areSimilar(text, read))
             && (own.count...2 * own.count).contains(other.count)
             && own.allSatisfy {
                 !$0.isASCII && ($0.isCased || $0.isNumber || isNumber && ($0.isMathSymbol || $0.isCurrencySymbol))

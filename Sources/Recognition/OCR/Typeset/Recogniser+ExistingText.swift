@@ -25,6 +25,8 @@ struct ExistingText {
 
     /// Recognition misreads words that are slanted by more, and finds lines that cross theirs.
     fileprivate static let steepDegrees: Double = 4
+    /// The usual width of a letter, in heights of its line.
+    fileprivate static let letterAspect: Double = 0.55
 
     /// Whether images are most of the page.
     var isScan: Bool { rest.imageShare >= 0.5 }
@@ -109,6 +111,11 @@ struct ExistingText {
         func moved(_ box: PageBox) -> PageBox { toPage(box).intersection(sheet) }
         var placed: [WordOverlay.Word] = located(words, on: page, isUncovered: isUncovered)
         for index in placed.indices { placed[index].placed.box = placed[index].placed.box.intersection(sheet) }
+        let angles: [Double] = words.map { $0.slant?.degrees ?? 0 }
+        let usual: Double = angles.sorted().dropFirst(angles.count / 2).first ?? 0
+        for index in placed.indices where abs(angles[index] - usual) > Self.steepDegrees / 2 {
+            placed[index].isSteep = true
+        }
         placed.removeAll { $0.trust == .hidden || !($0.placed.box.area > 0) }
         if let tilt = TiltedText(self, on: page) {
             for index in placed.indices where tilt.hasSeveralAngles || tilt.isStamp(placed[index].placed.box) {
@@ -273,6 +280,11 @@ extension Recogniser {
         for (own, var word) in zip(unseen, text.located(unseen.map(\.typeset), on: page)) {
             let isRemoved: Bool = own.isPainted ? isGone(own.typeset) : removed.contains(.hidden)
             word.trust = .kept
+            // The box of a single letter is often too narrow to meet its reading.
+            if word.quarterTurns == 0, own.typeset.scalars.allSatisfy(\.isAlphanumeric) {
+                let box: PageBox = word.placed.box
+                word.placed.box = box.grown(max(ExistingText.letterAspect * box.height - box.width, 0) / 2, 0)
+            }
             let degrees: Double = (own.typeset.slant?.degrees ?? 0) + page.inFile.left_degrees.remainder(dividingBy: 90)
             let isRotated: Bool =
                 (word.quarterTurns != 0 || own.typeset.slant != nil && abs(degrees) > ExistingText.steepDegrees)
@@ -283,6 +295,7 @@ extension Recogniser {
                     isForeign: sorter.areForeign([own.typeset]),
                     isRemoved: isRemoved && own.ground == .strokes && !text.hasKeptWords,
                     isShown: own.ground == .strokes, isOnLetters: own.isOnLetters, isRotated: isRotated,
+                    degrees: own.typeset.slant?.degrees ?? 0,
                     origin: own.typeset.pageBox))
         }
         return (entries, sorter.areForeign(layer) ? language : nil)

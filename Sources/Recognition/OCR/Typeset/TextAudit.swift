@@ -20,6 +20,8 @@ struct TextAudit {
         var isOnLetters: Bool = false
         /// Whether it was too far from level for recognition, which may then misread it with full confidence.
         var isRotated: Bool = false
+        /// Its slant in the PDF.
+        var degrees: Double = 0
         /// Of an unseen word, its box in the rendering.
         var origin: PageBox?
     }

@@ -91,7 +91,9 @@ struct UnseenText {
         let details: [Double] = fits.values.map(\.detail).sorted()
         for (index, fit) in fits {
             let isMosaic: Bool = fit.detail < Self.mosaicDetail * details[details.count / 2]
-            words[index].isOnLetters = rarelyFits && fit.hasLetters && !isMosaic
+            // A sign hides no secret, and engines only guess where a word ends in a script without spaces.
+            let letters: [Unicode.Scalar] = words[index].typeset.scalars.filter(\.isAlphanumeric)
+            words[index].isOnLetters = (rarelyFits || letters.allSatisfy(\.isEastAsian)) && fit.hasLetters && !isMosaic
             // In tight type, words touch each other. Names and numbers, which may have been redacted, must still fit exactly.
             let isTight: Bool =
                 fit.isLoose && words[index].typeset.scalars.allSatisfy(\.properties.isLowercase)
