@@ -52,6 +52,17 @@ class Drain(APITest):
         forecast = command("drain", "--dry-run", "--allow-fewer-replicas", "--data-dir", node.data, cwd=node.folder)
         return forecast.returncode == 3 and "running requests: 1; NOT safe" in forecast.stdout
 
+    def test_a_drain_is_refused_during_a_stop(self) -> None:
+        node = Node(scratch(self.addCleanup), self.addCleanup)
+        connection = http.client.HTTPConnection("127.0.0.1", node.port, timeout=LIMIT_SECONDS)
+        self.addCleanup(connection.close)
+        connection.request("POST", "/v1/ocr", SCAN[:10], {"Content-Length": str(len(SCAN))})
+        until("the dry run counts the request", partial(self.counts_a_request, node))
+        node.run("drain", "--restart", "--deadline", "4m", "--detach")
+        self.assertRaisesRegex(AssertionError, " 3 .*already stopping", node.run, "drain", "--detach")
+        connection.send(SCAN[10:])
+        self.assertEqual(node.process.wait(LIMIT_SECONDS), 0)
+
     def test_a_drain_waits_for_a_request_whose_file_is_still_arriving(self) -> None:
         folder = scratch(self.addCleanup)
         first = Node(folder / "first", self.addCleanup)

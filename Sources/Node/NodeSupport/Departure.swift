@@ -206,7 +206,7 @@ package final class Departure: Sendable {
                 state.spooling = SpoolingProgress(uncounted: SpoolingProgress.unfinished)
             }
             state.parameters = parameters
-            state.deadline = .now + parameters.deadline
+            state.deadline = state.stopDeadline ?? .now + parameters.deadline
             if remaining > 0 {
                 state.loneSince = nil
                 state.stage = max(state.stage, .draining)

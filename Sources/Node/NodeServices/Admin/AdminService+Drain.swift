@@ -52,7 +52,7 @@ extension AdminService {
         if request.dryRun, request.wholeCluster { return try await write(try await shutdownForecast(request)) }
         if !request.monitor {
             if request.idle { try await checkIdleDrainRequest(request) }
-            let refusal = isUnderWay ? nil : try await refusal(of: request)
+            let refusal = isUnderWay ? refusalDuringStop(of: request) : try await refusal(of: request)
             if request.dryRun { return try await write(try await forecast(request, refusal)) }
             if let refusal { throw refusal }
             if !isUnderWay, !request.restart, !request.force { try await requireMembership() }
@@ -162,6 +162,14 @@ extension AdminService {
     }
 
     // MARK: Checks
+
+    /// A stop hands nothing over, so its success must not pass for that of a drain that joins it.
+    private func refusalDuringStop(of request: Ocr_V1_DrainRequest) -> OperationError? {
+        guard departure.mode != .leave, !request.restart, !request.wholeCluster else { return nil }
+        return OperationError.refused(
+            "stopping", "the node is already stopping, and keeps its data on its disk",
+            hint: "start it again, then drain it")
+    }
 
     /// Why a drain must not be begun; nil when it may.
     private func refusal(of request: Ocr_V1_DrainRequest) async throws -> OperationError? {
