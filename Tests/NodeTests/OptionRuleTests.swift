@@ -40,6 +40,15 @@ import Testing
         #expect(try TypedOptions(["--deskew", "--no-deskew"]).warnings(for: RunCommand.self).count == 1)
     }
 
+    @Test func `an option that a mode does not use warns`() throws {
+        for (name, mode, options) in TypedOptions.unused {
+            let command = try #require(RootCommand.configuration.subcommands.first { $0._commandName == name })
+            #expect((options + [mode ?? name]).allSatisfy(command.helpMessage().contains))
+            #expect(TypedOptions(options + [mode ?? ""]).unusedWarnings(for: name).count == options.count)
+            #expect(mode == nil || TypedOptions(options).unusedWarnings(for: name).isEmpty)
+        }
+    }
+
     @Test func `repeated formats accumulate`() throws {
         let flags: [String] = ["--outputs", "hocr", "--format", "alto,txt"]
         #expect(try ProfileFlags<AllFlags>.parse(flags).asked == ["outputs": "hocr,alto,text"])

@@ -1,4 +1,4 @@
-// The spellings that commands share, and the options that a command line gives more than once.
+// The spellings that commands share, and the options that a command line gives more than once or in vain.
 
 import ArgumentParser
 import FoundationEssentials
@@ -53,6 +53,17 @@ struct DeclaredOption: Decodable {
 struct TypedOptions {
     private static let lastWins: String = " was given more than once, and only its last value is used"
 
+    private static let drainSettings: [String] = [
+        "--deadline", "--restart", "--reason", "--force", "--allow-fewer-replicas",
+    ]
+    /// The options that a command accepts but does not use: in one of its modes, or (nil) at all.
+    static let unused: [(command: String, mode: String?, options: [String])] = [
+        ("drain", "--monitor", drainSettings), ("drain", "--cancel", drainSettings),
+        ("drain", "--dry-run", ["--reason"]),
+        ("export", "--from", ["--server"]), ("restore", "--dry-run", ["--server"]), ("plan", nil, ["--server"]),
+        ("submit", "--watch", ["--file-group"]), ("adapt", "--draft", ["--overwrite"]),
+    ]
+
     /// By `OptionNames.key`. A flag has the argument that follows it.
     private(set) var values: [String: [String]] = [:]
 
@@ -71,6 +82,13 @@ struct TypedOptions {
 
     /// The languages that a later one replaces.
     var replacedLanguages: [String] { values["--language"]?.filter { $0 != values["--language"]?.last } ?? [] }
+
+    /// A warning for each option that a command does not use.
+    func unusedWarnings(for command: String) -> [String] {
+        Self.unused.filter { $0.command == command && $0.mode.map(values.keys.contains) != false }.flatMap { row in
+            row.options.filter(values.keys.contains).map { "\($0) has no effect with \(row.mode ?? command)" }
+        }
+    }
 
     /// A warning for each option of a command that loses a value.
     func warnings(for command: any ParsableCommand.Type) throws -> [String] {

@@ -40,10 +40,12 @@ enum ProgramName {
 }
 
 extension RootCommand {
-    /// Warns about values that a later one replaces. They must still be valid, as ArgumentParser requires of numbers.
+    /// Warns about unused options and replaced values. Those must still be valid, as ArgumentParser requires of numbers.
     private static func checkRepeatedOptions(of command: any ParsableCommand.Type) async throws {
         let typed = TypedOptions(Array(CommandLine.arguments.dropFirst()))
-        for warning in try typed.warnings(for: command) { Output.show(.warning(warning)) }
+        for warning in try typed.warnings(for: command) + typed.unusedWarnings(for: command._commandName) {
+            Output.show(.warning(warning))
+        }
         for language in typed.replacedLanguages {
             let client = try ClientOptions.parse(typed.values["--config"]?.map { "--config=" + $0 } ?? [])
             guard await client.context().knows(language: language) else {

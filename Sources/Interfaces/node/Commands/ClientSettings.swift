@@ -75,6 +75,9 @@ extension ClientOptions {
             dataDirectory: Result { try dataDirectory() }.mapError { OperationError(from: $0) },
             configurationFile: config,
             environment: ProcessInfo.processInfo.environment, program: CommandLine.arguments[0], report: report)
+        if let config, !FileManager.default.fileExists(atPath: config), remote != nil || (try? dataDirectory()) != nil {
+            Output.show(.warning("--config has no effect: \(config) does not exist"))
+        }
         context.server = remote.map { url in
             Result { () throws(OperationError) in
                 try RemoteServer(

@@ -173,7 +173,6 @@ package struct ExportCommand: AsyncParsableCommand {
                 Output.show(.warning(HumanText.printable(warning)))
             }
             request.sink = from
-            if from != nil, client.server != nil { Output.show(.warning("--server has no effect with --from")) }
             request.documents = documents.options
             request.documents.fileGroup = fileGroup
             request.documents.relocations = try originals.map { try .init(RawArguments.process.bytes(of: $0)) }

@@ -111,9 +111,6 @@ package struct SubmitCommand: AsyncParsableCommand {
     package func run() async throws {
         try await runCommand {
             let list = try recognition.byPath.list(sources, manifest: manifest, isNullSeparated: isNullSeparated)
-            if watch, recognition.byPath.fileGroup != nil {
-                Output.show(.warning("--file-group has no effect on a watch"))
-            }
             if sources == ["-"], interval != nil || queue != nil {
                 Output.show(.warning("--interval and --queue have no effect on standard input"))
             }
