@@ -7,7 +7,7 @@ import json
 import math
 import os
 
-from documents import DocumentTest, pdf, stream, tool
+from documents import DocumentTest, pdf, png, stream, tool
 from record_pages import RecordPage
 
 BETTER = ("--quality", "better")
@@ -119,6 +119,20 @@ class RecordTests(DocumentTest):
                 text = next((self.folder / "out").rglob(f"{name}.txt"))
                 self.assertEqual(text.read_text().split(), words)
                 self.assertEqual(tool("pdftotext", "-raw", text.with_suffix(".pdf"), "-").decode().split(), words)
+
+    def test_a_cell_of_several_lines_stays_in_its_row_however_it_is_aligned(self) -> None:
+        rows = [(f"{row + 3} May 186{row}", f"{name} Miller of this parish", f"{name} Stone")
+                for row, name in enumerate(["Adam", "Bert", "Carl", "Dora", "Emil", "Fred"])]
+        for drop in 0, 6, 12:
+            drawing = " ".join(
+                f"BT /F 10 Tf 12 TL 140 {200 - 30 * y} Td ({groom[:11]}) Tj ({groom[12:]}) ' "
+                f"-120 {12 - drop} Td ({date}) Tj 250 0 Td ({bride}) Tj ET"
+                for y, (date, groom, bride) in enumerate(rows))
+            self.write(f"in/{drop}.pdf", pdf(drawing, size="400 230"))
+            self.write(f"in/{drop}.png", png(pdf(drawing, size="400 230"), 300))
+        for row in self.rows("in", *BETTER):
+            with self.subTest(row["source"]):
+                self.assertEqual(row["text"].splitlines(), list(map("\t".join, rows)))
 
     def test_rows_with_two_skews_stay_together(self) -> None:
         cells = " ".join(f"BT /F 9 Tf {x} {150 - 14 * y} Td ({text}) Tj ET" for y in range(6)

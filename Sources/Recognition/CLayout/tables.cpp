@@ -31,6 +31,8 @@ constexpr double baseline_tolerance = 0.35;
 // Numbers, dates and abbreviations are at most this wide.
 constexpr double widest_short_cell = 7;
 constexpr size_t cell_line_limit = 5;
+// Lines that are so many times as far apart as those of a cell belong to different records.
+constexpr double record_spacing = 1.15;
 constexpr int depth_limit = 12;
 
 bool is_filled(const Phrase &cell) { return !cell.pieces.empty(); }
@@ -95,6 +97,7 @@ class Finder {
     std::vector<Table> tables;
 
     void search(const Rows &rows, int depth) {
+        size_t taken = 0;
         for (size_t first = 0, last = 0; first < rows.size(); first = last + 1) {
             last = first;
             if (!is_split(rows[first])) continue;
@@ -107,11 +110,31 @@ class Finder {
                 singles = is_split(rows[next]) || is_ruled ? 0 : singles + 1;
                 if (singles == 0) last = next;
             }
+            include_wrapped_lines(rows, taken, first, last);
+            taken = last + 1;
             examine(Rows(rows.begin() + static_cast<long>(first), rows.begin() + static_cast<long>(last) + 1), depth + 1);
         }
     }
 
   private:
+    // Extends a candidate by the further lines of its first and last cells, which are set like such lines within it.
+    void include_wrapped_lines(const Rows &rows, size_t taken, size_t &first, size_t &last) const {
+        const auto pitch = [&](size_t lower) { return rows[lower].middle - rows[lower - 1].middle; };
+        std::vector<double> pitches, lefts;
+        for (size_t index = first + 1; index < last; index++) {
+            if (rows[index].phrases.size() != 1) continue;
+            pitches.push_back(std::min(pitch(index), pitch(index + 1)));
+            lefts.push_back(rows[index].phrases[0].left);
+        }
+        if (pitches.size() < least_marked_rows || 4 * pitches.size() < last - first) return;
+        const double reach = record_spacing * quantile(pitches, 0.75), left = quantile(lefts, 0.5);
+        const auto is_wrapped = [&](const Row &row) { return row.phrases.size() == 1 && std::fabs(row.phrases[0].left - left) < size; };
+        for (int count = 0; count < single_row_limit; count++) {
+            if (first > taken && is_wrapped(rows[first - 1]) && pitch(first) < reach) first--;
+            if (last + 1 < rows.size() && is_wrapped(rows[last + 1]) && pitch(last + 1) < reach) last++;
+        }
+    }
+
     // The column rules that run through both rows.
     size_t rules_through(const Row &upper, const Row &lower) const {
         return count_of(column_rules, [&](const Rule &rule) { return rule.begin < upper.middle + size && rule.end > lower.middle - size; });
@@ -278,7 +301,42 @@ class Finder {
                 is_keyed = has_key(index) || (continues[index] && is_keyed);
             }
         }
+        join_records(rows, grid, columns, continues);
         return continues;
+    }
+
+    // Joins the lines between rules or wider spaces, if most such groups have a cell of several lines beside cells of one.
+    void join_records(const Rows &rows, const Grid &grid, const std::vector<Column> &columns, std::vector<bool> &continues) const {
+        std::vector<double> pitches(rows.size()), stacked;
+        for (size_t index = 1; index < rows.size(); index++) {
+            double least = HUGE_VAL;
+            for (size_t column = 0; column < columns.size(); column++) {
+                const Phrase &cell = grid[index][column], &above = grid[index - 1][column];
+                if (is_filled(cell) && is_filled(above)) least = std::min(least, cell.baseline() - above.baseline());
+            }
+            if (least < HUGE_VAL) stacked.push_back(least);
+            pitches[index] = least < HUGE_VAL ? least : rows[index].middle - rows[index - 1].middle;
+        }
+        const double reach = record_spacing * quantile(stacked, 0.15);
+        std::vector<bool> joined = continues;
+        size_t group_count = 0, record_count = 0;
+        for (size_t first = 0, end = 1; first < rows.size(); first = end++, group_count++) {
+            while (end < rows.size() && pitches[end] < reach && !rule_between(rows[end - 1].middle, rows[end].middle, rows[end - 1])) end++;
+            size_t single = 0, tall = 0;
+            bool stacks_values = false;
+            for (size_t column = 0; column < columns.size(); column++) {
+                size_t count = 0;
+                for (size_t index = first; index < end; index++) count += is_filled(grid[index][column]) ? 1 : 0;
+                single += count == 1 ? 1 : 0;
+                tall += count > 1 ? 1 : 0;
+                stacks_values = stacks_values || count > (columns[column].usual_width <= widest_short_cell * size ? 1 : cell_line_limit);
+            }
+            // Several tall cells may be rows under one date.
+            if (stacks_values || single + tall < 2 || (tall > 1 && tall >= single)) continue;
+            record_count++;
+            for (size_t index = first + 1; index < end; index++) joined[index] = true;
+        }
+        if (record_count >= least_marked_rows && 4 * record_count >= 3 * group_count) continues = std::move(joined);
     }
 
     // Accounts set a minus sign at the left edge of its column. Beside an empty cell, a dash in the gutter may stand for nil.

@@ -81,7 +81,13 @@ extension [PositionedLine] {
     /// The lines as `PageLayout` takes them, without the skew of a scan or the tilt of a PDF's text.
     func layout(in survey: PageSurvey?, tilt: TiltedText? = nil) -> [LayoutLine] {
         let slope: Double = slope(atQuantile: 0.5)
-        let level: PageMap = survey?.facts.to_level ?? PageMap(a: 1, b: -slope, c: slope, d: 1, x: 0, y: 0)
+        var level = PageMap(a: 1, b: -slope, c: slope, d: 1, x: 0, y: 0)
+        // In the ink, cells that are centred vertically may line up at a false angle.
+        if let found = survey?.facts.to_level,
+            abs(found.b - level.b) < Self.oneSkew.difference || contains(where: { $0.table != nil })
+        {
+            level = found
+        }
         return map { line in
             // Like a sideways line, a stamp is no part of a record.
             let isStamp: Bool = line.words.allSatisfy { tilt?.isStamp($0.box) == true } && !line.words.isEmpty
