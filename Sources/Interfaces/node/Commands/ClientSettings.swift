@@ -67,6 +67,14 @@ extension ClientOptions {
         try await context().withNode(body)
     }
 
+    /// For commands that leave the recognition to a running node. The file that names its data directory is its own.
+    func warnOfRecognitionSettings() {
+        guard let config, let own = try? NodeConfiguration.found(flag: config), own.ocr != NodeConfiguration().ocr,
+            own.dataDirectory == NodeConfiguration().dataDirectory || remote != nil
+        else { return }
+        Output.show(.warning("a running node uses the [ocr] settings with which it started, not those of --config"))
+    }
+
     /// The context in which this process runs an operation.
     ///
     /// - Parameter report: by default prints events to standard error.
@@ -75,8 +83,10 @@ extension ClientOptions {
             dataDirectory: Result { try dataDirectory() }.mapError { OperationError(from: $0) },
             configurationFile: config,
             environment: ProcessInfo.processInfo.environment, program: CommandLine.arguments[0], report: report)
-        if let config, !FileManager.default.fileExists(atPath: config), remote != nil || (try? dataDirectory()) != nil {
-            Output.show(.warning("--config has no effect: \(config) does not exist"))
+        if let config, (try? NodeConfiguration.found(flag: config)) == nil,
+            remote != nil || (try? dataDirectory()) != nil
+        {
+            Output.show(.warning("--config has no effect: \(config) is missing or invalid"))
         }
         context.server = remote.map { url in
             Result { () throws(OperationError) in

@@ -114,6 +114,9 @@ struct DrainCall: Sendable {
         if !isJSON, !last.message.isEmpty, last.finished || drain.mode == .detach {
             Output.resultLine(ProgramName.spelled(HumanText.printable(last.message)))
         }
+        if drain.mode == .monitor, last.finished, last.exitCode == 0, !last.safe {
+            Output.show(.warning("this was a stop, which hands nothing over: keep the node's disk"))
+        }
         if last.finished { return Int32(clamping: last.exitCode) }
         if drain.mode == .detach { return 0 }
         throw OperationError(
