@@ -134,6 +134,14 @@ class RecordTests(DocumentTest):
             with self.subTest(row["source"]):
                 self.assertEqual(row["text"].splitlines(), list(map("\t".join, rows)))
 
+    def test_a_debit_and_a_credit_under_one_date_stay_two_rows(self) -> None:
+        drawing = " ".join(
+            f"BT /F 10 Tf 20 {200 - 32 * y} Td ({y + 3} May 1860) Tj 90 0 Td (Transfer from King) Tj "
+            f"220 0 Td (7{y}.50) Tj -220 -12 Td (Cheque to Scott) Tj 150 0 Td (8{y}.00) Tj ET" for y in range(6))
+        (row,) = self.rows(self.write("in.pdf", pdf(drawing, size="400 230")), *BETTER)
+        self.assertIn("King\t\t72.50\n\tCheque to Scott\t82.00", row["text"])
+        self.assertIn("King 72.50\nCheque to Scott 82.00", self.ocr("run", "in.pdf").stdout)
+
     def test_rows_with_two_skews_stay_together(self) -> None:
         cells = " ".join(f"BT /F 9 Tf {x} {150 - 14 * y} Td ({text}) Tj ET" for y in range(6)
                          for x, text in ((0, f"{y + 3} May 186{y}"), (72, "Adam Miller"), (144, "Anna Stone")))

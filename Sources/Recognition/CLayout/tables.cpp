@@ -4,6 +4,7 @@
 #include "layout/tables.h"
 
 #include <cmath>
+#include <tuple>
 
 #include "layout/columns.h"
 
@@ -117,21 +118,25 @@ class Finder {
     }
 
   private:
-    // Extends a candidate by the further lines of its first and last cells, which are set like such lines within it.
+    // Extends a candidate by the further lines of its first and last cells, which are closer than its rows.
     void include_wrapped_lines(const Rows &rows, size_t taken, size_t &first, size_t &last) const {
         const auto pitch = [&](size_t lower) { return rows[lower].middle - rows[lower - 1].middle; };
-        std::vector<double> pitches, lefts;
-        for (size_t index = first + 1; index < last; index++) {
-            if (rows[index].phrases.size() != 1) continue;
-            pitches.push_back(std::min(pitch(index), pitch(index + 1)));
-            lefts.push_back(rows[index].phrases[0].left);
+        std::vector<double> pitches, wrapped;
+        for (size_t index = first + 1; index <= last; index++) {
+            pitches.push_back(pitch(index));
+            if (index < last && !is_split(rows[index])) wrapped.push_back(std::min(pitch(index), pitch(index + 1)));
         }
-        if (pitches.size() < least_marked_rows || 4 * pitches.size() < last - first) return;
-        const double reach = record_spacing * quantile(pitches, 0.75), left = quantile(lefts, 0.5);
-        const auto is_wrapped = [&](const Row &row) { return row.phrases.size() == 1 && std::fabs(row.phrases[0].left - left) < size; };
+        if (pitches.size() < least_marked_rows) return;
+        const bool are_common = wrapped.size() >= least_marked_rows && 4 * wrapped.size() >= pitches.size();
+        const double reach = are_common ? record_spacing * quantile(wrapped, 0.75) : quantile(pitches, 0.25) / record_spacing;
+        const auto continues = [&](const Row &row, const Row &inner) {
+            const auto is_aligned = [&](const Phrase &phrase) { return std::fabs(row.phrases[0].left - phrase.left) < size; };
+            return row.phrases.size() == 1 && std::fabs(row.middle - inner.middle) < reach
+                && (count_of(inner.phrases, is_aligned) > 0 || std::fabs(row.middle - inner.middle) < size);
+        };
         for (int count = 0; count < single_row_limit; count++) {
-            if (first > taken && is_wrapped(rows[first - 1]) && pitch(first) < reach) first--;
-            if (last + 1 < rows.size() && is_wrapped(rows[last + 1]) && pitch(last + 1) < reach) last++;
+            if (first > taken && continues(rows[first - 1], rows[first])) first--;
+            if (last + 1 < rows.size() && continues(rows[last + 1], rows[last])) last++;
         }
     }
 
@@ -317,16 +322,24 @@ class Finder {
             if (least < HUGE_VAL) stacked.push_back(least);
             pitches[index] = least < HUGE_VAL ? least : rows[index].middle - rows[index - 1].middle;
         }
-        const double reach = record_spacing * quantile(stacked, 0.15);
+        std::vector<double> close;
+        const double wide = quantile(stacked, 0.85);
+        std::copy_if(stacked.begin(), stacked.end(), std::back_inserter(close), [&](double pitch) { return record_spacing * pitch < wide; });
+        const double reach = record_spacing * (close.empty() ? wide : quantile(close, 0.25));
         std::vector<bool> joined = continues;
         size_t group_count = 0, record_count = 0;
         for (size_t first = 0, end = 1; first < rows.size(); first = end++, group_count++) {
             while (end < rows.size() && pitches[end] < reach && !rule_between(rows[end - 1].middle, rows[end].middle, rows[end - 1])) end++;
-            size_t single = 0, tall = 0;
+            size_t single = 0, tall = 0, single_line = end;
             bool stacks_values = false;
             for (size_t column = 0; column < columns.size(); column++) {
-                size_t count = 0;
-                for (size_t index = first; index < end; index++) count += is_filled(grid[index][column]) ? 1 : 0;
+                size_t count = 0, line = end;
+                for (size_t index = first; index < end; index++) {
+                    if (is_filled(grid[index][column])) std::tie(count, line) = std::pair{count + 1, index};
+                }
+                // A debit and a credit on different lines are two records.
+                stacks_values = stacks_values || (count == 1 && single_line != end && line != single_line);
+                if (count > 0) single_line = count == 1 ? line : end;
                 single += count == 1 ? 1 : 0;
                 tall += count > 1 ? 1 : 0;
                 stacks_values = stacks_values || count > (columns[column].usual_width <= widest_short_cell * size ? 1 : cell_line_limit);

@@ -13,7 +13,7 @@ private enum Rules {
     static let fewRows: Int = 5
     static let clearShare: Double = 0.9
     /// So many numbers in a row are a column, which belongs to the texts if this share of them stands beside one.
-    static let values: (count: Int, share: Double) = (5, 0.8)
+    static let values: (count: Int, share: Double) = (4, 0.8)
 }
 
 extension PageInk {
@@ -73,11 +73,12 @@ extension [LayoutLine] {
             return isValue(next) && isValue(last) && last.box.intersection(next.box).width > 0
         }
         return columns.contains { column in
-            // Line numbers and the scale of a chart have equal steps.
-            let steps: [Double] = column.map {
+            // Line numbers and the scale of a chart are the multiples of one step.
+            let values: [Double] = column.map {
                 Double(String($0.characters.filter { $0.isNumber || $0 == "." })) ?? .nan
             }
-            .neighbours.map { (1_000 * abs($1 - $0)).rounded() }
+            .map { (1_000 * $0).rounded() }
+            let steps: [Double] = values.neighbours.map { $0.remainder(dividingBy: $1 - $0) == 0 ? abs($1 - $0) : .nan }
             return column.count >= Rules.values.count
                 && !steps.contains { step in steps.share { $0 == step } >= Rules.values.share }
                 && column.share { value in phrases.contains { $0.isLevel(with: value) && !isValue($0) } }

@@ -26,6 +26,8 @@ struct RecordRows {
         static let keyedShare: Double = 0.6
         /// In the usual distances between rows: a wider gap may end the records.
         static let sectionGap: Double = 1.8
+        /// In the distances between the lines of a cell: a wider gap ends a record.
+        static let recordGap: Double = 1.15
     }
 
     /// Among the columns that were given.
@@ -37,7 +39,14 @@ struct RecordRows {
     init?(_ all: [PhraseColumn], key index: Int) {
         let key: PhraseColumn = all[index]
         guard key.isSubstantial, !key.isRunningText else { return nil }
-        func belongs(_ column: PhraseColumn) -> Bool { !column.isSubstantial || Self.isField(column, of: key) }
+        func belongs(_ column: PhraseColumn) -> Bool {
+            // The credits of a ledger may all stand on lines that repeat no date.
+            !column.isSubstantial || Self.isField(column, of: key)
+                || key.isDated && column.isNumeric
+                    && all.contains {
+                        !$0.hasValues && !$0.isRunningText && $0.isLevel(with: column) && Self.isField($0, of: key)
+                    }
+        }
         var range: Range<Int> =
             index
             - all[..<index].reversed().prefix(while: belongs).count..<all[(index + 1)...].prefix(while: belongs)
@@ -181,12 +190,14 @@ struct RecordRows {
         let fullest: PhraseColumn = columns.max { $0.lines.count < $1.lines.count } ?? columns[key]
         let entries: Entries? = entries
         let hasEntries: Bool = entries?.areCertain == true
-        let paragraphs: [Double]? = Self.paragraphs(of: fullest, keyedBy: columns[key]) ?? entries?.tops
+        let paragraphs: [Double]? = spacedTops ?? Self.paragraphs(of: fullest, keyedBy: columns[key]) ?? entries?.tops
         let tops: [Double] = paragraphs ?? columns[key].lines.map { $0.baseline - $0.height / 2 }
         let rows: [Row] = ([-.infinity] + tops.sorted() + [.infinity]).neighbours.flatMap { top, bottom -> [Row] in
             let cells: Row = columns.map { $0.lines.filter { (top..<bottom).contains($0.baseline) } }
             let tall: [Int] = cells.indices.filter { $0 != key && cells[$0].count > 1 }
-            if hasEntries || paragraphs != nil && tall.count == 1
+            let amounts: [Phrase] = zip(columns, cells).dropFirst(key + 1).filter(\.0.isNumeric).flatMap(\.1)
+            if hasEntries
+                || paragraphs != nil && tall.count == 1 && amounts.allSatisfy({ $0.isLevel(with: amounts[0]) })
                 || tall.allSatisfy({ wraps(cells[$0], in: columns[$0]) })
             {
                 return [cells]
@@ -200,6 +211,16 @@ struct RecordRows {
             return []
         }
         return Array(rows[first...last])
+    }
+
+    /// Where the records begin, if space across all columns separates them, and each has one key.
+    private var spacedTops: [Double]? {
+        let pitches: [Double] = fields.flatMap { $0.lines.neighbours.map { $1.baseline - $0.baseline } }
+        guard let pitch = pitches.min(), let keys = fields.first(where: \.hasValues)?.lines else { return nil }
+        let blocks: [[Double]] = fields.flatMap(\.lines).map(\.baseline).sorted()
+            .runs { $1 - $0[$0.count - 1] < Rules.recordGap * pitch }
+        guard blocks.count == keys.count, zip(blocks, keys).allSatisfy({ $0.contains($1.baseline) }) else { return nil }
+        return blocks.map { $0[0] - pitch / 2 }
     }
 
     private func wraps(_ lines: [Phrase], in column: PhraseColumn) -> Bool {
