@@ -53,6 +53,8 @@ class Queries(DocumentTest):
         for arguments in ["in", "--priority", "0"], ["--manifest", "list.csv"]:
             self.assertIn("keep their priority", self.ocr("submit", *arguments, *self.batch).stderr)
         self.assertNotIn("warning", self.ocr("submit", "in", *self.batch).stderr)
+        german = self.write("german.conf", b'[ocr]\nlanguage = "deu"\n')
+        self.assertIn("keeps its own settings", self.ocr("submit", "in", *self.batch, "--config", german).stderr)
         self.ocr("wait", *self.batch)
         self.assertIn("no other text", self.ocr("show", "in/a.pdf", "--other-text", *self.batch).stderr)
         upload = {"params": {"batch": self.batch[1], "priority": 3}, "data": typeset("anchor")}

@@ -58,7 +58,7 @@ package struct JoinCommand: AsyncParsableCommand {
         try await runCommand {
             let configuration = try options.configuration()
             let directory = options.dataDirectory(configuration)
-            var ignored = startFlags
+            var ignored = startFlags + (options.config == nil ? [] : ["a change of --config"])
             if let service = SystemService(directory: directory), service.isManaged, service.caller == .root {
                 if try await prepare(service, configuration) { ignored.removeAll { $0 == "--key" } }
             } else if await NodeClient.processID(dataDirectory: directory) == nil {

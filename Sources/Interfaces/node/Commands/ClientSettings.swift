@@ -67,12 +67,11 @@ extension ClientOptions {
         try await context().withNode(body)
     }
 
-    /// For commands that leave the recognition to a running node. The file that names its data directory is its own.
-    func warnOfRecognitionSettings() {
-        guard let config, let own = try? NodeConfiguration.found(flag: config), own.ocr != NodeConfiguration().ocr,
-            own.dataDirectory == NodeConfiguration().dataDirectory || remote != nil
-        else { return }
-        Output.show(.warning("a running node uses the [ocr] settings with which it started, not those of --config"))
+    /// For commands that leave the recognition to a running node.
+    func noteUnusedConfiguration() {
+        if config != nil {
+            Output.show(.note("a running node keeps its own settings; --config applies only to this command"))
+        }
     }
 
     /// The context in which this process runs an operation.

@@ -55,6 +55,7 @@ package struct RedoCommand: AsyncParsableCommand {
 
     package func run() async throws {
         try await runCommand {
+            client.noteUnusedConfiguration()
             if profile.asked["pdfa"] != nil || profile.asked["coordinates"] != nil {
                 Output.show(.warning("--pdfa and --coordinates change only the outputs of pages whose text improves"))
             }

@@ -128,7 +128,7 @@ package struct RunCommand: AsyncParsableCommand {
             }
             throw error
         }
-        if case .running = result.node { client.warnOfRecognitionSettings() }
+        if case .running = result.node { client.noteUnusedConfiguration() }
         report(result)
         if let obstacle = result.obstacle { throw obstacle }
         return result.shortfall?.exitStatus ?? 0

@@ -111,7 +111,7 @@ package struct SubmitCommand: AsyncParsableCommand {
     package func run() async throws {
         try await runCommand {
             let list = try recognition.byPath.list(sources, manifest: manifest, isNullSeparated: isNullSeparated)
-            client.warnOfRecognitionSettings()
+            client.noteUnusedConfiguration()
             if sources == ["-"], interval != nil || queue != nil {
                 Output.show(.warning("--interval and --queue have no effect on standard input"))
             }
