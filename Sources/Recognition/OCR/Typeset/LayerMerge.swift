@@ -120,10 +120,13 @@ struct LayerMerge {
         if areKnown, !isReadKnown, words.count > 1 ? maySplit(read, into: words) : text.count(where: \.isLetter) > 2 {
             return read.confidence < Rules.certain
         }
+        let (own, other) = (Self.letters(text), Self.letters(read.text))
         // A dictionary says nothing of the first part of a hyphenated word.
-        let isAsGood: Bool =
-            areKnown || !isReadKnown || text.last == "-" || Self.letters(text) == Self.letters(read.text)
-        let isClose: Bool = words.count == 1 && (areKnown || Self.letters(text).count == Self.letters(read.text).count)
+        let isAsGood: Bool = areKnown || !isReadKnown || text.last == "-" || own == other
+        // The layer's engine may have lacked a letter of the reading.
+        let isClose: Bool =
+            words.count == 1
+            && (areKnown || own == other || own.count == other.count && read.text.allSatisfy(\.isASCII))
         return (isReliable || isClose && areKnown && areShown) && isAsGood
             && read.confidence < (isClose ? Rules.confident : TextAudit.plausibleConfidence)
     }
