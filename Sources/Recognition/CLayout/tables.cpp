@@ -4,7 +4,6 @@
 #include "layout/tables.h"
 
 #include <cmath>
-#include <tuple>
 
 #include "layout/columns.h"
 
@@ -30,7 +29,7 @@ constexpr double spanning_share = 0.25;
 // Without rules or leaders, the cells of most rows stand on one baseline within this.
 constexpr double baseline_tolerance = 0.35;
 // Numbers, dates and abbreviations are at most this wide.
-constexpr double widest_short_cell = 7;
+constexpr double widest_short_cell = 7, widest_amount = 6;
 constexpr size_t cell_line_limit = 5;
 // Lines that are so many times as far apart as those of a cell belong to different records.
 constexpr double record_spacing = 1.15;
@@ -318,6 +317,10 @@ class Finder {
             for (size_t column = 0; column < columns.size(); column++) {
                 const Phrase &cell = grid[index][column], &above = grid[index - 1][column];
                 if (is_filled(cell) && is_filled(above)) least = std::min(least, cell.baseline() - above.baseline());
+                // The neighbours of a cell of two lines may stand between them.
+                if (index > 1 && is_filled(cell) && is_filled(grid[index - 2][column]) && pitches[index - 1] < size) {
+                    least = std::min(least, cell.baseline() - grid[index - 2][column].baseline());
+                }
             }
             if (least < HUGE_VAL) stacked.push_back(least);
             pitches[index] = least < HUGE_VAL ? least : rows[index].middle - rows[index - 1].middle;
@@ -330,19 +333,23 @@ class Finder {
         size_t group_count = 0, record_count = 0;
         for (size_t first = 0, end = 1; first < rows.size(); first = end++, group_count++) {
             while (end < rows.size() && pitches[end] < reach && !rule_between(rows[end - 1].middle, rows[end].middle, rows[end - 1])) end++;
-            size_t single = 0, tall = 0, single_line = end;
+            size_t single = 0, tall = 0;
+            double neighbour = NAN, amount = NAN;
             bool stacks_values = false;
             for (size_t column = 0; column < columns.size(); column++) {
-                size_t count = 0, line = end;
+                std::vector<double> baselines;
                 for (size_t index = first; index < end; index++) {
-                    if (is_filled(grid[index][column])) std::tie(count, line) = std::pair{count + 1, index};
+                    if (is_filled(grid[index][column])) baselines.push_back(grid[index][column].baseline());
                 }
+                if (baselines.empty()) continue;
+                const bool is_amount = columns[column].usual_width <= widest_amount * size;
+                const double own = baselines.size() == 1 ? baselines[0] : NAN;
                 // A debit and a credit on different lines are two records.
-                stacks_values = stacks_values || (count == 1 && single_line != end && line != single_line);
-                if (count > 0) single_line = count == 1 ? line : end;
-                single += count == 1 ? 1 : 0;
-                tall += count > 1 ? 1 : 0;
-                stacks_values = stacks_values || count > (columns[column].usual_width <= widest_short_cell * size ? 1 : cell_line_limit);
+                stacks_values = stacks_values || std::fabs(own - neighbour) > size || (is_amount && std::fabs(own - amount) > size)
+                    || baselines.size() > (is_amount ? 1 : cell_line_limit);
+                neighbour = own;
+                if (is_amount) amount = own;
+                (baselines.size() == 1 ? single : tall)++;
             }
             // Several tall cells may be rows under one date.
             if (stacks_values || single + tall < 2 || (tall > 1 && tall >= single)) continue;

@@ -70,7 +70,7 @@ extension ClientOptions {
     /// For commands that leave the recognition to a running node.
     func noteUnusedConfiguration() {
         if config != nil {
-            Output.show(.note("a running node keeps its own settings; --config applies only to this command"))
+            Output.show(.note("a running node keeps its own settings, whatever --config says"))
         }
     }
 
