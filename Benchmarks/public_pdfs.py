@@ -35,6 +35,7 @@ REPOSITORIES = {
     "jsvine/pdfplumber": "147f2c4c07dc1191fc1d05bb589b4f6af3aaf74a",
     "smalot/pdfparser": "2cfa0d92bd557875c9f52a75fde0e8392302a354",
     "pymupdf/PyMuPDF-Utilities": "4d266de74be4c4d6dfb9925007b0d1a3818bf78a",
+    "allenai/olmocr": "f7cfe4c22098b154c76b6ec950d1c0a464eecf8d",
 }
 VERDICTS = Path(__file__).with_name("public_pdf_verdicts.csv")
 WORD_BOX = re.compile(r'xMin="(.*?)" yMin="(.*?)" xMax="(.*?)" yMax="(.*?)">(.*?)</word>')
