@@ -102,7 +102,8 @@ class RecordTests(DocumentTest):
     def test_a_skewed_page_keeps_its_lines_as_text_and_as_a_scan_with_a_layer(self) -> None:
         names = ["Adam", "Bert", "Carl", "Dora", "Emil", "Fred"]
         rows = [(f"{row + 3} May 186{row}", f"{name} Miller", f"{name} Stone") for row, name in enumerate(names)]
-        bodies = {"table": rows, "prose": [("On {} the farmer {} married {} here".format(*row),) for row in rows]}
+        prose = [["On {} the farmer {} married {} here".format(*row)] for row in rows]
+        bodies = {"table": [list(row) for row in rows], "prose": prose}
         expected = {}
         for (kind, lines), degrees in itertools.product(bodies.items(), (-5, 1.5, 7)):
             cosine, sine = math.cos(math.radians(degrees)), math.sin(math.radians(degrees))
