@@ -163,8 +163,8 @@ class OneNode(APITest):
 
     def test_a_header_names_a_raw_upload_and_a_file_may_hold_an_option(self) -> None:
         named = {"Content-Disposition": 'attachment; filename="leaf.gif"'}
-        self.assertIn("leaf.", self.node.call("POST", "/v1/jobs?batch=named", data=SCAN, headers=named).text)
-        self.node.final("/v1/batches/named")
+        self.assertIn("leaf.", self.node.call("POST", "/v1/jobs?batch=header", data=SCAN, headers=named).text)
+        self.node.final("/v1/batches/header")
         files = {"file": ("1.gif", SCAN), "quality": ("quality.txt", "finest")}
         self.assert_problem(self.node.call("POST", "/v1/ocr", files=files), 400, "quality")
 
