@@ -202,6 +202,24 @@ class METSTests(DocumentTest):
         ran = self.ocr("run", "m.xml", status=1)
         self.assertEqual((words_in(ran.stdout), "page 2 has no image" in ran.stderr), (["anchor"], True))
 
+    def test_names_are_read_in_the_encoding_of_the_file(self) -> None:
+        names = {
+            "ISO-8859-1": "Müller",
+            "windows-1252": "Œuvre",
+            "ISO-8859-2": "Łódź",
+            "KOI8-R": "Том",
+            "UTF-16": "Łüм",
+        }
+        for encoding, name in names.items():
+            with self.subTest(encoding):
+                self.write(f"{name}.png", image("anchor"))
+                document = f"<?xml version='1.0' encoding = '{encoding}'?>" + mets({"MAX": [f"{name}.png"]}).decode()
+                self.write("m.xml", document.encode(encoding))
+                self.assertEqual(words_in(self.ocr("run", "m.xml").stdout), ["anchor"])
+        # An editor has saved it as UTF-8, and left the declaration.
+        self.write("m.xml", b'<?xml version="1.0" encoding="ISO-8859-1"?>' + mets({"MAX": ["Müller.png"]}))
+        self.assertEqual(words_in(self.ocr("run", "m.xml").stdout), ["anchor"])
+
     def test_manifests_are_recognised_among_the_sources(self) -> None:
         self.write("z.png", image("anchor"))
         self.write("a.png", image("barrel"))

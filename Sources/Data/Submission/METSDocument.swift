@@ -99,7 +99,7 @@ struct METSDocument {
 
     init(_ document: [UInt8], name: String) throws(SubmissionError) {
         self.name = name
-        var reader = XMLReader(document)
+        var reader = XMLReader(LegacyText.xml(document))
         var (openGroups, open) = ([FileGroup()], [Division]())
         var groupCount: Int = 0
         do throws(XMLReader.Malformed) {

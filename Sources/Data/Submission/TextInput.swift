@@ -5,6 +5,7 @@
 
 internal import ClusterModel
 internal import FoundationEssentials
+internal import Glibc
 
 extension ByteSource {
     private static let firstLineByteCount = 16 << 10
@@ -79,6 +80,32 @@ enum LegacyText {
 
     private static let windowsScalars: [Unicode.Scalar] = Array(
         "€\u{FFFD}‚ƒ„…†‡ˆ‰Š‹Œ\u{FFFD}Ž\u{FFFD}\u{FFFD}‘’“”•–—˜™š›œ\u{FFFD}žŸ".unicodeScalars)
+
+    /// An XML document in UTF-8. One that is valid UTF-8 stays as it is, because editors leave an outdated declaration.
+    static func xml(_ bytes: [UInt8]) -> [UInt8] {
+        guard String(validating: bytes, as: UTF8.self) == nil else { return bytes }
+        let declaration: [Substring] = String(decoding: bytes.prefix { $0 != UInt8(ascii: ">") }, as: UTF8.self)
+            .split { $0.isWhitespace || "=\"'".contains($0) }
+        let declared: Substring? = declaration.drop { $0 != "encoding" }.dropFirst().first
+        return declared.flatMap { converted(bytes, from: String($0)) } ?? reading(bytes).map { Array($0.utf8) } ?? bytes
+    }
+
+    /// Nil if this system lacks the encoding, or if the bytes are not valid in it.
+    private static func converted(_ bytes: [UInt8], from encoding: String) -> [UInt8]? {
+        let converter: iconv_t? = iconv_open("UTF-8", encoding)
+        guard Int(bitPattern: converter) != -1 else { return nil }
+        defer { iconv_close(converter) }
+        var (input, output): ([UInt8], [UInt8]) = (bytes, Array(repeating: 0, count: 3 * bytes.count))
+        var (unread, free): (Int, Int) = (input.count, output.count)
+        let status: Int = input.withUnsafeMutableBytes { input in
+            output.withUnsafeMutableBytes { output in
+                var from: UnsafeMutablePointer<CChar>? = input.baseAddress?.assumingMemoryBound(to: CChar.self)
+                var to: UnsafeMutablePointer<CChar>? = output.baseAddress?.assumingMemoryBound(to: CChar.self)
+                return iconv(converter, &from, &unread, &to, &free)
+            }
+        }
+        return status == -1 ? nil : output.dropLast(free)
+    }
 
     /// A value that is no name: a language, a column.
     static func text(_ bytes: some Collection<UInt8>) -> String {
