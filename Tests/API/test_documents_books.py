@@ -122,6 +122,20 @@ class BookTests(DocumentTest):
         self.assertEqual(server.paths.pop(0), "/one/full/full/0/native.jpg")
         self.assertEqual(server.paths, ["/two/full/full/0/default.jpg", "/three/full/max/0/default.jpg"])
 
+    def test_an_image_url_shows_its_service_without_a_profile(self) -> None:
+        server = WebServer(self.addCleanup)
+        small = f"{server.url}/{{}}/full/!200,200/0/{{}}.jpg".format
+        resources = [
+            {"@id": small("a", "default"), "service": {"@id": f"{server.url}/a"}},
+            {"@id": small("b", "native"), "service": f"{server.url}/b/info.json"},
+            {"id": small("c", "default"), "service": [{"id": f"{server.url}/c"}]},
+            {"@id": f"{server.url}/d/page.jpg", "service": {"@id": f"{server.url}/d"}},
+        ]
+        manifest = {"sequences": [{"canvases": [{"images": [{"resource": own}]} for own in resources]}]}
+        self.rows("--manifest", self.write("book.json", json.dumps(manifest).encode()))
+        full = ["/a/full/full/0/default.jpg", "/b/full/full/0/native.jpg", "/c/full/max/0/default.jpg", "/d/page.jpg"]
+        self.assertCountEqual(server.paths, full)
+
     def test_further_image_formats_are_read(self) -> None:
         colour, grey = self.write("page.png", image("anchor")), self.write("page.pgm", image("anchor", "-gray"))
         header, _, samples = grey.read_bytes().partition(b"\n255\n")

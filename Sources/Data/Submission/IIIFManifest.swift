@@ -31,7 +31,10 @@ enum IIIFManifest {
             return [member]
         }
 
-        func text(_ name: String) -> String? { if case .text(let text)? = self[name].first { text } else { nil } }
+        var string: String? { if case .text(let text) = self { text } else { nil } }
+        var isOfVersion2: Bool { if case .object(let members) = self { members["@id"] != nil } else { false } }
+
+        func text(_ name: String) -> String? { self[name].first?.string }
 
         /// The alternatives of a choice, or the image that a resource is a part of.
         var inner: [Node] { ["default", "item", "items", "source", "full"].flatMap { self[$0] } }
@@ -95,11 +98,11 @@ enum IIIFManifest {
 
     /// The image in full size: a resource itself is often a smaller copy.
     private static func url(of body: Node) -> String? {
-        if case .text(let url) = body { return url }
+        if let url = body.string { return url }
         guard body.text("type")?.lowercased().hasSuffix("image") ?? true else { return nil }
         for service in body["service"] {
             let kind: String = ["type", "context", "profile"].compactMap(service.text).joined(separator: " ")
-            guard var base = service.text("id") else { continue }
+            guard var base = service.string ?? service.text("id") else { continue }
             if base.hasSuffix("/info.json") { base.removeLast("/info.json".count) }
             while base.hasSuffix("/") { base.removeLast() }
             if kind.contains("ImageService3") || kind.contains("image/3") || kind.hasPrefix("level") {
@@ -108,6 +111,12 @@ enum IIIFManifest {
             if kind.contains("ImageService2") || kind.contains("image/2") { return base + "/full/full/0/default.jpg" }
             if ["ImageService1", "image/1", "image-api/"].contains(where: kind.contains) {
                 return base + "/full/full/0/native.jpg"
+            }
+            // A service may declare nothing. The resource's URL then shows it: region, size, rotation and file name.
+            if let request = body.text("id")?.split(separator: "/").suffix(4), let name = request.last,
+                request.first == "full", request.dropLast().last == "0"
+            {
+                return "\(base)/full/\(body.isOfVersion2 ? "full" : "max")/0/\(name)"
             }
         }
         return body.text("id")
