@@ -25,7 +25,7 @@ ocr_image *ocr_image_decode(const uint8_t *bytes, size_t byte_count) {
 // MARK: Pixels
 
 ocr_image *ocr_image_grey(int width, int height, int resolution) {
-    PIX *pix = pixCreate(width, height, 8);
+    PIX *pix = pixCreateNoInit(width, height, 8);
     if (pix != NULL) pixSetResolution(pix, resolution, resolution);
     return (ocr_image *)pix;
 }

@@ -148,9 +148,9 @@ bool pdf_render_grey(pdf_document *document, int index, pdf_region region, uint8
         const size_t count = static_cast<size_t>(std::min(width, image.width()));
         for (int row = 0; row < height; row++) {
             uint8_t *to = pixels + row_byte_count * static_cast<size_t>(row);
-            std::memset(to, 0xFF, row_byte_count);
-            if (row >= rows) continue;
-            std::memcpy(to, image.const_data() + static_cast<ptrdiff_t>(image.bytes_per_row()) * row, count);
+            const size_t drawn = row < rows ? count : 0;
+            if (drawn > 0) std::memcpy(to, image.const_data() + static_cast<ptrdiff_t>(image.bytes_per_row()) * row, drawn);
+            std::memset(to + drawn, 0xFF, row_byte_count - drawn);
         }
         return true;
     } catch (...) {
