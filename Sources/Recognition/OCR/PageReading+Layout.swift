@@ -75,7 +75,7 @@ extension [PositionedLine] {
         let slopes: [Double] = filter { $0.quarterTurns == 0 }.flatMap { line in
             line.words.map { $0.isTypeset ? 0 : line.slope }
         }
-        return slopes.sorted().dropFirst(Int(share * Double(slopes.count))).first ?? 0
+        return slopes.quantile(share)
     }
 
     /// The lines as `PageLayout` takes them, without the skew of a scan or the tilt of a PDF's text.

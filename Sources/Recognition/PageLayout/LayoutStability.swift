@@ -67,7 +67,9 @@ extension [LayoutLine] {
         let phrases: [Phrase] = parts.filter { self[$0.line].isLevel && !$0.words.isEmpty }.map {
             Phrase(Swift.Array(self[$0.line].words[$0.words]), position: 0, isRightToLeft: false)
         }
-        func isValue(_ phrase: Phrase) -> Bool { phrase.hasDigit && !phrase.characters.contains(where: \.isLetter) }
+        func isValue(_ phrase: Phrase) -> Bool {
+            phrase.characters.count(where: \.isNumber) > phrase.characters.count(where: \.isLetter)
+        }
         let columns: [[Phrase]] = phrases.runs { run, next in
             let last: Phrase = run[run.count - 1]
             return isValue(next) && isValue(last) && last.box.intersection(next.box).width > 0

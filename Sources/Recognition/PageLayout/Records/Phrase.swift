@@ -83,7 +83,7 @@ extension Collection {
     var neighbours: [(Element, Element)] { Array(zip(self, dropFirst())) }
 
     /// Divides the elements wherever one does not continue the run before it.
-    func runs(while continues: ([Element], Element) -> Bool) -> [[Element]] {
+    package func runs(while continues: ([Element], Element) -> Bool) -> [[Element]] {
         reduce(into: []) { runs, next in
             if runs.last.map({ continues($0, next) }) != true { runs.append([]) }
             runs[runs.count - 1].append(next)
@@ -93,5 +93,7 @@ extension Collection {
 
 extension [Double] {
     /// The value that has a share (0...1) of the others below it; 0 without values.
-    func quantile(_ share: Double) -> Double { isEmpty ? 0 : sorted()[Int((share * Double(count - 1)).rounded())] }
+    package func quantile(_ share: Double) -> Double {
+        isEmpty ? 0 : sorted()[Int((share * Double(count - 1)).rounded())]
+    }
 }

@@ -9,6 +9,8 @@ struct PhraseBand {
     private static let leastPhrases: Int = 2
     /// In widths of a character. Recognition also divides lines at spaces that happen to line up.
     private static let narrowestGap: Double = 1.25
+    /// In widths of a character, by which a word may miss the beginning of its column.
+    private static let alignment: Double = 0.25
 
     private var phrases: [Phrase] = []
     private var spans: [Span] = []
@@ -52,7 +54,9 @@ struct PhraseBand {
         for index in rows.indices {
             if let longer = adding(rows[index]) {
                 self = longer
-            } else if rows[index].count > 1, index + 1 < rows.endIndex, adding(rows[index + 1]) != nil {
+            } else if rows[index].count > 1 && index + 1 < rows.endIndex && adding(rows[index + 1]) != nil
+                || fillsColumns(rows[index])
+            {
                 // An entry has overrun its column.
                 phrases += rows[index]
             } else {
@@ -60,6 +64,15 @@ struct PhraseBand {
             }
         }
         return rows.count
+    }
+
+    /// Whether a row has only a space between two columns, as the longest entry of a typewritten list has.
+    private func fillsColumns(_ row: [Phrase]) -> Bool {
+        let words: [LayoutLine.Word] = row.flatMap(\.words)
+        let slack: Double = Self.alignment * words.characterWidth
+        return spans.dropFirst().allSatisfy { span in
+            span.count >= Self.leastPhrases && words.contains { abs($0.box.left - span.left) < slack }
+        } && words.contains(where: \.hasDigit)
     }
 
     /// Nil if that joins two established columns, or leaves only one.

@@ -66,10 +66,16 @@ struct PhraseColumn {
         (uniformity, pattern) = (Double(usual.0) / Double(max(lines.count, 1)), usual.1)
         isNumeric = numeric > 0.5
         let full: Double = left + Rules.fill * (right - left)
-        let continued: Double = texts.share { $0.first.map { $0.isLetter && !$0.isUppercase } == true }
+        // Without capitals, only the shape tells: a line begins at the margin because its first word did not fit above.
+        let wrapped: Double = lines.neighbours.share { [left, right] above, line in
+            guard let first = line.words[0].text.first, first.isLetter, !first.isCased else { return false }
+            let slack: Double = line.words.characterWidth
+            return abs(line.box.left - left) < slack
+                && above.box.right + min(line.words[0].box.width, 2 * line.height) + slack > right
+        }
         isRunningText =
             length >= Rules.shortestProse && lines.share { $0.box.right >= full } >= Rules.filledShare
-            && continued >= Rules.continuedShare
+            && (lines.share(where: \.beginsInLowerCase) >= Rules.continuedShare || wrapped >= Rules.filledShare)
     }
 
     /// Whether it is more than a few notes or specks.
