@@ -59,7 +59,8 @@ struct LayerMerge {
             confident.count >= Rules.reliable.count
             && Double(confident.count(where: keys.contains)) >= Rules.reliable.share * Double(confident.count)
         isLayerBetter = isBetter(layer.filter(\.isOnLetters))
-        for index in lines.indices { correct(line: index, from: layer) }
+        let labels = CoveringLabels(entries, in: lines)
+        for index in lines.indices { correct(line: index, from: layer, labels) }
         if isReliable { complete(from: TextAudit(entries, against: self.lines)) }
     }
 
@@ -81,7 +82,7 @@ struct LayerMerge {
 
     // MARK: Similar words
 
-    private mutating func correct(line index: Int, from layer: [TextAudit.Entry]) {
+    private mutating func correct(line index: Int, from layer: [TextAudit.Entry], _ labels: CoveringLabels) {
         let line: PositionedLine = lines[index]
         let near: [TextAudit.Entry] = layer.filter { $0.word.placed.box.intersection(line.box).area > 0 }
         lines[index].words = line.words.flatMap { read -> [PositionedWord] in
@@ -93,6 +94,7 @@ struct LayerMerge {
             own.order(isPageRightToLeft: read.isRightToLeft)
             let isRotated: Bool = under.allSatisfy {
                 $0.isShown && $0.isRotated && ($0.word.isSteep || $0.word.quarterTurns != line.quarterTurns)
+                    && !labels.cover($0)
             }
             guard isRotated || prefers(own.words.map(\.text), to: read, areShown: under.allSatisfy(\.isShown)) else {
                 return [read]
@@ -196,7 +198,7 @@ struct LayerMerge {
     /// Adds the words without a plausible reading, instead of what was read there.
     private mutating func complete(from audit: TextAudit) {
         var words: [WordOverlay.Word] = audit.missing.filter {
-            $0.isShown && Self.isWellFormed($0.word.placed.text) && !audit.isLabelled($0)
+            $0.isShown && Self.isWellFormed($0.word.placed.text) && !audit.labels.cover($0)
         }.map(\.word)
         func yields(_ read: PositionedWord) -> Bool {
             guard !read.isTypeset, read.confidence < TextAudit.plausibleConfidence else { return false }

@@ -20,9 +20,9 @@ struct PreferredLayer {
         toShares: PageMap
     ) {
         reason = unfitLanguage.map { "\($0) does not read its script" } ?? "the new reading is worse"
-        let replaced: [TextAudit.Entry] = entries.filter { !$0.isRotated && audit.isLabelled($0) }
+        let replaced: [TextAudit.Entry] = entries.filter(audit.labels.cover)
         labelled = replaced.compactMap(\.origin)
-        let labels: [PositionedWord] = audit.labels(on: replaced)
+        let labels: [PositionedWord] = audit.labels.all(on: replaced)
         let taken: [PageBox] =
             entries.filter { $0.isOnLetters || $0.isForeign || $0.isRotated }.map(\.word.placed.box)
             + labels.map(\.box)

@@ -38,14 +38,12 @@ struct TextAudit {
     static let foreignConfidence: Float = 80
     /// Of a reading that stands for a different word.
     static let plausibleConfidence: Float = 60
+    /// Of a word's letters, how many a reading must have to stand for it.
+    static let letterShare: Double = 0.6
+    /// Of a reading's length, how much must lie on a word to concern it.
+    static let touchingShare: Double = 0.1
 
     private enum Rules {
-        /// Of a word's letters, how many a reading must have to stand for it.
-        static let letterShare: Double = 0.6
-        /// A reading is a label from this confidence and length, on the words that have this share of it.
-        static let label: (confidence: Float, length: Int, share: Double) = (88, 4, 0.1)
-        /// A label with any confidence, because recognition loses count of equal letters.
-        static let mask: String = "xxx"
         /// A page is reviewed if it lacks this share of its words, and at least so many.
         static let reviewShare: Double = 0.1
         static let reviewCount: Int = 3
@@ -53,18 +51,17 @@ struct TextAudit {
 
     /// The words that nothing in the reading stands for.
     private(set) var missing: [Entry] = []
-    /// Of the words of an OCR layer whose plausible reading has other letters or digits.
-    private(set) var rereadCount: Int = 0
+    let labels: CoveringLabels
+    /// The words of an OCR layer whose plausible readings have other letters or digits, with the indices of those.
+    private var reread: [(entry: Entry, near: [Int])] = []
+    private let entries: [Entry]
     private let readings: [PositionedWord]
-    /// The words of the PDF. A reading that is among them is no noise.
-    private let vocabulary: Set<String>
 
     init(_ entries: [Entry], against lines: [PositionedLine]) {
         let readings: [PositionedWord] = lines.flatMap(\.words)
-        self.readings = readings
+        (self.entries, self.readings, labels) = (entries, readings, CoveringLabels(entries, in: lines))
         let (keys, boxes) = (readings.map { Self.key($0.text) }, readings.map(\.box))
         let byKey: [[Unicode.Scalar]: [Int]] = Dictionary(grouping: readings.indices) { keys[$0] }
-        vocabulary = Set(entries.map(\.word.placed.text))
         var matched: Set<Int> = []
         var open: [(entry: Entry, key: [Unicode.Scalar], near: [Int])] = []
         for entry in entries {
@@ -85,10 +82,8 @@ struct TextAudit {
             }.reduce(0) {
                 $0 + Double(readings[$1].text.unicodeScalars.count) * Self.share(of: boxes[$1], on: entry.word)
             }
-            if letterCount >= Rules.letterShare * Double(max(key.count, 1)) {
-                if entry.source == .layer, !Self.isRespaced(entry, as: near.map { readings[$0] }, among: entries) {
-                    rereadCount += 1
-                }
+            if letterCount >= Self.letterShare * Double(max(key.count, 1)) {
+                if entry.source == .layer { reread.append((entry, near)) }
                 continue
             }
             // An OCR layer may lie beside the words of its scan.
@@ -101,36 +96,14 @@ struct TextAudit {
     }
 
     /// Whether the readings on a word only divide it, or join it to its neighbours.
-    private static func isRespaced(_ entry: Entry, as near: [PositionedWord], among entries: [Entry]) -> Bool {
-        let read: [PositionedWord] = near.filter { share(of: $0.box, on: entry.word) > Rules.label.share }
-        let under: [String] = entries.filter { own in
-            read.contains {
-                $0.box.intersection(own.word.placed.box).area > 0 && share(of: $0.box, on: own.word) > Rules.label.share
-            }
-        }.map(\.word.placed.text)
-        return key(read.map(\.text).joined()) == key(under.joined())
-    }
-
-    /// Whether the page clearly shows another word there, such as "REDACTED".
-    func isLabelled(_ entry: Entry) -> Bool { readings.contains { isLabel($0, on: entry) } }
-
-    /// The readings that the page shows instead of some words.
-    func labels(on entries: [Entry]) -> [PositionedWord] {
-        readings.filter { read in !read.isTypeset && entries.contains { isLabel(read, on: $0) } }
-    }
-
-    private func isLabel(_ read: PositionedWord, on entry: Entry) -> Bool {
-        let share: Double = Self.share(of: read.box, on: entry.word)
-        guard share > Rules.label.share, !vocabulary.contains(read.text) else { return false }
-        // Recognition may divide a word, or miss a part of it.
-        let whole: String = readings.filter { Self.share(of: $0.box, on: entry.word) > Rules.letterShare }.map(\.text)
-            .joined()
-        guard whole != entry.word.placed.text, !entry.word.placed.text.contains(read.text) else { return false }
-        // Another script is confidently read as the letters that it resembles.
-        let mayBeMisread: Bool =
-            entry.isForeign && read.text.count == entry.word.placed.text.count && share > Rules.letterShare
-        return read.text.lowercased().contains(Rules.mask)
-            || read.confidence >= Rules.label.confidence && read.text.count >= Rules.label.length && !mayBeMisread
+    private func isRespaced(_ entry: Entry, as near: [Int]) -> Bool {
+        func touches(_ read: PositionedWord, _ own: Entry) -> Bool {
+            read.box.intersection(own.word.placed.box).area > 0
+                && Self.share(of: read.box, on: own.word) > Self.touchingShare
+        }
+        let read: [PositionedWord] = near.map { readings[$0] }.filter { touches($0, entry) }
+        let under: [String] = entries.filter { own in read.contains { touches($0, own) } }.map(\.word.placed.text)
+        return Self.key(read.map(\.text).joined()) == Self.key(under.joined())
     }
 
     /// The lines of a text layer that also has the kept words, because the old layer is removed.
@@ -158,6 +131,7 @@ struct TextAudit {
         let suspects: [PositionedWord] = readings.filter {
             $0.isTypeset && $0.confidence <= WordOverlay.suspectWordConfidence
         }
+        let rereadCount: Int = reread.count { !isRespaced($0.entry, as: $0.near) }
         let counts: [(String, Int)] = [
             ("words that may be missing where the PDF's embedded text is unreliable", count(.visible)),
             ("words of its OCR layer that were not recognised (see --existing-text)", count(.layer)),
@@ -181,15 +155,15 @@ struct TextAudit {
     /// The lines of a text layer with the missing words of the old one, instead of the implausible readings there.
     /// Nil where no such word is missing.
     func restoringLayer(in given: [PositionedLine]) -> [PositionedLine]? {
-        let words: [WordOverlay.Word] = missing.filter { $0.isRemoved && !isLabelled($0) }.map(\.word)
-        guard !words.isEmpty else { return nil }
-        let foreign: [WordOverlay.Word] = missing.filter { $0.isRemoved && $0.isForeign && !isLabelled($0) }.map(\.word)
+        let lost: [Entry] = missing.filter { $0.isRemoved && !labels.cover($0) }
+        guard !lost.isEmpty else { return nil }
+        let (words, foreign) = (lost.map(\.word), lost.filter(\.isForeign).map(\.word))
         var lines: [PositionedLine] = given
         for index in lines.indices {
             lines[index].words.removeAll { read in
                 let better: [WordOverlay.Word] = read.confidence < Self.plausibleConfidence ? words : foreign
-                return !read.isTypeset && better.reduce(0) { $0 + Self.share(of: read.box, on: $1) } > Rules.letterShare
-                    && !vocabulary.contains(read.text)
+                return !read.isTypeset && better.reduce(0) { $0 + Self.share(of: read.box, on: $1) } > Self.letterShare
+                    && !labels.vocabulary.contains(read.text)
             }
         }
         for var line in WordOverlay(words, on: []).lines {
