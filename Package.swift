@@ -222,6 +222,7 @@ let package = Package(
             name: "CPoppler", path: "Sources/Recognition/CPoppler",
             linkerSettings: [
                 .linkedLibrary("poppler-cpp"), .linkedLibrary("qpdf"), .linkedLibrary("lcms2"), .linkedLibrary("z"),
+                .linkedLibrary("fribidi"),
             ]),
         .target(name: "CArchive", path: "Sources/Recognition/CArchive", linkerSettings: [.linkedLibrary("archive")]),
         .systemLibrary(name: "CFriBidi", path: "Sources/Recognition/CFriBidi"),

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <deque>
 
+#include "ligatures.h"
 #include "writing.h"
 
 #include <qpdf/QUtil.hh>
@@ -54,7 +55,7 @@ std::string without_controls(const std::string &actual_text, bool may_erase) {
     const std::string units = QUtil::utf8_to_utf16(text);
     for (size_t index = 2; index + 1 < units.size(); index += 2) {
         const unsigned unit = 256u * static_cast<unsigned char>(units[index]) + static_cast<unsigned char>(units[index + 1]);
-        if (!is_invisible(unit) && !(may_erase && (unit == 0x200C || unit == 0x200D))) return Object::newString(units).unparseBinary();
+        if (!is_invisible(unit) && !(may_erase && (unit == 0x200C || unit == 0x200D))) return Object::newString(units.substr(0, 2) + pdf::in_visual_order(units.substr(2))).unparseBinary();
     }
     return may_erase ? " () " : " null ";
 }

@@ -5,6 +5,7 @@
 
 #include <deque>
 
+#include "ligatures.h"
 #include "writing.h"
 
 #include <qpdf/QPDFPageObjectHelper.hh>
@@ -15,6 +16,7 @@ namespace {
 
 constexpr int catalogue = 1, page_tree = 2;
 constexpr int field_depth_limit = 32;
+constexpr size_t map_byte_limit = 16 << 20;
 
 // In thousandths of a font's size. poppler takes the boxes of glyphs from what a font claims of these.
 constexpr int least_ascent = 550, usual_ascent = 850, greatest_ascent = 1100, usual_descent = 220, greatest_descent = 400;
@@ -276,12 +278,23 @@ struct pdf_writer {
         }
     }
 
+    // A map that cannot be unpacked is copied as it is.
+    void order_ligatures(Object map) {
+        if (replaced.count(map.getObjGen()) != 0) return;
+        std::string text;
+        pdf::Collector collector(text, map_byte_limit);
+        bool is_unpacked = false;
+        const bool is_read = map.pipeStreamData(&collector, &is_unpacked, 0, qpdf_dl_specialized, true, false);
+        if (is_read && is_unpacked && !collector.is_full) replaced[map.getObjGen()] = pdf::with_visual_ligatures(text);
+    }
+
     std::string keys_of(Object dictionary, bool is_of_stream) {
         std::string text;
         for (auto [key, value] : dictionary.ditems()) {
             if (repairs_metrics && value.isNumber() && !is_credible(key, std::abs(value.getNumericValue()))) {
                 value = Object::newInteger(key == "/Ascent" ? usual_ascent : -usual_descent);
             }
+            if (repairs_metrics && key == "/ToUnicode" && value.isStream()) order_ligatures(value);
             const bool is_value = omits_values
                                   && (((key == "/V" || key == "/DV" || key == "/Opt") && !value.isName())
                                       || ((key == "/Contents" || key == "/RC" || key == "/CA") && value.isString()));

@@ -71,10 +71,7 @@ extension PDFDocument {
         var hidden: [TypesetWord] = TypesetWord.assembled(pieces.filter { $0.seenParts.isEmpty })
         for index in hidden.indices { hidden[index].trust = .hidden }
         var visible: [TypesetWord] = TypesetWord.assembled(pieces.flatMap(\.seenParts))
-        for index in visible.indices {
-            visible[index].orderLigatures { ink.contrast(in: $0) }
-            visible[index].isOverInk = ink.isOverMarks(visible[index].pageBox)
-        }
+        for index in visible.indices { visible[index].isOverInk = ink.isOverMarks(visible[index].pageBox) }
         let partialCount: Int = pieces.count { piece in
             piece.hasUnseenGlyphs
                 && (1..<max(piece.scalars.count(where: \.isAlphanumeric), 1)).contains(

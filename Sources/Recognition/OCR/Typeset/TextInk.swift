@@ -29,7 +29,7 @@ final class TextInk {
     deinit { ocr_text_ink_free(handle) }
 
     /// The grey levels by which the text in a box differs from its ground. The count may stop at `enough`.
-    func contrast(in box: PageBox, upTo enough: Int = 255) -> Int {
+    func contrast(in box: PageBox, upTo enough: Int) -> Int {
         Int(ocr_text_ink_contrast(handle, ocr_box(box), Int32(enough)))
     }
 

@@ -90,10 +90,6 @@ struct TypesetWord {
     private static let spacedOutCount: Int = 4
     /// Letters of such a line that kerning may bring close enough for poppler to join them.
     private static let kernedCount: Int = 3
-    /// "Allah" with its alef and without, and lam with each alef.
-    private static let arabicLigatures: [[Unicode.Scalar]] = ["الله", "لله", "لا", "لأ", "لإ", "لآ"].map {
-        Array($0.unicodeScalars)
-    }
     /// A font's size is a guess where it is outside these shares of its boxes' height.
     private static let credibleSizes: ClosedRange<Double> = 0.6...1.2
 
@@ -225,32 +221,6 @@ struct TypesetWord {
             $0.isSeen && $0.scalar == glyph.scalar
                 && $0.box.intersection(glyph.box).area > 0.7 * min($0.box.area, glyph.box.area)
                 && abs($0.box.height - glyph.box.height) < size / 10
-        }
-    }
-
-    /// poppler gives the letters of a ligature in reading order, although all else stands from left to right. It gives them
-    /// equal widths but for kerning. Separate letters may have those too, but an alef never joins the letter to its left.
-    ///
-    /// - Parameter contrast: that of the text in a box on the page.
-    mutating func orderLigatures(contrast: (PageBox) -> Int) {
-        guard glyphs.contains(where: { $0.scalar == "\u{644}" }) else { return }
-        func areJoined(_ first: PageBox, _ second: PageBox) -> Bool {
-            let columns: [Int] = stride(from: first.middle.x, to: second.middle.x, by: max(size / 100, 1)).map {
-                contrast(PageBox(left: $0, top: first.top, right: $0 + 1, bottom: first.bottom).mapped(levelToPage))
-            }
-            return 2 * (columns.min() ?? 0) > columns.max() ?? 0
-        }
-        var start: Int = 0
-        while start < glyphs.count {
-            let ligature: [Unicode.Scalar]? = Self.arabicLigatures.first { letters in
-                let own: ArraySlice<Glyph> = glyphs[start...].prefix(letters.count)
-                let boxes: [PageBox] = own.map { $0.box.levelled(quarterTurns: quarterTurns) }
-                return own.map(\.scalar) == letters
-                    && boxes.allSatisfy { abs($0.width - boxes[0].width) < size / (letters.count > 2 ? 1_000 : 100) }
-                    && (letters.count > 2 || areJoined(boxes[0], boxes[1]))
-            }
-            for (offset, letter) in (ligature ?? []).reversed().enumerated() { glyphs[start + offset].scalar = letter }
-            start += ligature?.count ?? 1
         }
     }
 
@@ -490,7 +460,7 @@ extension TypesetWord {
             }
             rest = rest.dropFirst(max(run.count, 1))
             let gaps: [Double] = zip(run, run.dropFirst()).map { $0.gap(to: $1) ?? 0 }
-            let usual: Double = gaps.isEmpty ? 0 : gaps.sorted()[gaps.count / 2]
+            let usual: Double = gaps.quantile(0.5)
             // Digits and signs also stand alone in tables and formulas, but never so closely.
             let letters: [TypesetWord] = run.filter {
                 $0.glyphs.count == 1 && ($0.glyphs[0].scalar.properties.isCased || usual < Gap.glued.upperBound)
@@ -528,7 +498,16 @@ extension TypesetWord {
             }
             if let above { columns[above].append(index) } else { columns.append([index]) }
         }
-        columns.removeAll { $0.count < 2 }
+        let rows: [PageBox] =
+            columns.isEmpty ? [] : pieces.filter { $0.glyphs.count > 1 && $0.quarterTurns == 0 }.map(\.box)
+        // The cells of a closely set table are stacked too, but each stands on the line of its row.
+        columns.removeAll { column in
+            column.count < 2
+                || column.count > 2
+                    && column.map { pieces[$0] }.allSatisfy { own in
+                        rows.contains { abs($0.middle.y - own.box.middle.y) < Gap.raised * own.size }
+                    }
+        }
         let taken: Set<Int> = Set(columns.joined())
         let words: [TypesetWord] = columns.map { column in
             var word: TypesetWord = pieces[column[0]]
