@@ -12,12 +12,14 @@ from __future__ import annotations
 import argparse
 import csv
 import hashlib
+import html
 import re
 import resource
 import sys
 import unicodedata
 from collections import Counter
 from dataclasses import dataclass
+from itertools import pairwise
 from pathlib import Path
 
 from harness import Failed, Settings, Unavailable, exit_on_signals, results_folder, run, system_tool
@@ -130,6 +132,23 @@ def judge(page: Page, output: Path, verdicts: dict[tuple[str, str, str], str]) -
     return verdict
 
 
+def torn_pairs(page: Page, output: Path) -> list[str]:
+    """The pairs of words that stand close together on a level line of pdftotext, but are apart in our text."""
+    written, boxes = output / f"{page.file.name}.txt", page.file.with_suffix(".html")
+    if not boxes.exists():
+        boxes.write_bytes(text_of(page.file, "-bbox"))
+    theirs = [(html.unescape(word), *map(float, sides))
+              for *sides, word in WORD_BOX.findall(boxes.read_text(errors="replace"))]
+    ours = written.read_text().split() if written.exists() else []
+    # A word that differs is a disagreement already.
+    counts = Counter(ours)
+    equal = {word for word, count in Counter(word for word, *_ in theirs).items() if counts[word] == count}
+    close = Counter(frozenset((one, other)) for (one, start, top, right, bottom), (other, left, level, _, _)
+                    in pairwise(theirs) if {one, other} <= equal and right - start > bottom - top
+                    and abs(level - top) < (bottom - top) / 4 and 0 < left - right < (bottom - top) / 2)
+    return [" ".join(sorted(pair)) for pair in close - Counter(map(frozenset, pairwise(ours)))]
+
+
 def doubled_words(file: Path) -> Counter[str]:
     """The words of a PDF whose middle lies in an equal word."""
     boxes: dict[str, list[list[float]]] = {}
@@ -168,6 +187,7 @@ def main() -> int:
     parser.add_argument("--output", type=Path, default=results_folder() / "public-pdfs/output")
     parser.add_argument("--no-run", action="store_true", help="judge the outputs of an earlier run")
     parser.add_argument("--searchable", action="store_true", help="also check the text of searchable PDFs")
+    parser.add_argument("--order", action="store_true", help="also list the neighbouring words that we separate")
     parser.add_argument("--cpu", action="store_true", help="also time --existing-text ignore, and pdftotext")
     arguments = parser.parse_args()
     output = arguments.output.absolute()
@@ -185,6 +205,9 @@ def main() -> int:
     counts: dict[str, Counter[str]] = {}
     for page in pages:
         found = [judge(page, output, verdicts), *(judge_searchable(page, output) if arguments.searchable else [])]
+        if arguments.order and (torn := torn_pairs(page, output)):
+            print(f"{page.repository},{page.path}: neighbours apart: {'; '.join(torn[:SHOWN_WORDS])}  {page.file}")
+            found.append("with neighbours apart")
         for name in ("all", page.repository):
             counts.setdefault(name, Counter()).update(["pages", *found])
     for name, own in counts.items():

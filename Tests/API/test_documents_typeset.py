@@ -240,12 +240,59 @@ class TypesetTests(DocumentTest):
                 self.assertIn(text, result.stdout)
                 self.assertIn(remark, result.stderr)
 
+    def test_right_to_left_ligatures_are_in_reading_order(self) -> None:
+        def units(text: str) -> str:
+            return text.encode("utf-16-be").hex()
+
+        glyphs = {"a": "ا", "l": "ل", "b": "ب", "m": "لم", "v": "لَا", "w": "لله", "x": "ال", "y": "?"}
+        single = "".join(f"<{ord(code):02x}> <{units(text)}> " for code, text in glyphs.items())
+        ranges = f"<63> <64> <{units('لآ')}> <65> <65> [<{units('لا')}>]"
+        cmap = f"1 begincodespacerange <00> <ff> endcodespacerange 8 beginbfchar {single} endbfchar"
+        cmap += f" 2 beginbfrange {ranges} endbfrange"
+        font = b"<</Type/Font/Subtype/Type1/BaseFont/Helvetica-Oblique/ToUnicode 6 0 R>>"
+        # As they stand on the page. The glyph "x" is mapped in that order already.
+        words = {
+            "bla": "الب",
+            "bma": "المب",
+            "vb": "بلَا",
+            "wa": "الله",
+            "xb": "بلا",
+            "bca": "الآب",
+            "bda": "الأب",
+            "eb": "بلا",
+        }
+        drawing = (
+            "".join(f"({codes}) ' " for codes in words) + f"T* /Span<</ActualText<feff{units('سلام')}>>>BDC (yy) Tj EMC"
+        )
+        content = pdf(f"BT 3 Tr /F 12 Tf 20 TL 40 200 Td {drawing} ET", font, stream("", cmap.encode()), size="100 200")
+        inline = b"<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>"
+        source = self.write("in.pdf", content.replace(inline, b" 5 0 R".ljust(len(inline))))
+        # A layer that is kept needs no Arabic font.
+        kept = self.ocr("run", source, "--existing-text", "keep").stdout
+        self.assertEqual(kept.split(), [*words.values(), "سلام"])
+
+    def test_a_typewritten_register_keeps_its_rows_where_an_entry_fills_its_column(self) -> None:
+        rows = [
+            "No. Name          Born Died Place",
+            "  1 Abbott, Mary  1801 1870 Leeds",
+            "  2 Brown, John   1802 1871 York",
+        ]
+        rows += ["  3 Clark, Edward 1803 1872 Hull", "  4 Davies, Ann   1804 1873 Bath", "  5 Evans, Thomas 1805 1874"]
+        rows += ["  6 Foster, Jane  1806 1875 Ely", "  7 Green, Peter  1807 1876", "  8 Hill, Susan   1808 1877"]
+        drawing = "BT /F 9 Tf 11 TL 40 150 Td " + "".join(f"({row}) ' " for row in rows) + "ET"
+        source = self.write("in.pdf", pdf(drawing, size="420 170", font="Courier"))
+        for quality in ("plain", "better"):
+            with self.subTest(quality):
+                lines = self.ocr("run", source, "--quality", quality).stdout.splitlines()
+                self.assertEqual([line.split() for line in lines if line], [row.split() for row in rows])
+
     def test_a_scan_is_read_at_the_resolution_of_its_mask(self) -> None:
         page = pdf("BT /F 8 Tf 12 30 Td (we meet at night) Tj ET")
         samples = tool("pdftoppm", "-r", "300", "-mono", "-", given=page).split(b"\n", 2)[2]
         for key, kind in ("SMask", "/ColorSpace/DeviceGray"), ("Mask", "/ImageMask true/Decode[1 0]"):
-            ink = stream(f"/Subtype/Image/Width 200/Height 50/BitsPerComponent 8/ColorSpace/DeviceGray/{key} 6 0 R",
-                         bytes(10000))
+            ink = stream(
+                f"/Subtype/Image/Width 200/Height 50/BitsPerComponent 8/ColorSpace/DeviceGray/{key} 6 0 R", bytes(10000)
+            )
             mask = stream(f"/Subtype/Image/Width 1200/Height 300/BitsPerComponent 1{kind}", samples)
             scan = self.write(f"{key}.pdf", pdf("288 0 0 72 0 0 cm /I Do", ink, mask, resources=PICTURE))
             self.assertEqual(self.ocr("run", scan).stdout.strip(), "we meet at night")
@@ -377,6 +424,22 @@ class TypesetTests(DocumentTest):
             for text in written, next((self.folder / "out").rglob(f"{font}*.txt")).read_text():
                 with self.subTest(font):
                     self.assertEqual((text.count(word), text.count("1841762")), (1, 0))
+
+    def test_a_label_hides_a_word_of_an_inverted_layer(self) -> None:
+        lines = "(This register lists every anchor) Tj 0 -30 Td (which went with) Tj 110 0 Td"
+        inverted = f"q -1 0 0 -1 288 72 cm BT /F 14 Tf 12 50 Td {lines} ({{}}) Tj ET Q ".format
+        label = "BT /F 14 Tf 92 42 Td (REDACTED) Tj ET"
+        [row] = self.rows(self.write("in.pdf", scanned(inverted("") + label, inverted("Hendrickson"))))
+        self.assertIn("register lists every anchor", row["text"])
+        self.assertEqual(("Hendrickson" in row["text"], "REDACTED" in row["text"]), (False, True))
+
+    def test_a_watermark_is_not_interleaved_with_the_words_of_a_picture(self) -> None:
+        mark = "Produced with a trial version of this program"
+        drawing = f"q 288 0 0 72 0 0 cm /I Do Q 0.6 g BT /F 11 Tf 20 47 Td ({mark}) Tj ET"
+        source = self.write("in.pdf", pdf(drawing, jpeg(image("anchor", "-jpeg")), resources=PICTURE, size="288 170"))
+        self.assertLessEqual(
+            {mark, "The register lists the anchor today"}, set(self.ocr("run", source).stdout.split("\n"))
+        )
 
     def test_a_layer_is_compared_with_what_its_scan_shows(self) -> None:
         text = "BT /F 14 Tf 12 50 Td (The register lists the anchor and the rope) Tj 0 -30 Td ({}) Tj ET".format

@@ -92,10 +92,12 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         #expect(texts(TypesetWord.assembled(pieces)) == ["港町", "北橋"])
     }
 
-    @Test(arguments: [true, false]) func `lam and alef are a ligature only where their ink joins`(joins: Bool) throws {
-        var word = try typeset("\u{644}\u{627}")
-        word.orderLigatures { joins || abs($0.left - 18) > 1 ? 255 : 20 }
-        #expect(word.scalars == (joins ? ["\u{627}", "\u{644}"] : ["\u{644}", "\u{627}"]))
+    @Test func `the stacked cells of a table stay in their rows`() throws {
+        let rows = [("山田", "男"), ("佐藤", "女"), ("鈴木", "男")]
+        let pieces = try rows.enumerated().flatMap { index, row in
+            [try typeset(row.0, y: 42 * Double(index)), try typeset(row.1, x: 300, y: 42 * Double(index))]
+        }
+        #expect(texts(TypesetWord.assembled(pieces)) == rows.flatMap { [$0, $1] })
     }
 }
 
@@ -354,6 +356,36 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         let tall = PositionedLine(
             words: [], box: words[0].placed.box.union(words[3].placed.box), baseline: 56, height: 90)
         #expect(WordOverlay(words, on: [tall]).lines.flatMap(\.words).map(\.text) == words.map(\.placed.text))
+    }
+
+    @Test(arguments: 1...6) func `a line stays whole wherever layout analysis cuts it, except at a gutter`(cut: Int) {
+        let texts = ["Lorem", "ipsum", "dolor", "magna", "velit", "culpa", "irure"]
+        for (gap, expected) in [(10.0, [texts]), (36, [Array(texts[..<cut]), Array(texts[cut...])])] {
+            let words = texts.enumerated().map { word($1, 110 * Double($0) + ($0 < cut ? 0 : gap - 10)) }
+            let halves = [words[..<cut], words[cut...]].map { half in
+                PositionedLine(
+                    words: [], box: half.map(\.placed.box).reduce(half[half.startIndex].placed.box) { $0.union($1) },
+                    baseline: 31, height: 40)
+            }
+            let lines = WordOverlay(words, on: halves).lines.map { $0.words.map(\.text) }
+            #expect(lines.filter { !$0.isEmpty } == expected)
+        }
+    }
+
+    @Test func `a gap as narrow as a space is a gutter if it runs down several lines`() {
+        let words = [0.0, 50, 100].flatMap { [word("left", 0, y: $0), word("right", 90, y: $0)] }
+        let lines = words.map {
+            PositionedLine(words: [], box: $0.placed.box, baseline: $0.placed.box.top + 31, height: 40)
+        }
+        #expect(WordOverlay(words, on: lines).lines.map(\.words.count) == words.map { _ in 1 })
+    }
+
+    @Test(arguments: [("aker", ["Baker"]), ("AKER", ["BAKER"]), ("Baker", ["B", "Baker"])])
+    func `a large letter begins a word, unless that has its capital`(next: String, expected: [String]) {
+        var initial = word("B", 0)
+        initial.placed.box.bottom = 90
+        let lines = WordOverlay([initial, word(next, 30), word("died", 30, y: 50)], on: []).lines
+        #expect(lines.flatMap(\.words).map(\.text) == expected + ["died"])
     }
 
     @Test func `vowel marks follow their letters`() {

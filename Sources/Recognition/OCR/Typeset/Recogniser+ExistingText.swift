@@ -112,7 +112,7 @@ struct ExistingText {
         var placed: [WordOverlay.Word] = located(words, on: page, isUncovered: isUncovered)
         for index in placed.indices { placed[index].placed.box = placed[index].placed.box.intersection(sheet) }
         let angles: [Double] = words.map { $0.slant?.degrees ?? 0 }
-        let usual: Double = angles.sorted().dropFirst(angles.count / 2).first ?? 0
+        let usual: Double = angles.quantile(0.5)
         for index in placed.indices where abs(angles[index] - usual) > Self.steepDegrees / 2 {
             placed[index].isSteep = true
         }

@@ -2,6 +2,7 @@
 //
 // Invariants:
 // - Every typeset word that counts is in exactly one line, unless a recognised word stays that has replaced or contains it.
+// - Words with only a space between them are in one line, wherever layout analysis has cut it.
 // - A recognised word replaces only words that their font's check has put in doubt, or that lack a character.
 
 import PageLayout
@@ -56,6 +57,10 @@ struct WordOverlay {
         /// Layout analysis finds steeper lines in a grid of symbols. They cross the lines of the text.
         static let steepestSlope: Double = 0.2
         static let reach: Double = 0.6
+        /// A wider gap may be a gutter, unless it is at most so many times the usual gap of its phrase.
+        static let space: (width: Double, ratio: Double) = (0.5, 1.3)
+        /// A narrower one has so many words aligned on one side of it, within reach above and below.
+        static let gutter: (lineCount: Int, alignment: Double, reach: Double) = (3, 0.1, 8)
         /// Between the lines of a block, which may be double-spaced.
         static let leading: Double = 1.7
         /// A word that is so many times as high as a line is no part of it.
@@ -116,7 +121,7 @@ struct WordOverlay {
     init(adding words: [Word], to lines: [PositionedLine]) {
         (self.words, self.lines) = (words, lines)
         // An illegible line may have been found across several, and must take the words of only one.
-        let usual: Double = words.map(\.box.height).sorted().dropFirst(words.count / 2).first ?? 0
+        let usual: Double = words.map(\.box.height).quantile(0.5)
         for (index, line) in lines.enumerated() {
             self.lines[index].height = line.words.isEmpty ? 0 : min(line.height, usual)
         }
@@ -278,6 +283,12 @@ struct WordOverlay {
             let next: PageBox = words[first].box
             words[index].placed.box = PageBox(left: box.left, top: next.top, right: box.right, bottom: next.bottom)
             words[index].phrase = words[first].phrase
+            // The letter of an index stands before a whole name.
+            if case let name = words[first].placed.text, name.first?.isUppercase == true,
+                name.contains(where: \.isLowercase)
+            {
+                continue
+            }
             // These are words by themselves, unless they touch the next.
             if ["A", "I", "O"].contains(letter), next.left - box.right > next.height / 5 { continue }
             words[first].placed.text = letter + words[first].placed.text
@@ -303,6 +314,10 @@ struct WordOverlay {
             + zip(words.indices, words.indices.dropFirst()).reversed()
         where lineIndices[index] == nil && words[index].phrase == words[neighbour].phrase {
             lineIndices[index] = lineIndices[neighbour]
+        }
+        for run in spacedRuns(on: lineIndices) {
+            let line: Int? = commonLine(of: run, lineIndices)
+            for index in run { lineIndices[index] = line }
         }
         for own in Dictionary(grouping: words.indices, by: { lineIndices[$0] }).filter({ $0.key != nil }).values
         where areStacked(own) {
@@ -337,13 +352,57 @@ struct WordOverlay {
         lines += added
     }
 
-    /// Whether some words stand above each other, as where layout analysis has taken two ruled rows for one line.
+    /// The phrases, divided where they change lines at a gap that is more than a space.
+    private func spacedRuns(on lineIndices: [Int?]) -> [[Int]] {
+        func gap(before index: Int) -> Double { -words[index].box.intersection(words[index - 1].box).width }
+        return words.indices.runs { words[$0[0]].phrase == words[$1].phrase }.flatMap { phrase in
+            let usual: Double = Rules.space.ratio * phrase.dropFirst().map(gap).quantile(0.25)
+            return phrase.runs { _, next in
+                lineIndices[next] == lineIndices[next - 1]
+                    || gap(before: next)
+                        <= max(Rules.space.width * words[next].box.height, phrase.count > 3 ? usual : 0)
+                        && !isGutter(between: words[next - 1].box, and: words[next].box)
+            }
+        }
+    }
+
+    /// Whether a gap continues between the words of several lines, as no row of spaces does by chance.
+    private func isGutter(between one: PageBox, and other: PageBox) -> Bool {
+        let (x, y, height) = ((one.right + other.left) / 2, other.middle.y, other.height)
+        let near: [PageBox] = words.lazy.map(\.box).filter { abs($0.middle.y - y) < Rules.gutter.reach * height }
+        let crossings: [Double] = near.filter { $0.left < x && $0.right > x }.map(\.middle.y)
+        let (top, bottom) = (
+            crossings.filter { $0 < y }.max() ?? -.infinity, crossings.filter { $0 > y }.min() ?? .infinity
+        )
+        let along: [PageBox] = near.filter { $0.middle.y > top && $0.middle.y < bottom }
+        let edges: [Int] = [\PageBox.left: other, \.right: one].map { edge, own in
+            along.count { abs($0[keyPath: edge] - own[keyPath: edge]) < Rules.gutter.alignment * height }
+        }
+        return edges.contains { $0 >= Rules.gutter.lineCount }
+    }
+
+    /// The first in reading order of the lines that continue the one on which most of some words lie.
+    /// Choosing the first keeps the lines of a paragraph in one block, if layout analysis has cut it into two.
+    private func commonLine(of run: [Int], _ lineIndices: [Int?]) -> Int? {
+        let found: [Int] = run.compactMap { lineIndices[$0] }
+        let distinct: [Int] = Set(found).sorted()
+        guard let main = distinct.max(by: { one, other in found.count { $0 == one } < found.count { $0 == other } })
+        else { return nil }
+        return distinct.first { own in
+            let shared: PageBox = lines[own].box.intersection(lines[main].box)
+            return own == main || 2 * shared.height > max(lines[own].box.height, lines[main].box.height)
+        }
+    }
+
+    /// Whether some words cannot be one line: they stand above each other, as where layout analysis has taken two ruled rows
+    /// for a line, or the PDF's own words lie on those of a picture.
     private func areStacked(_ indices: [Int]) -> Bool {
-        let boxes: [PageBox] = indices.filter { words[$0].placed.text.count >= Rules.speckLength }.map { words[$0].box }
-            .sorted { $0.left < $1.left }
-        return zip(boxes, boxes.dropFirst()).contains {
-            let shared: PageBox = $0.intersection($1)
-            return 2 * shared.width > min($0.width, $1.width) && 4 * shared.height < min($0.height, $1.height)
+        let own: [PositionedWord] = indices.map { words[$0].placed }.filter { $0.text.count >= Rules.speckLength }
+            .sorted { $0.box.left < $1.box.left }
+        return zip(own, own.dropFirst()).contains { one, other in
+            let shared: PageBox = one.box.intersection(other.box)
+            return 2 * shared.width > min(one.box.width, other.box.width)
+                && (4 * shared.height < min(one.box.height, other.box.height) || one.isTypeset != other.isTypeset)
         }
     }
 
