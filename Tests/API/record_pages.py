@@ -20,7 +20,7 @@ MARGIN = 3
 
 
 class RecordPage:
-    """A page of the family `register`, `annals`, `cards`, `inverted`, `curved` or `couples`.
+    """A page of the family `register`, `burials`, `annals`, `cards`, `inverted`, `curved`, `couples` or `inset`.
 
     Lengths are in ems, from the upper left corner of the text."""
 
@@ -43,12 +43,12 @@ class RecordPage:
         self.width, self.height = max(self.width, x + self.measure([text])), max(self.height, y)
 
     def field(self, kind: str) -> str:
-        """A `date`, `year`, `name`, `person`, `place` or `trade`."""
+        """A `date`, `year`, `name`, `person`, `place`, `trade` or `note`."""
         pick = self.chance.choice
         year, name, place = pick(range(1800, 1900)), f"{pick(FORENAMES)} {pick(SURNAMES)}", pick(PLACES)
         date, person = f"{pick(range(1, 29))} {pick(MONTHS)} {year}", f"{name} of {place}"
         fields = {"date": date, "year": year, "name": name, "person": person, "place": place, "trade": pick(TRADES)}
-        return str(fields[kind])
+        return f"late of the parish of {place}" if kind == "note" else str(fields[kind])
 
     def paragraph(self, length: int, lines: float) -> list[str]:
         """About so many lines of `length` characters."""
@@ -69,6 +69,27 @@ class RecordPage:
         """Rows whose fields differ."""
         wide = ["date person person", "person person date", "person date person", "year person person name"]
         self.rows(self.chance.choice([*wide, "name date place", "person date", "name trade person"]))
+
+    def burials(self) -> None:
+        """Rows with a field that resembles prose."""
+        self.rows(self.chance.choice(["date name note", "name note date", "name date note"]))
+
+    def inset(self) -> None:
+        """A paragraph beside a ruled table with another spacing."""
+        lines = self.paragraph(self.chance.randint(34, 50), self.chance.randint(12, 16))
+        x, pitch = self.measure(lines) + self.chance.uniform(1, 3), self.leading * self.chance.uniform(1.35, 1.65)
+        for row, line in enumerate(lines):
+            self.put(0, row * self.leading, line)
+        self.records = [" ".join(lines)]
+        # With text as wide as both below them, layout analysis finds no columns.
+        for row, line in enumerate(self.paragraph(int((x + 14) / FONTS[self.font]), 12)):
+            self.put(0, (len(lines) + 1 + row) * self.leading, line)
+        for row in range(int(len(lines) * self.leading / pitch)):
+            cells, y = [self.field("place"), self.field("year")], row * pitch + 0.5
+            for left, width, cell in zip((x, x + 9), (9, 5), cells, strict=True):
+                self.put(left + 0.5, y, cell)
+                self.drawing.append(f"0.06 w {left:.2f} {-y - 0.4:.2f} {width} {pitch:.2f} re S")
+            self.records.append(" ".join(cells))
 
     def couples(self) -> None:
         """Rows that cannot be told from two lists."""

@@ -34,6 +34,17 @@ class RecordTests(DocumentTest):
                     text = (self.folder / f"{kind}-text/{name}.{kind}.txt").read_text()
                     self.assertEqual(page.separated(text), [], text)
 
+    def test_descriptions_stay_in_their_rows_and_prose_out_of_a_table(self) -> None:
+        seeds = range(4 * len(SEEDS))
+        pages = {f"{family}{seed}": RecordPage(family, seed) for family in ("burials", "inset") for seed in seeds}
+        for name, page in pages.items():
+            self.write(f"in/{name}.pdf", page.document())
+        self.ocr("run", "in", "--to", "out")
+        for name, page in pages.items():
+            with self.subTest(name):
+                text = (self.folder / f"out/{name}.pdf.txt").read_text()
+                self.assertEqual(page.separated(text), [], text)
+
     def test_curved_lines_are_read_in_order_and_their_boxes_follow_the_curve(self) -> None:
         for seed in SEEDS:
             page = RecordPage("curved", seed)

@@ -21,7 +21,10 @@ struct Entries {
         guard key.hasValues, keys.count >= RecordRows.leastKeys, keys.count <= lines.count else { return nil }
         let level: [Int] = keys.compactMap { lines.firstIndex(where: $0.isLevel) }
         guard level.count == keys.count else {
-            guard let starts = Self.centred(column, on: keys, strayLimit: Rules.strayLimit) else { return nil }
+            // The rows of a table with another spacing are beside the middle of one or two lines of any paragraph.
+            guard let starts = Self.centred(column, on: keys, strayLimit: Rules.strayLimit),
+                !column.isRunningText || starts.share(where: { lines[$0].beginsInLowerCase }) < 0.5
+            else { return nil }
             (tops, areCertain) = (starts.map { lines[$0].baseline - column.pitch / 2 }, true)
             return
         }

@@ -70,9 +70,13 @@ struct PhraseBand {
     private func fillsColumns(_ row: [Phrase]) -> Bool {
         let words: [LayoutLine.Word] = row.flatMap(\.words)
         let slack: Double = Self.alignment * words.characterWidth
-        return spans.dropFirst().allSatisfy { span in
-            span.count >= Self.leastPhrases && words.contains { abs($0.box.left - span.left) < slack }
-        } && words.contains(where: \.hasDigit)
+        let isMonospaced: Bool = words.allSatisfy {
+            abs($0.box.width - Double($0.text.count) * words.characterWidth) < 2 * slack
+        }
+        return isMonospaced
+            && spans.dropFirst().allSatisfy { span in
+                span.count >= Self.leastPhrases && words.contains { abs($0.box.left - span.left) < slack }
+            } && words.contains(where: \.hasDigit)
     }
 
     /// Nil if that joins two established columns, or leaves only one.

@@ -40,8 +40,16 @@ struct RecordRows {
         let key: PhraseColumn = all[index]
         guard key.isSubstantial, !key.isRunningText else { return nil }
         func belongs(_ column: PhraseColumn) -> Bool {
+            // Descriptions resemble prose, which does not have one line for each date.
+            if column.isRunningText, column.pairsOff(with: key), column.lines.count > Rules.longestAddress,
+                all.contains(where: {
+                    $0.isDated && $0.hasValues && $0.length <= Rules.keyLengths.upperBound && $0.pairsOff(with: column)
+                })
+            {
+                return true
+            }
             // The credits of a ledger may all stand on lines that repeat no date.
-            !column.isSubstantial || Self.isField(column, of: key)
+            return !column.isSubstantial || Self.isField(column, of: key)
                 || key.isDated && column.isNumeric
                     && all.contains {
                         !$0.hasValues && !$0.isRunningText && $0.isLevel(with: column) && Self.isField($0, of: key)
