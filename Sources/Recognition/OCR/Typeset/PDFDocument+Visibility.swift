@@ -54,7 +54,7 @@ extension PDFDocument {
             }
         }
         let actual = ActualText(pieces, drawn: drawn)
-        pieces = actual.pieces
+        pieces = drawn.isEmpty ? actual.pieces : TypesetWord.joinedAfterMarks(actual.pieces, drawn: drawn)
         var sorter = GlyphSorter(models: [])
         for index in pieces.indices {
             pieces[index].noteInk(hasInk)

@@ -76,6 +76,8 @@ struct TypesetWord {
         static let curved: Double = 0.2
         static let space: Double = 0.22
         static let overlap: Double = 0.3
+        /// The greatest distance between the lines of vertical text.
+        static let verticalLines: Double = 2.2
         /// By which the gaps between spaced-out letters may differ.
         static let spacedOut: Double = 0.06
     }
@@ -249,6 +251,25 @@ struct TypesetWord {
             pieces[index].hasSpaceAfter = ends.contains {
                 abs($0.right - own.right) < slack && abs($0.bottom - own.bottom) < slack
             }
+        }
+    }
+
+    /// Joins the pieces between which a letter is drawn. poppler ends an /ActualText where its last mark stands, so that
+    /// the rest of the letter seems to be a space.
+    static func joinedAfterMarks(_ pieces: [TypesetWord], drawn: [TypesetWord]) -> [TypesetWord] {
+        func isMark(_ glyph: Glyph) -> Bool { glyph.scalar.properties.generalCategory == .nonspacingMark }
+        return pieces.reduce(into: []) { joined, piece in
+            guard let last = joined.last, last.glyphs.contains(where: isMark) || piece.glyphs.contains(where: isMark),
+                let gap = last.gap(to: piece), (0..<Gap.phrase).contains(gap), piece.quarterTurns == 0,
+                case let middle = (last.box.right + piece.box.left) / 2,
+                drawn.contains(where: { word in
+                    word.box.intersection(piece.box).height > piece.box.height / 2
+                        && word.glyphs.contains {
+                            $0.scalar.properties.isAlphabetic && $0.box.left < middle && $0.box.right > middle
+                        }
+                })
+            else { return joined.append(piece) }
+            joined[joined.count - 1].append(piece)
         }
     }
 
@@ -494,19 +515,21 @@ extension TypesetWord {
             let (box, size) = (pieces[index].box, pieces[index].size)
             let above: Int? = columns.lastIndex { column in
                 let last: PageBox = pieces[column[column.count - 1]].box
-                return abs(last.left - box.left) < size / 3 && box.top - last.top < 1.15 * size
+                return abs(last.left - box.left) < size / 3 && box.top - last.top < 1.25 * size
             }
             if let above { columns[above].append(index) } else { columns.append([index]) }
         }
         let rows: [PageBox] =
             columns.isEmpty ? [] : pieces.filter { $0.glyphs.count > 1 && $0.quarterTurns == 0 }.map(\.box)
-        // The cells of a closely set table are stacked too, but each stands on the line of its row.
+        // The cells of a closely set table are stacked too, but each stands on the line of its row, and no column is beside them.
+        columns.removeAll { $0.count < 2 }
+        let tops: [PageBox] = columns.map { pieces[$0[0]].box }
         columns.removeAll { column in
-            column.count < 2
-                || column.count > 2
-                    && column.map { pieces[$0] }.allSatisfy { own in
-                        rows.contains { abs($0.middle.y - own.box.middle.y) < Gap.raised * own.size }
-                    }
+            let top: TypesetWord = pieces[column[0]]
+            return tops.count { abs($0.left - top.box.left) < Gap.verticalLines * top.size } == 1
+                && column.map { pieces[$0] }.allSatisfy { own in
+                    rows.contains { abs($0.middle.y - own.box.middle.y) < Gap.raised * own.size }
+                }
         }
         let taken: Set<Int> = Set(columns.joined())
         let words: [TypesetWord] = columns.map { column in

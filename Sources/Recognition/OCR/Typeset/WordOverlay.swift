@@ -268,9 +268,9 @@ struct WordOverlay {
     /// Moves a drop capital onto the first of the lines beside it.
     private mutating func joinInitials() {
         defer { words.removeAll { !$0.counts } }
-        for index in words.indices where words[index].placed.text.count == 1 && words[index].quarterTurns == 0 {
+        for index in words.indices where words[index].quarterTurns == 0 {
             let (box, letter) = (words[index].box, words[index].placed.text)
-            guard letter.allSatisfy(\.isUppercase) else { continue }
+            guard letter.last?.isUppercase == true, letter.dropLast().allSatisfy(\.isPunctuation) else { continue }
             let beside: [Int] = words.indices.filter {
                 let other: PageBox = words[$0].box
                 return box.height >= TypesetWord.initialHeight * other.height
@@ -283,14 +283,15 @@ struct WordOverlay {
             let next: PageBox = words[first].box
             words[index].placed.box = PageBox(left: box.left, top: next.top, right: box.right, bottom: next.bottom)
             words[index].phrase = words[first].phrase
-            // The letter of an index stands before a whole name.
-            if case let name = words[first].placed.text, name.first?.isUppercase == true,
-                name.contains(where: \.isLowercase)
+            // The letter of an index stands before a whole entry.
+            if case let name = words[first].placed.text,
+                name.prefix(1).uppercased() == letter
+                    || name.first?.isUppercase == true && name.contains(where: \.isLowercase)
             {
                 continue
             }
             // These are words by themselves, unless they touch the next.
-            if ["A", "I", "O"].contains(letter), next.left - box.right > next.height / 5 { continue }
+            if ["A", "I", "O"].contains(letter.suffix(1)), next.left - box.right > next.height / 5 { continue }
             words[first].placed.text = letter + words[first].placed.text
             (words[first].placed.box, words[index].trust) = (next.union(words[index].box), .hidden)
         }
