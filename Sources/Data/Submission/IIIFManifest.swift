@@ -112,9 +112,9 @@ enum IIIFManifest {
             if ["ImageService1", "image/1", "image-api/"].contains(where: kind.contains) {
                 return base + "/full/full/0/native.jpg"
             }
-            // A service may declare nothing. The resource's URL then shows it: region, size, rotation and file name.
-            if let request = body.text("id")?.split(separator: "/").suffix(4), let name = request.last,
-                request.first == "full", request.dropLast().last == "0"
+            // A service may declare nothing. The resource's URL then ends in a size, a rotation and a file name.
+            if let request = body.text("id")?.split(separator: "/").suffix(3), let name = request.last,
+                request.first?.contains(where: ",:".contains) == true, request.dropLast().last == "0"
             {
                 return "\(base)/full/\(body.isOfVersion2 ? "full" : "max")/0/\(name)"
             }
