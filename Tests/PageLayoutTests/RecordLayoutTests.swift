@@ -119,6 +119,37 @@ private struct TypedPage {
         }
     }
 
+    @Test(arguments: seeds)
+    func `cells of sentences that were read across are not taken for two columns`(seed: UInt64) {
+        let page = TypedPage((0..<12).map { "\(Self.prose[$0 % 3])|\(Self.prose[$0 % 3])" }, seed: seed).across()
+        #expect(page.isUnchanged)
+    }
+
+    @Test(arguments: seeds)
+    func `descriptions join their dates, but sentences that run on do not`(seed: UInt64) {
+        let sentences = [
+            "The parish kept its first register in", "a wooden chest where damp and the mice",
+            "destroyed most of it. The second one is", "kept in the vestry under lock and key",
+            "and may be seen on any weekday by those", "who ask the clerk for it in good time",
+            "and are willing to pay him a small fee",
+        ]
+        let descriptions = (0..<7).map { "labourer and late servant of \(Self.grooms[$0 % 6])" }
+        let rows = [descriptions, sentences].map { texts in
+            texts.enumerated().map { "\($1)|\(Self.brides[$0 % 6])|\($0 + 1) May 1801" }
+        }
+        #expect(TypedPage(rows[0], seed: seed).words == words(rows[0]))
+        #expect(TypedPage(rows[1], seed: seed).words.starts(with: words(sentences)))
+    }
+
+    @Test(arguments: seeds)
+    func `a description of several lines stays with the name and the date beside its middle`(seed: UInt64) {
+        let rows = (0..<5).flatMap {
+            [Self.prose[0], "\(Self.prose[1])|\(Self.grooms[$0])|\($0 + 1) May 1801", Self.prose[2]]
+        }
+        let expected = (0..<5).flatMap { Self.prose + [Self.grooms[$0], "\($0 + 1) May 1801"] }
+        #expect(TypedPage(rows, seed: seed).words == words(expected))
+    }
+
     static let addresses = [
         "Seller|Buyer", "Reed Ltd|Northern Warehouse Services", "4 Mill Row|Unit 7, Kingsway Estate",
         "York YO1|Newcastle upon Tyne NE11",

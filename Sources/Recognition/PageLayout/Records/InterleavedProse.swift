@@ -1,33 +1,36 @@
-// Running text whose lines alternate with those of a table, a box or another column beside it. Layout analysis reads
-// across whatever it takes for one table.
+// Running text whose lines alternate with those of a table or a box beside it. Layout analysis reads across whatever it
+// takes for one table.
 
-/// A column of a band that is no part of the rows beside it.
+/// The first column of a band, where it is no part of the rows beside it.
 struct InterleavedProse {
     /// Fewer or shorter lines, or fewer that begin within a sentence, may be cells or the halves of lines.
     private static let least: (lines: Int, length: Double, continued: Double) = (7, 25, 0.5)
+    /// A column is interleaved if it is read in so many parts, of at most about so many lines.
+    private static let parts: (count: Int, lines: Int) = (4, 5)
+    /// In line pitches.
+    private static let blockGap: Double = 1.3
 
-    /// Among the columns of its band.
-    let index: Int
-    /// What is read in one piece, as paragraphs of lines: the column, or each cell if its neighbours have the same rows.
+    /// The lines of each paragraph, by the blocks that space separates. Each block keeps its place, in case it is a cell.
     let blocks: [[[Phrase]]]
 
-    /// Nil for a column that is not prose, or may be a field of records.
-    init?(_ columns: [PhraseColumn], at index: Int) {
-        let own: PhraseColumn = columns[index]
-        let others: [PhraseColumn] = columns.indices.filter { $0 != index && columns[$0].isSubstantial }.map {
-            columns[$0]
-        }
-        guard own.isRunningText, own.lines.count >= Self.least.lines, own.length >= Self.least.length,
-            own.lines.share(where: \.beginsInLowerCase) >= Self.least.continued, !others.isEmpty,
-            // Anything else before it, or on its baselines, may be a column of the same table.
-            others.count == 1 && others[0].isRunningText
-                || others.allSatisfy({ $0.left > own.left && !$0.isLevel(with: own) }),
-            !columns.indices.contains(where: { RecordRows(columns, key: $0)?.range.contains(index) == true })
+    /// Nil unless the column is interleaved prose. What stands on its baselines may be another column of its table.
+    init?(firstOf columns: [PhraseColumn]) {
+        guard let own = columns.first, own.isRunningText, own.lines.count >= Self.least.lines,
+            own.length >= Self.least.length, own.lines.share(where: \.beginsInLowerCase) >= Self.least.continued
         else { return nil }
-        let spaced: [[Phrase]] = own.blocks()
-        let starts: [Phrase] = others.flatMap { $0.blocks().map { $0[0] } }
-        let paragraphs: [[[Phrase]]] = spaced.map { $0.runs { $1.box.left < own.left + $1.height / 2 } }
-        let areCells: Bool = spaced.share { starts.contains(where: $0[0].isLevel) } > 0.5
-        (self.index, blocks) = (index, areCells ? paragraphs : [Array(paragraphs.joined())])
+        let others: [PhraseColumn] = columns.dropFirst().filter(\.isSubstantial)
+        let positions: Set<Int> = Set(own.phrases.flatMap(\.positions))
+        let order: [Bool] = columns.flatMap(\.phrases).flatMap(\.positions).sorted().map(positions.contains)
+        guard
+            order.runs(while: { $0[0] == $1 }).count(where: { $0[0] })
+                >= max(Self.parts.count, own.lines.count / Self.parts.lines),
+            !others.isEmpty, !others.contains(where: own.isLevel),
+            !columns.indices.contains(where: { RecordRows(columns, key: $0)?.range.lowerBound == 0 })
+        else { return nil }
+        // The baselines are those of the mixed lines, so only the words' own boxes show the spacing.
+        func pitch(_ above: Phrase, _ line: Phrase) -> Double { line.box.middle.y - above.box.middle.y }
+        let widest: Double = Self.blockGap * own.lines.neighbours.map(pitch).quantile(0.5)
+        blocks = own.lines.runs { pitch($0[$0.count - 1], $1) <= widest }
+            .map { $0.runs { $1.box.left < own.left + $1.height / 2 } }
     }
 }

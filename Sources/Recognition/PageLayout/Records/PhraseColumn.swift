@@ -14,6 +14,7 @@ struct PhraseColumn {
         static let uniformShare: Double = 0.6
         static let narrowestGutter: Double = 4
         static let shortestDate: Int = 4
+        static let longestAbbreviation: Int = 4
         static let shortestList: Double = 11
         /// Different fields differ by so much in some trait, or one is so much shorter.
         static let contrast: Double = 0.7
@@ -93,6 +94,17 @@ struct PhraseColumn {
     /// Whether most lines have a year, or a number and a word.
     var isDated: Bool {
         lines.share { $0.hasDigit && $0.characters.count >= Rules.shortestDate } >= Rules.most
+    }
+
+    /// Whether sentences end in some of its lines and run on in the others, as in prose but not in a list.
+    var hasSentences: Bool {
+        let ending: Double = lines.share { line in
+            line.words.contains {
+                ($0.text.count > Rules.longestAbbreviation || $0.text.first?.isUppercase == false) && !$0.hasDigit
+                    && $0.text.unicodeScalars.contains(where: \.properties.isSentenceTerminal)
+            }
+        }
+        return ending > 0 && ending < Rules.most
     }
 
     var isUniform: Bool { uniformity >= Rules.uniformShare }

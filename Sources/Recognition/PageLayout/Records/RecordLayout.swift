@@ -25,8 +25,6 @@ package struct RecordLayout {
         static let list: (share: Double, long: Int, certain: Int) = (0.6, 8, 20)
         /// Tables that were read cell by cell stay if they have so many of the rows.
         static let tableShare: Double = 0.8
-        /// A column is interrupted if it is read in so many parts, of at most about so many lines.
-        static let interrupted: (visits: Int, lines: Int) = (4, 5)
     }
 
     /// A page with more phrases keeps its order, and counts as ambiguous.
@@ -87,11 +85,10 @@ package struct RecordLayout {
     private mutating func search(_ phrases: [Phrase], depth: Int) {
         guard depth <= Rules.depthLimit else { return }
         for columns in PhraseBand.columns(among: phrases) {
-            let prose: [InterleavedProse] = columns.indices.filter { isInterrupted(columns[$0], among: columns) }
-                .compactMap { InterleavedProse(columns, at: $0) }
-            for own in prose { _ = cut(into: Array(columns[max(own.index - 1, 0)...].prefix(own.index > 0 ? 3 : 2))) }
+            let prose: InterleavedProse? = InterleavedProse(firstOf: columns)
+            if prose != nil { _ = cut(into: columns) }
             let rests: [[Phrase]] = examine(columns)
-            for block in prose.flatMap(\.blocks) { add(paragraphs: block) }
+            for block in prose?.blocks ?? [] { add(paragraphs: block) }
             for rest in rests { search(rest.filter { pieces[$0.positions[0]].record == nil }, depth: depth + 1) }
             for (one, other) in columns.filter(\.isSubstantial).neighbours
             where !(isInRecords(one) && isInRecords(other))
@@ -243,14 +240,6 @@ package struct RecordLayout {
         }.sorted { $0 < $1 }
         let rowCount: Int = columns.map(\.lines.count).sorted().dropLast().last ?? 0
         return 2 * order.neighbours.count { $1.1 < $0.1 } >= rowCount
-    }
-
-    /// Whether the order so far leaves a column for another one, and returns, every few lines.
-    private func isInterrupted(_ column: PhraseColumn, among columns: [PhraseColumn]) -> Bool {
-        let own: Set<Int> = Set(column.phrases.flatMap(\.positions))
-        let order: [Bool] = columns.flatMap(\.phrases).flatMap(\.positions).sorted().map(own.contains)
-        let visits: Int = order.runs { $0[0] == $1 }.count { $0[0] }
-        return visits >= max(Rules.interrupted.visits, column.lines.count / Rules.interrupted.lines)
     }
 
     /// Allows lines to be cut between these columns of the page, and returns the phrases of each.

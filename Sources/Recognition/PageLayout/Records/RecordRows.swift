@@ -41,9 +41,18 @@ struct RecordRows {
         guard key.isSubstantial, !key.isRunningText else { return nil }
         func belongs(_ column: PhraseColumn) -> Bool {
             // Descriptions resemble prose, which does not have one line for each date.
-            if column.isRunningText, column.pairsOff(with: key), column.lines.count > Rules.longestAddress,
+            if column.isRunningText, !column.hasSentences, column.pairsOff(with: key),
+                column.lines.count > Rules.longestAddress,
                 all.contains(where: {
                     $0.isDated && $0.hasValues && $0.length <= Rules.keyLengths.upperBound && $0.pairsOff(with: column)
+                })
+            {
+                return true
+            }
+            // The key may be a name, while only values show where the entries of several lines begin.
+            if column.isSubstantial, column.isRunningText,
+                all.contains(where: {
+                    $0.isDated && $0.pairsOff(with: key) && Entries(of: column, keyedBy: $0)?.areCertain == true
                 })
             {
                 return true
