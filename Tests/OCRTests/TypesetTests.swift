@@ -387,13 +387,30 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
     }
 
     @Test(arguments: [
-        ("aker", ["Baker"]), ("AKER", ["BAKER"]), ("Baker", ["B", "Baker"]), ("balance", ["B", "balance"]),
+        ("aker", ["Baker"]), ("AKER", ["BAKER"]), ("Baker", ["B", "Baker"]),
     ])
     func `a large letter begins a word, unless that has its capital`(next: String, expected: [String]) {
         var initial = word("B", 0)
         initial.placed.box.bottom = 90
         let lines = WordOverlay([initial, word(next, 30), word("died", 30, y: 50)], on: []).lines
         #expect(lines.flatMap(\.words).map(\.text) == expected + ["died"])
+    }
+
+    @Test(arguments: [("exit", "E eels"), ("swim", "Eeels")])
+    func `a large letter is an index letter if all lines beside it begin with it`(below: String, expected: String) {
+        var initial = word("E", 0)
+        initial.placed.box.bottom = 90
+        let lines = WordOverlay([initial, word("eels", 30), word(below, 30, y: 50)], on: []).lines
+        #expect(lines[0].words.map(\.text).joined(separator: " ") == expected)
+    }
+
+    @Test func `a word beside a glyph that has neither a character nor a reading is in doubt`() {
+        let line = PositionedLine(
+            words: [PositionedWord(text: "IRect", box: box(0, "IRect"), confidence: 40)], box: box(0, "IRect and more"),
+            baseline: 31, height: 40)
+        let rest = WordOverlay.Rest(marks: [], glyphs: [PageBox(left: 62, top: 12, right: 78, bottom: 31)])
+        let words = [word("IRe", 0), word("t", 80), word("and", 120)]
+        #expect(WordOverlay(words, on: [line], rest: rest).lines[0].words.map(\.confidence) == [50, 50, 100])
     }
 
     @Test func `vowel marks follow their letters`() {

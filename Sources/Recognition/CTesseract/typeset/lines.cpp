@@ -109,6 +109,14 @@ void fill(Line &line, const ocr_line &given, bool is_new) {
     if (given.quarter_turns == 0) follow_slant(line);
 }
 
+// Whether a line stands above another, or before it in the same row.
+bool precedes(const Line &one, const Line &other) {
+    const Point own = one.box.middle(), next = other.box.middle();
+    if (4 * std::abs(own.y - next.y) > other.box.height()) return own.y < next.y;
+    const bool is_right_to_left = std::any_of(other.words.begin(), other.words.end(), [](const Word &word) { return word.is_right_to_left; });
+    return is_right_to_left ? own.x > next.x : own.x < next.x;
+}
+
 // Puts a level line between those of the block in which it lies. False where it lies in none.
 bool join(PageText &text, const Line &line) {
     const Point middle = line.box.middle();
@@ -120,7 +128,7 @@ bool join(PageText &text, const Line &line) {
         for (Paragraph &paragraph : block.paragraphs) {
             for (size_t index = 0; index < paragraph.lines.size(); index++) {
                 box = box.united(paragraph.lines[index].box);
-                if (paragraph.lines[index].box.middle().y <= middle.y) std::tie(lines, place) = std::pair{&paragraph.lines, index + 1};
+                if (precedes(paragraph.lines[index], line)) std::tie(lines, place) = std::pair{&paragraph.lines, index + 1};
             }
         }
         if (!box.contains(middle)) continue;

@@ -254,20 +254,23 @@ struct TypesetWord {
         }
     }
 
-    /// Joins the pieces between which a letter is drawn. poppler ends an /ActualText where its last mark stands, so that
+    /// Joins the pieces between which a letter is drawn, but none stated. poppler ends an /ActualText where its last mark stands, so that
     /// the rest of the letter seems to be a space.
     static func joinedAfterMarks(_ pieces: [TypesetWord], drawn: [TypesetWord]) -> [TypesetWord] {
         func isMark(_ glyph: Glyph) -> Bool { glyph.scalar.properties.generalCategory == .nonspacingMark }
+        func haveLetter(_ words: [TypesetWord], between last: TypesetWord, and next: TypesetWord) -> Bool {
+            let middle: Double = (last.box.right + next.box.left) / 2
+            return words.contains { word in
+                word.box.intersection(next.box).height > next.box.height / 2
+                    && word.glyphs.contains {
+                        $0.scalar.properties.isAlphabetic && $0.box.left < middle && $0.box.right > middle
+                    }
+            }
+        }
         return pieces.reduce(into: []) { joined, piece in
             guard let last = joined.last, last.glyphs.contains(where: isMark) || piece.glyphs.contains(where: isMark),
                 let gap = last.gap(to: piece), (0..<Gap.phrase).contains(gap), piece.quarterTurns == 0,
-                case let middle = (last.box.right + piece.box.left) / 2,
-                drawn.contains(where: { word in
-                    word.box.intersection(piece.box).height > piece.box.height / 2
-                        && word.glyphs.contains {
-                            $0.scalar.properties.isAlphabetic && $0.box.left < middle && $0.box.right > middle
-                        }
-                })
+                haveLetter(drawn, between: last, and: piece), !haveLetter(pieces, between: last, and: piece)
             else { return joined.append(piece) }
             joined[joined.count - 1].append(piece)
         }
@@ -515,7 +518,7 @@ extension TypesetWord {
             let (box, size) = (pieces[index].box, pieces[index].size)
             let above: Int? = columns.lastIndex { column in
                 let last: PageBox = pieces[column[column.count - 1]].box
-                return abs(last.left - box.left) < size / 3 && box.top - last.top < 1.25 * size
+                return abs(last.left - box.left) < size / 3 && box.top - last.top < 1.15 * size
             }
             if let above { columns[above].append(index) } else { columns.append([index]) }
         }
