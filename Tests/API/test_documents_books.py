@@ -127,7 +127,7 @@ class BookTests(DocumentTest):
         small = f"{server.url}/{{}}/full/!200,200/0/{{}}.jpg".format
         resources = [
             {"@id": small("a", "default"), "service": {"@id": f"{server.url}/a"}},
-            {"@id": small("b", "native"), "service": f"{server.url}/b/info.json"},
+            {"@id": small("b", "native").replace(",", "%2C") + "?key=a/b", "service": f"{server.url}/b/info.json"},
             {"id": small("c", "default"), "service": [{"id": f"{server.url}/c"}]},
             {"@id": f"{server.url}/d/page.jpg", "service": {"@id": f"{server.url}/d"}},
         ]

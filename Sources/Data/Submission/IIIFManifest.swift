@@ -113,8 +113,9 @@ enum IIIFManifest {
                 return base + "/full/full/0/native.jpg"
             }
             // A service may declare nothing. The resource's URL then ends in a size, a rotation and a file name.
-            if let request = body.text("id")?.split(separator: "/").suffix(3), let name = request.last,
-                request.first?.contains(where: ",:".contains) == true, request.dropLast().last == "0"
+            if let request = body.text("id")?.prefix(while: { $0 != "?" }).split(separator: "/").suffix(3),
+                let name = request.last,
+                request.first?.contains(where: ",:%".contains) == true, request.dropLast().last == "0"
             {
                 return "\(base)/full/\(body.isOfVersion2 ? "full" : "max")/0/\(name)"
             }
