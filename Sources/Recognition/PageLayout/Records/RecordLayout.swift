@@ -85,11 +85,13 @@ package struct RecordLayout {
     private mutating func search(_ phrases: [Phrase], depth: Int) {
         guard depth <= Rules.depthLimit else { return }
         for columns in PhraseBand.columns(among: phrases) {
-            let prose: InterleavedProse? = InterleavedProse(firstOf: columns)
-            if prose != nil { _ = cut(into: columns) }
-            let rests: [[Phrase]] = examine(columns)
-            for block in prose?.blocks ?? [] { add(paragraphs: block) }
-            for rest in rests { search(rest.filter { pieces[$0.positions[0]].record == nil }, depth: depth + 1) }
+            if let prose = InterleavedProse(firstOf: columns) {
+                _ = cut(into: columns)
+                for block in prose.blocks { add(paragraphs: block) }
+                search(prose.rest, depth: depth + 1)
+                continue
+            }
+            for rest in examine(columns) { search(rest, depth: depth + 1) }
             for (one, other) in columns.filter(\.isSubstantial).neighbours
             where !(isInRecords(one) && isInRecords(other))
                 && (one.hasEntries(pairedWith: other) || other.hasEntries(pairedWith: one))
@@ -314,7 +316,7 @@ package struct RecordLayout {
 
     private mutating func add(paragraphs: [[Phrase]]) {
         let positions: [Int] = paragraphs.joined().flatMap(\.positions)
-        guard positions.allSatisfy({ pieces[$0].record == nil && line(at: $0).table == nil }) else { return }
+        guard positions.allSatisfy({ line(at: $0).table == nil }) else { return }
         add(
             paragraphs.enumerated().flatMap { number, lines in
                 lines.map { ($0.positions, LinePart.Record(block: positions[0], row: number)) }
