@@ -137,13 +137,13 @@ def torn_pairs(page: Page, output: Path) -> list[str]:
     written, boxes = output / f"{page.file.name}.txt", page.file.with_suffix(".html")
     if not boxes.exists():
         boxes.write_bytes(text_of(page.file, "-bbox"))
-    theirs = [(html.unescape(word), *map(float, sides))
+    theirs = [(html.unescape(word), list(map(float, sides)))
               for *sides, word in WORD_BOX.findall(boxes.read_text(errors="replace"))]
     ours = written.read_text().split() if written.exists() else []
     # A word that differs is a disagreement already.
     counts = Counter(ours)
-    equal = {word for word, count in Counter(word for word, *_ in theirs).items() if counts[word] == count}
-    close = Counter(frozenset((one, other)) for (one, start, top, right, bottom), (other, left, level, _, _)
+    equal = {word for word, count in Counter(word for word, _ in theirs).items() if counts[word] == count}
+    close = Counter(frozenset((one, other)) for (one, (start, top, right, bottom)), (other, (left, level, _, _))
                     in pairwise(theirs) if {one, other} <= equal and right - start > bottom - top
                     and abs(level - top) < (bottom - top) / 4 and 0 < left - right < (bottom - top) / 2)
     return [" ".join(sorted(pair)) for pair in close - Counter(map(frozenset, pairwise(ours)))]

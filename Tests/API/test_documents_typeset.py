@@ -244,7 +244,7 @@ class TypesetTests(DocumentTest):
         def units(text: str) -> str:
             return text.encode("utf-16-be").hex()
 
-        glyphs = {"a": "ا", "l": "ل", "b": "ب", "m": "لم", "v": "لَا", "w": "لله", "x": "ال", "y": "?"}
+        glyphs = {"a": "\u0627", "l": "ل", "b": "ب", "m": "لم", "v": "لَا", "w": "لله", "x": "ال", "y": "?"}
         single = "".join(f"<{ord(code):02x}> <{units(text)}> " for code, text in glyphs.items())
         ranges = f"<63> <64> <{units('لآ')}> <65> <65> [<{units('لا')}>]"
         cmap = f"1 begincodespacerange <00> <ff> endcodespacerange 8 beginbfchar {single} endbfchar"
