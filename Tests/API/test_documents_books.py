@@ -128,13 +128,14 @@ class BookTests(DocumentTest):
         resources = [
             {"@id": small("a", "default"), "service": {"@id": f"{server.url}/a"}},
             {"@id": small("b", "native").replace(",", "%2C") + "?key=a/b", "service": f"{server.url}/b/info.json"},
-            {"id": small("c", "default"), "service": [{"id": f"{server.url}/c"}]},
+            {"id": small("c", "default"), "service": [{"id": f"{server.url}/login"}, {"id": f"{server.url}/c"}]},
             {"@id": f"{server.url}/d/page.jpg", "service": {"@id": f"{server.url}/d"}},
+            {"id": small("e", "default"), "service": [server.url, {"id": f"{server.url}/f", "type": "ImageService2"}]},
         ]
         manifest = {"sequences": [{"canvases": [{"images": [{"resource": own}]} for own in resources]}]}
         self.rows("--manifest", self.write("book.json", json.dumps(manifest).encode()))
         full = ["/a/full/full/0/default.jpg", "/b/full/full/0/native.jpg", "/c/full/max/0/default.jpg", "/d/page.jpg"]
-        self.assertCountEqual(server.paths, full)
+        self.assertCountEqual(server.paths, [*full, "/f/full/full/0/default.jpg"])
 
     def test_further_image_formats_are_read(self) -> None:
         colour, grey = self.write("page.png", image("anchor")), self.write("page.pgm", image("anchor", "-gray"))

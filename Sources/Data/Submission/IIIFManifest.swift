@@ -100,6 +100,7 @@ enum IIIFManifest {
     private static func url(of body: Node) -> String? {
         if let url = body.string { return url }
         guard body.text("type")?.lowercased().hasSuffix("image") ?? true else { return nil }
+        var undeclared: String?
         for service in body["service"] {
             let kind: String = ["type", "context", "profile"].compactMap(service.text).joined(separator: " ")
             guard var base = service.string ?? service.text("id") else { continue }
@@ -112,13 +113,15 @@ enum IIIFManifest {
             if ["ImageService1", "image/1", "image-api/"].contains(where: kind.contains) {
                 return base + "/full/full/0/native.jpg"
             }
-            // A service may declare nothing. The resource's URL then ends in a size, a rotation and a file name.
-            if let request = body.text("id")?.prefix(while: { $0 != "?" }).split(separator: "/").suffix(3),
-                let name = request.last,
-                request.first?.contains(where: ",:%".contains) == true, request.dropLast().last == "0"
-            {
-                return "\(base)/full/\(body.isOfVersion2 ? "full" : "max")/0/\(name)"
-            }
+            // Other services, such as one for logging in, have no part in the resource's URL.
+            if undeclared == nil || body.text("id")?.hasPrefix(base + "/") == true { undeclared = base }
+        }
+        // A service may declare nothing. The resource's URL then ends in a size, a rotation and a file name.
+        if let undeclared, let request = body.text("id")?.prefix(while: { $0 != "?" }).split(separator: "/").suffix(3),
+            let name = request.last,
+            request.first?.contains(where: ",:%".contains) == true, request.dropLast().last == "0"
+        {
+            return "\(undeclared)/full/\(body.isOfVersion2 ? "full" : "max")/0/\(name)"
         }
         return body.text("id")
     }
