@@ -6,6 +6,8 @@ import itertools
 import json
 import math
 import os
+import random
+import textwrap
 
 from documents import DocumentTest, pdf, png, stream, tool
 from record_pages import RecordPage
@@ -19,6 +21,10 @@ def layered(drawing: str) -> bytes:
     keys = "/Subtype/Image/Width 1200/Height 600/ColorSpace/DeviceRGB/BitsPerComponent 8/Filter/DCTDecode"
     scan = stream(keys, tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(drawing, size="432 216")))
     return pdf(f"3 Tr {drawing} 432 0 0 216 0 0 cm /I Do", scan, resources="/XObject<</I 5 0 R>>", size="432 216")
+
+
+def paragraph(lines: list[str], x: float, y: float) -> str:
+    return f"BT /F 9 Tf 11 TL {x} {y} Td " + " ".join(f"({line}) ' " for line in lines) + "ET "
 
 
 class RecordTests(DocumentTest):
@@ -44,6 +50,36 @@ class RecordTests(DocumentTest):
             with self.subTest(name):
                 text = (self.folder / f"out/{name}.pdf.txt").read_text()
                 self.assertEqual(page.separated(text), [], text)
+
+    def test_cells_and_prose_are_read_whole_where_the_pdf_draws_them_so(self) -> None:
+        prose = (
+            "The parish kept its first register in a wooden chest, where damp and mice destroyed most of it. The "
+            "second one is kept in the vestry under lock and key, and may be seen on any weekday by those who ask."
+        )
+        expected = {}
+        for seed in range(6 * len(SEEDS)):
+            choices, drawing, words, top = random.Random(seed), "", [], 340.0
+            for _ in range(5):
+                cells = [" ".join(choices.choices(prose.lower().split(), k=choices.randint(2, 12))) for _ in range(3)]
+                wrapped = [textwrap.wrap(cell, 20) for cell in cells]
+                most = max(map(len, wrapped))
+                for column, lines in enumerate(wrapped):
+                    drawing += paragraph(lines, 20 + 110 * column, top - 11 * (seed % 3) / 2 * (most - len(lines)))
+                words += " ".join(cells).split()
+                top -= 11 * most + 4 + seed % 2 * 8
+            expected[self.write(f"in/cells{seed}.pdf", pdf(drawing, size="360 360")).name] = words
+        rows = [(f"{row + 3} May 186{row}", f"Stone {row}") for row in range(7)]
+        for left, right in (20, 200), (180, 20):
+            table = "".join(paragraph([cell], right + 75 * x, 100 - 11 * y)
+                            for y, row in enumerate(rows) for x, cell in enumerate(row))
+            drawing = paragraph(textwrap.wrap(prose, 34), left, 100) + table
+            text = " ".join(self.ocr("run", self.write(f"{left}.pdf", pdf(drawing, size="360 120"))).stdout.split())
+            self.assertIn(prose, text)
+            self.assertEqual([row for row in rows if " ".join(row) not in text], [], text)
+        for options in (), BETTER:
+            self.ocr("run", "in", "--to", "out", "--overwrite", *options)
+            texts = {name: (self.folder / f"out/{name}.txt").read_text().split() for name in expected}
+            self.assertEqual(texts, expected, options)
 
     def test_curved_lines_are_read_in_order_and_their_boxes_follow_the_curve(self) -> None:
         for seed in SEEDS:

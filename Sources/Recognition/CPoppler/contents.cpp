@@ -245,6 +245,8 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
         if (style != findings.run_style) findings.runs.push_back({kind, state.font, std::isfinite(degrees) ? degrees : 0, is_mirrored});
         findings.run_style = std::move(style);
         findings.texts.push_back({text_count++, kind, findings.runs.size() - 1, state.place, state.drawing, state.mark_count + marks.size()});
+        findings.texts.back().x = line.e;
+        findings.texts.back().y = line.f;
         if (state.text_mode >= 4) findings.texts.back().is_clip = state.is_special = true;
         if (kind != PDF_TEXT_HIDDEN) findings.has_other = true;
     }

@@ -62,6 +62,8 @@ struct Text {
     bool is_clip = false;
     // It begins an /ActualText that ends on another line. poppler would squeeze all of that into the first.
     bool begins_wrapped_span = false;
+    // Where its line begins, on the page as it is shown.
+    double x = 0, y = 0;
 };
 
 // The page's own contents, or a form each time that it is drawn.

@@ -111,6 +111,10 @@ size_t pdf_contents_areas(pdf_contents *contents, int index, pdf_area_kind kind,
         };
         if (kind == PDF_AREA_PATCH) {
             for (const pdf::Box &box : contents->findings.patches) add({box.left, box.bottom, box.right, box.top});
+        } else if (kind == PDF_AREA_TEXT_ORIGIN) {
+            for (const pdf::Text &text : contents->findings.texts) {
+                if (text.index >= 0 && text.kind != PDF_TEXT_HIDDEN) contents->areas.push_back({text.x, text.y, text.x, text.y});
+            }
         } else if (annotations.isArray()) {
             for (auto own : annotations.aitems()) {
                 if (!own.isDictionaryOfType("", "/Widget")) continue;

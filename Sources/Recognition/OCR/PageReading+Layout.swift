@@ -8,10 +8,12 @@ extension PageReading {
     /// Cuts the lines at the gutters of the page, brings them into reading order, joins records, and writes the outputs
     /// again. Changes nothing on a page without columns.
     ///
-    /// - Parameter survey: nil at plain quality, which has neither regions nor tables.
+    /// - Parameters:
+    ///   - survey: nil at plain quality, which has neither regions nor tables.
+    ///   - text: of which the reading has typeset words.
     /// - Throws: `outOfMemory`.
     func arrange(
-        by survey: PageSurvey?, tilt: TiltedText? = nil, of decoded: borrowing DecodedPage, number: Int,
+        by survey: PageSurvey?, text: ExistingText? = nil, of decoded: borrowing DecodedPage, number: Int,
         profile: Profile
     )
         throws(Failure)
@@ -19,21 +21,24 @@ extension PageReading {
         let read: [PositionedLine] = try lines()
         let (lines, isRightToLeft) = (read.layout(in: survey), read.areRightToLeft)
         let ordered: [LinePart] = survey?.regions?.order(lines, isRightToLeft: isRightToLeft) ?? LinePart.whole(lines)
-        let levelled: [LayoutLine] = tilt == nil ? lines : read.layout(in: survey, tilt: tilt)
-        let records = RecordLayout(
-            ordered, of: levelled, isRightToLeft: isRightToLeft,
-            findsTables: survey != nil)
+        var (levelled, tilt): ([LayoutLine], TiltedText?) = (lines, nil)
+        if let text {
+            tilt = TiltedText(text, on: decoded)
+            levelled = read.layout(in: survey, tilt: tilt, origins: TextOrigins(text, on: decoded))
+        }
+        let records = RecordLayout(ordered, of: levelled, isRightToLeft: isRightToLeft, findsTables: survey != nil)
+        let drawn = DrawnOrder(records.parts, of: levelled, isRightToLeft: isRightToLeft)
         // Records have their order from their words, whatever the regions.
         let followsRegions: Bool = 2 * records.parts.count { $0.record == nil } > records.parts.count
         let mayMixRows: Bool = records.parts.contains { $0.record != nil } && read.hasSeveralSkews
         hasAmbiguousLayout =
             mayMixRows || records.isAmbiguous || tilt?.isAmbiguous == true || read.contains(where: \.isOverprinted)
-            || levelled.haveDetachedValues(in: records.parts)
+            || drawn.isAmbiguous || levelled.haveDetachedValues(in: drawn.parts)
             || followsRegions
                 && survey?.dividedInk?.hasUnstableOrder(ordered, of: lines, isRightToLeft: isRightToLeft) == true
-        guard records.parts != LinePart.whole(lines), survey != nil || !mayMixRows else { return }
+        guard drawn.parts != LinePart.whole(lines), survey != nil || !mayMixRows else { return }
         func fromOne(_ index: Int?) -> Int32 { index.map { Int32($0 + 1) } ?? 0 }
-        let parts: [ocr_line_part] = records.parts.map {
+        let parts: [ocr_line_part] = drawn.parts.map {
             ocr_line_part(
                 line: $0.line, first_word: $0.words.lowerBound, word_count: $0.words.count, region: Int32($0.region),
                 continues_line: $0.continuesLine, block: fromOne($0.record?.block), row: fromOne($0.record?.row),
@@ -79,7 +84,7 @@ extension [PositionedLine] {
     }
 
     /// The lines as `PageLayout` takes them, without the skew of a scan or the tilt of a PDF's text.
-    func layout(in survey: PageSurvey?, tilt: TiltedText? = nil) -> [LayoutLine] {
+    func layout(in survey: PageSurvey?, tilt: TiltedText? = nil, origins: TextOrigins? = nil) -> [LayoutLine] {
         let slope: Double = slope(atQuantile: 0.5)
         var level = PageMap(a: 1, b: -slope, c: slope, d: 1, x: 0, y: 0)
         // In the ink, cells that are centred vertically may line up at a false angle.
@@ -94,13 +99,14 @@ extension [PositionedLine] {
             return LayoutLine(
                 words: line.words.map { word in
                     let x: Double = word.box.middle.x
+                    let untilted = tilt?.levelled(word.box)
                     let (box, baseline) =
-                        tilt?.levelled(word.box) ?? (
-                            word.box.mapped(level), level.point(x, line.baseline + line.slope * x).y
-                        )
-                    return LayoutLine.Word(
+                        untilted ?? (word.box.mapped(level), level.point(x, line.baseline + line.slope * x).y)
+                    var own = LayoutLine.Word(
                         box: box, text: word.text, baseline: baseline, confidence: word.confidence)
-                }, quarterTurns: isStamp ? 1 : line.quarterTurns, table: line.table)
+                    if word.isTypeset, untilted == nil { own.drawingRank = origins?.rank(of: word.box) }
+                    return own
+                }, quarterTurns: isStamp ? 1 : line.quarterTurns, table: line.table, cell: line.cell)
         }
     }
 }

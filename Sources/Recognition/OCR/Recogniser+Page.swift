@@ -216,9 +216,7 @@ extension Recogniser {
             let judgesInk: Bool = reading.page.has_ink || existing.isScan && !overlay.omitted.isEmpty
             try reading.replace(overlay.lines, of: page, job, judgesInk: judgesInk, isLayerOnly: !extracts)
             if extracts, survey != nil || !existing.isScan, engine.seeksColumns(job.profile) {
-                try reading.arrange(
-                    by: survey, tilt: TiltedText(existing, on: page), of: page, number: job.number, profile: job.profile
-                )
+                try reading.arrange(by: survey, text: existing, of: page, number: job.number, profile: job.profile)
             }
             if extracts {
                 (origin, omitted) = (existing.origin(of: overlay), overlay.omitted)
@@ -284,8 +282,7 @@ extension Recogniser {
         guard !reading.page.has_ink else { return nil }
         if let regions = survey?.regions, regions.areFields(by: try reading.lines().layout(in: survey)) { return nil }
         if engine.seeksColumns(job.profile) {
-            try reading.arrange(
-                by: survey, tilt: TiltedText(existing, on: page), of: page, number: job.number, profile: job.profile)
+            try reading.arrange(by: survey, text: existing, of: page, number: job.number, profile: job.profile)
         }
         var result: PageResult = reading.result(of: page, job.profile.coordinates)
         result.notes.textOrigin = existing.origin(of: overlay)

@@ -16,6 +16,8 @@ package struct LayoutLine: Sendable {
         package var baseline: Double
         /// 0...100.
         package var confidence: Float
+        /// Of a PDF's own word: the index of the operator that draws it.
+        package var drawingRank: Int?
 
         /// Without a `baseline`, it stands on the bottom of its box.
         package init(box: PageBox, text: String, baseline: Double? = nil, confidence: Float = 100) {
@@ -34,9 +36,11 @@ package struct LayoutLine: Sendable {
     package var quarterTurns: Int
     /// The lines of one table are consecutive, and stay together.
     package var table: Int?
+    /// In that table, from 0.
+    package var cell: (row: Int, column: Int)?
 
-    package init(words: [Word], quarterTurns: Int = 0, table: Int? = nil) {
-        (self.words, self.quarterTurns, self.table) = (words, quarterTurns, table)
+    package init(words: [Word], quarterTurns: Int = 0, table: Int? = nil, cell: (row: Int, column: Int)? = nil) {
+        (self.words, self.quarterTurns, self.table, self.cell) = (words, quarterTurns, table, cell)
     }
 
     var isLevel: Bool { quarterTurns == 0 }

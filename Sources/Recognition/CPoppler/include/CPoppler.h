@@ -131,8 +131,9 @@ typedef struct pdf_run {
 /// The runs of a page, from 0, which live until another page is looked at. Returns their number.
 size_t pdf_contents_runs(pdf_contents *contents, int index, const pdf_run **runs);
 
-/// Opaque rectangles and small images that are painted onto an image, or the form fields.
-typedef enum pdf_area_kind { PDF_AREA_PATCH, PDF_AREA_FIELD } pdf_area_kind;
+/// Opaque rectangles and small images that are painted onto an image, the form fields, or for each operator that paints
+/// text, in their order, the point at which its line begins.
+typedef enum pdf_area_kind { PDF_AREA_PATCH, PDF_AREA_FIELD, PDF_AREA_TEXT_ORIGIN } pdf_area_kind;
 
 /// Areas of a page, from 0, which live until the next call. Returns their number.
 size_t pdf_contents_areas(pdf_contents *contents, int index, pdf_area_kind kind, const pdf_box **areas);

@@ -84,6 +84,8 @@ typedef struct ocr_line {
     int table;
     const ocr_word *words;
     size_t word_count;
+    // In that table, from 1.
+    int row, column;
 } ocr_line;
 
 // The lines of a page that has a layout, in reading order. They live until the page changes. Null if out of memory.

@@ -22,6 +22,7 @@ extension PageReading {
                 }, box: PageBox(line.box), quarterTurns: Int(line.quarter_turns))
             (own.baseline, own.slope, own.height) = (line.baseline, line.slope, line.height)
             own.table = line.table > 0 ? Int(line.table) : nil
+            if line.table > 0 { own.cell = (max(Int(line.row) - 1, 0), max(Int(line.column) - 1, 0)) }
             return own
         }
     }
@@ -74,7 +75,7 @@ extension [PositionedLine] {
                         box: ocr_box(line.box), quarter_turns: Int32(line.quarterTurns), baseline: line.baseline,
                         slope: line.slope, height: line.height, may_join: line.mayJoin, begins_block: line.beginsBlock,
                         rank: Int32(clamping: line.rank ?? -1), table: Int32(clamping: line.table ?? 0),
-                        words: words.baseAddress?.advanced(by: first), word_count: line.words.count)
+                        words: words.baseAddress?.advanced(by: first), word_count: line.words.count, row: 0, column: 0)
                 }
                 return lines.withUnsafeBufferPointer(body)
             }

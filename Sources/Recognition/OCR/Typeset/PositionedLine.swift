@@ -44,6 +44,8 @@ struct PositionedLine {
     var rank: Int?
     /// The same for all lines of a table.
     var table: Int?
+    /// In that table, from 0.
+    var cell: (row: Int, column: Int)?
 }
 
 extension PositionedLine {

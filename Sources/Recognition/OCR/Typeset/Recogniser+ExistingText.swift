@@ -22,6 +22,8 @@ struct ExistingText {
     /// Around the marks that may be text, in those pixels; nil where there are none.
     var pictureArea: PageBox?
     fileprivate(set) var ink: TextInk?
+    /// For `TextOrigins`, in those pixels.
+    fileprivate(set) var origins: [PageBox] = []
 
     /// Recognition misreads words that are slanted by more, and finds lines that cross theirs.
     fileprivate static let steepDegrees: Double = 4
@@ -188,6 +190,7 @@ extension Recogniser {
         }
         let (judged, uncheckedCount) = check.verdicts()
         (text.words, text.ink) = (judged + painted.hidden, painted.ink)
+        text.origins = document.areas(PDF_AREA_TEXT_ORIGIN, ofPage: number, text.rendering)
         text.rest.glyphs = painted.ink.glyphs(outside: judged)
         if !text.isScan {
             text.rest.marks = painted.ink.otherMarks()

@@ -85,12 +85,6 @@ package struct RecordLayout {
     private mutating func search(_ phrases: [Phrase], depth: Int) {
         guard depth <= Rules.depthLimit else { return }
         for columns in PhraseBand.columns(among: phrases) {
-            if let prose = InterleavedProse(firstOf: columns) {
-                _ = cut(into: columns)
-                for block in prose.blocks { add(paragraphs: block) }
-                search(prose.rest, depth: depth + 1)
-                continue
-            }
             for rest in examine(columns) { search(rest, depth: depth + 1) }
             for (one, other) in columns.filter(\.isSubstantial).neighbours
             where !(isInRecords(one) && isInRecords(other))
@@ -311,15 +305,6 @@ package struct RecordLayout {
         add(
             cards.blocks.enumerated().flatMap { number, lines in
                 lines.map { ($0.positions, LinePart.Record(block: positions[number][0], row: 0)) }
-            })
-    }
-
-    private mutating func add(paragraphs: [[Phrase]]) {
-        let positions: [Int] = paragraphs.joined().flatMap(\.positions)
-        guard positions.allSatisfy({ line(at: $0).table == nil }) else { return }
-        add(
-            paragraphs.enumerated().flatMap { number, lines in
-                lines.map { ($0.positions, LinePart.Record(block: positions[0], row: number)) }
             })
     }
 

@@ -1,0 +1,44 @@
+// Tells in which order a page of a PDF draws its words. poppler sorts them by their position, and does not tell.
+
+import PageLayout
+
+/// The points at which the text operators of a page begin their baselines.
+struct TextOrigins {
+    /// Shares of a word's height.
+    private enum Rules {
+        static let descent: Double = 0.22
+        /// By which an origin may miss the baseline, and lie beyond the left edge of its first word.
+        static let slack: Double = 0.3
+    }
+
+    /// In pixels.
+    private static let bandHeight: Double = 8
+
+    /// By the band of their height.
+    private var bands: [Int: [(rank: Int, x: Double, y: Double)]] = [:]
+
+    /// On the page as it lies now.
+    init(_ text: ExistingText, on page: borrowing DecodedPage) {
+        let moved: (PageBox) -> PageBox = text.mapping(to: page)
+        for (rank, origin) in text.origins.enumerated() {
+            let (x, y) = moved(origin).middle
+            if (0...Double(page.height)).contains(y) { bands[Self.band(at: y), default: []].append((rank, x, y)) }
+        }
+    }
+
+    /// The index of the operator that draws a level word: the one that begins nearest before it on its baseline.
+    func rank(of word: PageBox) -> Int? {
+        let (baseline, slack) = (word.bottom - Rules.descent * word.height, Rules.slack * word.height)
+        guard slack > 0 else { return nil }
+        let limit: Double = word.left + min(slack, word.width / 2)
+        var nearest: (rank: Int?, x: Double) = (nil, -.infinity)
+        for band in Self.band(at: baseline - slack)...Self.band(at: baseline + slack) {
+            for (rank, x, y) in bands[band] ?? [] where abs(y - baseline) < slack && x < limit && x > nearest.x {
+                nearest = (rank, x)
+            }
+        }
+        return nearest.rank
+    }
+
+    private static func band(at y: Double) -> Int { Int(y / bandHeight) }
+}

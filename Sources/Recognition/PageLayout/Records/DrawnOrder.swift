@@ -1,0 +1,112 @@
+// Checks a reading order against the order in which a PDF draws its text (docs/internals/workers.md#records). That order
+// is arbitrary, so it prevails only where it shows the cells of a table or a wrapped paragraph.
+//
+// Invariants:
+// - A page on which both orders agree keeps its parts.
+// - A table that was read cell by cell keeps its words and columns.
+
+/// The reading order of a page after the cells, rows and paragraphs that it had separated have been joined.
+package struct DrawnOrder {
+    private enum Rules {
+        /// Rows that make a table, and those that need a review if only their order suggests one.
+        static let leastRows: (table: Int, review: Int) = (3, 4)
+        /// Rows above and below, among which a row must have such a table.
+        static let rowReach: Int = 4
+        /// Prose is interleaved if so many of its lines, and this share of those that are separated, wrap.
+        static let interleaved: (count: Int, share: Double) = (2, 0.6)
+    }
+
+    /// In reading order.
+    package private(set) var parts: [LinePart]
+    /// Whether the two orders disagree, and neither prevails.
+    package private(set) var isAmbiguous: Bool = false
+
+    private var words: WordSequence
+
+    /// - Parameter parts: of `lines`, in the order so far.
+    package init(_ parts: [LinePart], of lines: [LayoutLine], isRightToLeft: Bool) {
+        self.parts = parts
+        let isChecked: Bool =
+            parts.count <= RecordLayout.phraseLimit && lines.contains { $0.words.contains { $0.drawingRank != nil } }
+        words = WordSequence(isChecked ? parts : [], of: lines, isRightToLeft: isRightToLeft)
+        let rows: [DrawnRow] = DrawnRow.rows(of: words.drawnWords)
+        for table in rows.runs(while: { $1.isBelow($0[$0.count - 1]) }) {
+            joinRows(Self.tableRows(among: table.filter { $0.cells.count > 1 }))
+        }
+        for cell in rows.flatMap(\.cells) where isInterleavedProse(cell) { joinProse(cell) }
+        if words.hasChanged { self.parts = words.parts }
+    }
+
+    /// The rows that have the columns of others nearby. The labels of a chart and the parts of a formula do not.
+    private static func tableRows(among rows: [DrawnRow]) -> [DrawnRow] {
+        rows.enumerated().filter { index, row in
+            let near: ArraySlice<DrawnRow> = rows.prefix(index + Rules.rowReach + 1)[max(index - Rules.rowReach, 0)...]
+            let alike: [DrawnRow] = near.filter(row.sharesColumns)
+            return alike.count >= Rules.leastRows.table || alike.count(where: \.returnsUpward) > 1
+        }.map(\.element)
+    }
+
+    private mutating func joinRows(_ rows: [DrawnRow]) {
+        var separated: [Int] = rows.indices.filter { isSeparated(rows[$0]) }
+        guard !separated.isEmpty else { return }
+        let lists: [Int] = separated.filter { rows[$0].mayBeLists }
+        separated.removeAll(where: lists.contains)
+        if rows.contains(where: { $0.returnsUpward && !$0.mayBeLists }) {
+            if lists.contains(where: { $0 > 0 }) { isAmbiguous = true }
+        } else {
+            // Whatever is drawn line by line seems to be rows: wrapped cells, and the columns of a page.
+            let areByColumn: Bool = areReadByColumn(rows)
+            let haveKeys: Bool = rows.allSatisfy { $0.cells[0].count == 1 } && rows.share(where: \.hasWrappedCell) > 0.5
+            if !(areByColumn && haveKeys) {
+                if areByColumn, !PhraseColumn(rows.flatMap { $0.cells[0] }).isRunningText { isAmbiguous = true }
+                separated.removeAll { rows[$0].hasWrappedCell || words.isInterruptedVertically(rows[$0].lines) }
+            }
+        }
+        let block: Int = rows[0].cells[0][0].positions[0]
+        for index in separated {
+            let row: DrawnRow = rows[index]
+            if words.join(row.lines.map { ($0, index) }, filling: [row.box], block: block) { continue }
+            // A heading above the first cell is drawn like a line of it.
+            let isCertain: Bool = row.returnsUpward || row.cells[0].count == 1
+            let isMerged: Bool = isCertain && words.mergeTableRows(of: row.cells)
+            // The first row is no record, but a header.
+            if !isMerged, index > 0, isCertain { isAmbiguous = true }
+        }
+    }
+
+    private func isSeparated(_ row: DrawnRow) -> Bool {
+        let lines: [Phrase] = row.cells.flatMap(\.self)
+        return !words.isInOrder(lines) || row.endsInWrappedText && words.spanTableRows(lines)
+    }
+
+    /// Whether several rows in succession begin before the one above has ended.
+    private func areReadByColumn(_ rows: [DrawnRow]) -> Bool {
+        let starts: [[Int]] = rows.map { $0.cells.map { words.places[$0[0].positions[0]] } }
+        return starts.runs { ($1.min() ?? 0) < ($0.last?.max() ?? 0) }.contains { $0.count >= Rules.leastRows.review }
+    }
+
+    private func isInterleavedProse(_ lines: [Phrase]) -> Bool {
+        let separated: [(Phrase, Phrase)] = lines.neighbours.filter { !words.isInOrder([$0, $1]) }
+        guard separated.count >= Rules.interleaved.count,
+            // Prose that flows around a table is wider above and below it.
+            case let column = PhraseColumn(separated.map(\.0)),
+            PhraseColumn(lines).isRunningText || column.isRunningText, PhraseColumn(lines).hasSentences
+        else { return false }
+        let count: Int = separated.count { above, line in
+            line.words[0].text.first?.isUppercase != true
+                && above.box.right + line.words[0].box.width + line.height > column.right
+        }
+        return count >= Rules.interleaved.count && Double(count) >= Rules.interleaved.share * Double(separated.count)
+    }
+
+    private mutating func joinProse(_ lines: [Phrase]) {
+        let paragraphs: [[Phrase]] = PhraseColumn(lines).blocks().flatMap { block in
+            block.runs { above, line in
+                let indent: Double = line.box.left - above[above.count - 1].box.left
+                return !(line.height / 2..<4 * line.height).contains(indent) || line.beginsInLowerCase
+            }
+        }
+        let numbered: [(Phrase, Int)] = paragraphs.enumerated().flatMap { number, own in own.map { ($0, number) } }
+        if !words.join(numbered, filling: lines.map(\.box), block: lines[0].positions[0]) { isAmbiguous = true }
+    }
+}

@@ -1,0 +1,119 @@
+import ClusterModel
+import PageLayout
+import TestHarness
+import Testing
+
+/// A table of wrapped cells in which no word occurs twice. The seed varies its shape, spacing and alignment.
+private struct WrappedTable {
+    struct Line {
+        let row: Int
+        let column: Int
+        var words: [LayoutLine.Word]
+    }
+
+    struct Reading {
+        let words: [String]
+        let isChanged: Bool
+        let isAmbiguous: Bool
+    }
+
+    /// Cell by cell.
+    var lines: [Line] = []
+    private let isRightToLeft: Bool
+
+    init(seed: UInt64, lineCounts: ClosedRange<Int> = 1...4) {
+        var random = SeededGenerator(seed: seed)
+        isRightToLeft = seed % 3 == 0
+        let unit = Double.random(in: 6...30, using: &random)
+        let (pitch, padding) = (unit * .random(in: 2.2...3, using: &random), Double.random(in: 0...2, using: &random))
+        let (columnCount, alignment) = (Int.random(in: 2...5, using: &random), Double(seed / 3 % 3) / 2)
+        var top = 0.0
+        for row in 0..<Int.random(in: 4...9, using: &random) {
+            var counts = (0..<columnCount).map { _ in Int.random(in: lineCounts, using: &random) }
+            if row == 0 { counts[0] = lineCounts.upperBound }
+            let most = counts.max() ?? 1
+            for (column, count) in counts.enumerated() {
+                for number in 0..<count {
+                    let y = top + pitch * (Double(number) + alignment * Double(most - count))
+                    let words = (0..<Int.random(in: 1...3, using: &random)).map { index in
+                        let x = unit * Double(22 * column + 6 * index)
+                        var box = PageBox(left: x, top: y, right: x + 5 * unit, bottom: y + 2 * unit)
+                        if isRightToLeft { (box.left, box.right) = (-box.right, -box.left) }
+                        let letters = [row, column, number, index].map { UInt8(ascii: "a") + UInt8($0) }
+                        return LayoutLine.Word(box: box, text: String(decoding: letters, as: UTF8.self))
+                    }
+                    lines.append(Line(row: row, column: column, words: words))
+                }
+            }
+            top += pitch * (Double(most) + padding)
+        }
+        rank(by: { [$0.row, $0.column] })
+    }
+
+    /// Draws the lines in another order.
+    mutating func rank(by key: (Line) -> [Int]) {
+        let order = lines.indices.sorted { key(lines[$0]).lexicographicallyPrecedes(key(lines[$1])) }
+        for (rank, line) in order.enumerated() {
+            for word in lines[line].words.indices { lines[line].words[word].drawingRank = rank }
+        }
+    }
+
+    var words: [String] { lines.flatMap(\.words).map(\.text) }
+
+    /// - Parameter cell: of each line, where they are read as a table.
+    func read(cell: ((Line) -> (Int, Int))? = nil, by key: (Line) -> [Int]) -> Reading {
+        let read = lines.sorted { key($0).lexicographicallyPrecedes(key($1)) }
+            .map { LayoutLine(words: $0.words, table: cell.map { _ in 1 }, cell: cell?($0)) }
+        let order = DrawnOrder(LinePart.whole(read), of: read, isRightToLeft: isRightToLeft)
+        return Reading(
+            words: order.parts.flatMap { read[$0.line].words[$0.words].map(\.text) },
+            isChanged: order.parts != LinePart.whole(read), isAmbiguous: order.isAmbiguous)
+    }
+
+    static func across(_ line: Line) -> [Int] { [Int(line.words[0].box.top), line.column] }
+    static func down(_ line: Line) -> [Int] { [line.column, line.row] }
+}
+
+@Suite(.computes) struct DrawnOrderTests {
+    static let seeds = Tier.seeds(40, long: 2_000)
+
+    @Test(arguments: seeds)
+    func `cells that are drawn whole are read whole and in their rows`(seed: UInt64) {
+        let table = WrappedTable(seed: seed)
+        for result in [table.read(by: WrappedTable.across), table.read(by: WrappedTable.down)] {
+            #expect(result.words == table.words && !result.isAmbiguous)
+        }
+        #expect(!table.read { [$0.row, $0.column] }.isChanged)
+    }
+
+    @Test(arguments: seeds)
+    func `rows stay if the PDF draws by column or by line`(seed: UInt64) {
+        var table = WrappedTable(seed: seed)
+        for drawing in [WrappedTable.down, WrappedTable.across] {
+            table.rank(by: drawing)
+            #expect(table.read { [$0.row, $0.column] }.words == table.words)
+        }
+    }
+
+    @Test(arguments: seeds)
+    func `each word is read once if some lines are drawn late`(seed: UInt64) {
+        var table = WrappedTable(seed: seed)
+        table.rank { [Int($0.words[0].box.top) % 7 == 0 ? 1 : 0, $0.row, $0.column] }
+        #expect(table.read(by: WrappedTable.across).words.sorted() == table.words.sorted())
+    }
+
+    @Test(arguments: seeds)
+    func `a table that has a row for each line gets one for each record`(seed: UInt64) {
+        let table = WrappedTable(seed: seed, lineCounts: 2...4)
+        let result = table.read(cell: { (WrappedTable.across($0)[0], $0.column) }, by: WrappedTable.across)
+        #expect(result.words == table.words && !result.isAmbiguous)
+    }
+
+    @Test(arguments: seeds)
+    func `a disagreement that cannot be settled needs a review`(seed: UInt64) {
+        let inTable = WrappedTable(seed: seed, lineCounts: 2...4)
+            .read(cell: { (WrappedTable.across($0)[0], 0) }, by: WrappedTable.across)
+        let single = WrappedTable(seed: seed, lineCounts: 1...1).read(by: WrappedTable.down)
+        #expect([inTable, single].allSatisfy { !$0.isChanged && $0.isAmbiguous })
+    }
+}
