@@ -119,8 +119,8 @@ class BookTests(DocumentTest):
         for version, manifest in manifests.items():
             path = self.write(f"{version}.json", json.dumps({"@context": context.format(version)} | manifest).encode())
             self.assertIn(SCAN_WORD, self.rows("--manifest", path)[0]["text"])
-        self.assertEqual(server.paths.pop(0), "/one/full/full/0/native.jpg")
-        self.assertEqual(server.paths, ["/two/full/full/0/default.jpg", "/three/full/max/0/default.jpg"])
+        full = {"/one/full/full/0/native.jpg", "/two/full/full/0/default.jpg", "/three/full/max/0/default.jpg"}
+        self.assertEqual(set(server.paths), full)
 
     def test_an_image_url_shows_its_service_without_a_profile(self) -> None:
         server = WebServer(self.addCleanup)
@@ -131,11 +131,21 @@ class BookTests(DocumentTest):
             {"id": small("c", "default"), "service": [{"id": f"{server.url}/login"}, {"id": f"{server.url}/c"}]},
             {"@id": f"{server.url}/d/page.jpg", "service": {"@id": f"{server.url}/d"}},
             {"id": small("e", "default"), "service": [server.url, {"id": f"{server.url}/f", "type": "ImageService2"}]},
+            {"@id": small("g", "default"), "service": {"@id": f"{server.url}/login", "profile": "auth/1/login"}},
+            {"@id": f"{server.url}/t.jpg", "service": {"@id": f"{server.url}/h", "profile": [{}, "api/image/2/level1"]}},
+            {"id": f"{server.url}/t.jpg", "service": {"id": f"{server.url}/i", "protocol": "iiif.io/api/image"}},
         ]
         manifest = {"sequences": [{"canvases": [{"images": [{"resource": own}]} for own in resources]}]}
         self.rows("--manifest", self.write("book.json", json.dumps(manifest).encode()))
         full = ["/a/full/full/0/default.jpg", "/b/full/full/0/native.jpg", "/c/full/max/0/default.jpg", "/d/page.jpg"]
-        self.assertCountEqual(server.paths, [*full, "/f/full/full/0/default.jpg"])
+        full += ["/f/full/full/0/default.jpg", "/g/full/!200,200/0/default.jpg", "/h/full/full/0/default.jpg"]
+        self.assertEqual(set(server.paths), {*full, "/i/full/max/0/default.jpg"})
+
+    def test_a_manifest_of_thumbnails_gets_a_warning(self) -> None:
+        self.write("small.png", png(pdf("BT /F 14 Tf 12 44 Td (anchor) Tj ET"), 40))
+        manifest = {"sequences": [{"canvases": [{"images": [{"resource": {"@id": "small.png"}}]}]}]}
+        ran = self.ocr("run", "--manifest", self.write("book.json", json.dumps(manifest).encode()))
+        self.assertIn("may be too small to read (160 × 40 pixels)", ran.stderr)
 
     def test_further_image_formats_are_read(self) -> None:
         colour, grey = self.write("page.png", image("anchor")), self.write("page.pgm", image("anchor", "-gray"))

@@ -114,6 +114,13 @@ extension BookPages {
             }
         }
 
+        func sizeWarning(about subject: String) -> String? {
+            tooSmall.first.map {
+                "\(tooSmall.count) of \(sizes.count + failures.count) sampled images of \(subject) may be too small to read "
+                    + "(\($0.width) × \($0.height) pixels); expect missing or wrong text"
+            }
+        }
+
         var reason: String {
             switch failures.first {
             case .unknownSize(let reason), .unreachable(let reason): reason
@@ -179,7 +186,7 @@ extension BookPages {
         return ranking
     }
 
-    /// Orders the groups. Throws if none has images, or if pages would be lost.
+    /// Orders the groups, or only checks the sizes of a IIIF manifest. Throws if no group has images, or if pages would be lost.
     ///
     /// - Parameters:
     ///   - measurements: of `samples`.
@@ -187,6 +194,10 @@ extension BookPages {
     package mutating func choose(by measurements: Measurements, held: Set<SourceReference> = [])
         throws(SubmissionError) -> [Remark]
     {
+        guard hasFileGroups else {
+            let warning: String? = evidence(of: 0, measurements)?.sizeWarning(about: "the manifest")
+            return warning.map { [Remark(text: "\(name): \($0)", isWarning: true)] } ?? []
+        }
         order = ranking(by: measurements)
         try requireImages()
         let best: Int? = used(in: selection).first
@@ -259,11 +270,7 @@ extension BookPages {
             } else if isTaken, !evidence.failures.isEmpty {
                 warnings.append("\(evidence.failures.count) \(sampled) cannot be measured (\(evidence.reason))")
             }
-            if isTaken, let smallest = evidence.tooSmall.first {
-                warnings.append(
-                    "\(evidence.tooSmall.count) \(sampled) may be too small to read "
-                        + "(\(smallest.width) × \(smallest.height) pixels); expect missing or wrong text")
-            }
+            if isTaken, let warning = evidence.sizeWarning(about: subject) { warnings.append(warning) }
         }
         if warnings.count > Self.namedGroupLimit {
             warnings[Self.namedGroupLimit...] = [

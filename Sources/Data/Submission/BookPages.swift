@@ -72,7 +72,7 @@ package struct BookPages: Sendable {
         order = ranking(by: [:])
     }
 
-    /// False for a IIIF manifest, whose images are not measured.
+    /// False for a IIIF manifest, which leaves no choice.
     package var hasFileGroups: Bool { groups.contains { !$0.name.isEmpty } }
 
     /// The images of every group that is wanted.

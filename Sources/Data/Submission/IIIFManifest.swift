@@ -100,9 +100,10 @@ enum IIIFManifest {
     private static func url(of body: Node) -> String? {
         if let url = body.string { return url }
         guard body.text("type")?.lowercased().hasSuffix("image") ?? true else { return nil }
-        var undeclared: String?
+        var guess: String?
         for service in body["service"] {
-            let kind: String = ["type", "context", "profile"].compactMap(service.text).joined(separator: " ")
+            let kind: String = ["type", "context", "profile", "protocol"].flatMap { service[$0] }.compactMap(\.string)
+                .joined(separator: " ")
             guard var base = service.string ?? service.text("id") else { continue }
             if base.hasSuffix("/info.json") { base.removeLast("/info.json".count) }
             while base.hasSuffix("/") { base.removeLast() }
@@ -113,16 +114,13 @@ enum IIIFManifest {
             if ["ImageService1", "image/1", "image-api/"].contains(where: kind.contains) {
                 return base + "/full/full/0/native.jpg"
             }
-            // Other services, such as one for logging in, have no part in the resource's URL.
-            if undeclared == nil || body.text("id")?.hasPrefix(base + "/") == true { undeclared = base }
+            // A service that declares nothing shows in the resource's URL. One for logging in does not.
+            let own: Substring = body.text("id")?.prefix { $0 != "?" } ?? ""
+            let isRequest: Bool = own.hasPrefix(base + "/") && own.dropFirst(base.count).count { $0 == "/" } == 4
+            guard isRequest || kind.contains("api/image") else { continue }
+            let name: Substring? = isRequest ? own.split(separator: "/").last : nil
+            guess = guess ?? "\(base)/full/\(body.isOfVersion2 ? "full" : "max")/0/\(name ?? "default.jpg")"
         }
-        // A service may declare nothing. The resource's URL then ends in a size, a rotation and a file name.
-        if let undeclared, let request = body.text("id")?.prefix(while: { $0 != "?" }).split(separator: "/").suffix(3),
-            let name = request.last,
-            request.first?.contains(where: ",:%".contains) == true, request.dropLast().last == "0"
-        {
-            return "\(undeclared)/full/\(body.isOfVersion2 ? "full" : "max")/0/\(name)"
-        }
-        return body.text("id")
+        return guess ?? body.text("id")
     }
 }

@@ -49,7 +49,7 @@ extension OperationContext {
     func choosingImages(of feed: SourceFeed, held: Set<SourceReference> = [], isReported: Bool = false) async throws
         -> SourceFeed
     {
-        guard var book = feed.book, book.hasFileGroups else { return feed }
+        guard var book = feed.book else { return feed }
         let samples: [SourceReference] = book.samples
         // The nodes may have credentials that this user cannot read.
         let stores: Result<RemoteStores, any Error>? =
