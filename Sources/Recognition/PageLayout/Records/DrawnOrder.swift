@@ -12,6 +12,9 @@ package struct DrawnOrder {
         static let leastRows: (table: Int, review: Int) = (3, 4)
         /// Rows above and below, among which a row must have such a table.
         static let rowReach: Int = 4
+        /// The least words of a line of prose, and of a cell that is more than a heading.
+        static let proseWords: Int = 4
+        static let sentenceWords: Int = 6
         /// Prose is interleaved if so many of its lines, and this share of those that are separated, wrap.
         static let interleaved: (count: Int, share: Double) = (2, 0.6)
     }
@@ -34,16 +37,24 @@ package struct DrawnOrder {
             joinRows(Self.tableRows(among: table.filter { $0.cells.count > 1 }))
         }
         for cell in rows.flatMap(\.cells) where isInterleavedProse(cell) { joinProse(cell) }
+        for row in rows where isLeftInterleaved(row) && !joinTexts(row) { isAmbiguous = true }
+        if Array(rows.flatMap(\.cells).joined()).neighbours.contains(where: isReversed) { isAmbiguous = true }
         if words.hasChanged { self.parts = words.parts }
     }
 
     /// The rows that have the columns of others nearby. The labels of a chart and the parts of a formula do not.
     private static func tableRows(among rows: [DrawnRow]) -> [DrawnRow] {
-        rows.enumerated().filter { index, row in
+        let certain: [Int] = rows.indices.filter { index in
             let near: ArraySlice<DrawnRow> = rows.prefix(index + Rules.rowReach + 1)[max(index - Rules.rowReach, 0)...]
-            let alike: [DrawnRow] = near.filter(row.sharesColumns)
-            return alike.count >= Rules.leastRows.table || alike.count(where: \.returnsUpward) > 1
-        }.map(\.element)
+            let alike: [DrawnRow] = near.filter(rows[index].sharesColumns)
+            let upward: [DrawnRow] = alike.filter(\.returnsUpward)
+            return alike.count >= Rules.leastRows.table || upward.count > 1
+                || alike.count > 1 && upward.contains { $0.wraps.contains(true) }
+        }
+        // Cells that span columns, or that only a space separates, hide the columns of a row.
+        return rows.indices.filter { index in
+            certain.contains(index) || rows[index].hasText && certain.contains { abs($0 - index) == 1 }
+        }.map { rows[$0] }
     }
 
     private mutating func joinRows(_ rows: [DrawnRow]) {
@@ -51,9 +62,8 @@ package struct DrawnOrder {
         guard !separated.isEmpty else { return }
         let lists: [Int] = separated.filter { rows[$0].mayBeLists }
         separated.removeAll(where: lists.contains)
-        if rows.contains(where: { $0.returnsUpward && !$0.mayBeLists }) {
-            if lists.contains(where: { $0 > 0 }) { isAmbiguous = true }
-        } else {
+        if lists.contains(where: { $0 > 0 }), rows.contains(where: \.returnsUpward) { isAmbiguous = true }
+        if !rows.contains(where: { $0.returnsUpward && !$0.mayBeLists }) {
             // Whatever is drawn line by line seems to be rows: wrapped cells, and the columns of a page.
             let areByColumn: Bool = areReadByColumn(rows)
             let haveKeys: Bool = rows.allSatisfy { $0.cells[0].count == 1 } && rows.share(where: \.hasWrappedCell) > 0.5
@@ -76,7 +86,34 @@ package struct DrawnOrder {
 
     private func isSeparated(_ row: DrawnRow) -> Bool {
         let lines: [Phrase] = row.cells.flatMap(\.self)
-        return !words.isInOrder(lines) || row.endsInWrappedText && words.spanTableRows(lines)
+        return !words.isInOrder(lines) || row.wraps.last == true && words.spanTableRows(lines)
+    }
+
+    /// Whether texts that are drawn whole are still read across each other, whatever kept them from being joined.
+    private func isLeftInterleaved(_ row: DrawnRow) -> Bool {
+        guard row.hasText, row.returnsUpward, !row.mayBeLists else { return false }
+        let places: [[Int]] = row.cells.map { $0.flatMap(\.positions).map { words.places[$0] } }
+        let areInterleaved: Bool = places.neighbours.contains { ($0.max() ?? 0) > ($1.min() ?? 0) }
+        return areInterleaved
+            && zip(row.cells, row.wraps).contains { cell, wraps in
+                wraps && cell.flatMap(\.words).count >= Rules.sentenceWords && !words.isInOrder(cell)
+            }
+    }
+
+    /// Joins a row that is part of no table, if it has nothing but sentences. Returns whether it did.
+    private mutating func joinTexts(_ row: DrawnRow) -> Bool {
+        guard !row.wraps.contains(false), row.cells.contains(where: { PhraseColumn($0).hasSentences }) else {
+            return false
+        }
+        let lines: [(Phrase, Int)] = row.cells.enumerated().flatMap { number, cell in cell.map { ($0, number) } }
+        return words.join(lines, filling: row.cells.map(\.box), block: row.cells[0][0].positions[0])
+    }
+
+    /// Whether the line in which a sentence runs on is read before the one above it.
+    private func isReversed(_ above: Phrase, _ line: Phrase) -> Bool {
+        line.beginsInLowerCase && above.words.count >= Rules.proseWords
+            && abs(line.box.top - above.box.bottom) < line.height / 2 && line.box.left < above.box.right
+            && words.places[line.positions[0]] < words.places[above.positions[0]]
     }
 
     /// Whether several rows in succession begin before the one above has ended.

@@ -9,13 +9,19 @@ struct DrawnRow {
         static let widestLeading: Double = 1.2
         /// In the least distance between the lines of a cell: a wider one may be that between two cells.
         static let padding: Double = 1.15
+        /// In letters.
+        static let wordLength: Int = 4
+        /// Of the lines of a list, those with one pattern. The lines of a card or an address differ.
+        static let listShare: Double = 0.75
     }
 
     /// The lines of each cell. Neither is empty.
     private(set) var cells: [[Phrase]]
     private(set) var box: PageBox
 
-    private init(_ cell: [Phrase]) { (cells, box) = ([cell], cell.box) }
+    private init(cells: [[Phrase]]) { (self.cells, box) = (cells, cells.flatMap(\.self).box) }
+
+    private init(_ cell: [Phrase]) { self.init(cells: [cell]) }
 
     /// - Parameter words: one phrase for each, in the order in which they are drawn.
     static func rows(of words: [Phrase]) -> [DrawnRow] {
@@ -46,7 +52,14 @@ struct DrawnRow {
             row.box = row.box.union(phrase.box)
             rows.append(row)
         }
-        return rows
+        return rows.prefix(1) + rows.neighbours.flatMap { above, row in row.dividedAtPageColumns(under: above) }
+    }
+
+    /// The next column of a page begins beside a table's last row too, but higher up and beyond the table.
+    private func dividedAtPageColumns(under above: DrawnRow) -> [DrawnRow] {
+        cells.runs { row, cell in
+            above.cells.count < 2 || cell.box.left < above.box.right || cell.box.bottom > row.flatMap(\.self).box.top
+        }.map(DrawnRow.init(cells:))
     }
 
     /// The lines of a first cell, without those that more space sets off above the next cell.
@@ -81,8 +94,15 @@ struct DrawnRow {
 
     var hasWrappedCell: Bool { cells.contains { $0.count > 1 } }
 
-    /// Whether a sentence runs on in its last cell.
-    var endsInWrappedText: Bool { cells[cells.count - 1].dropFirst().contains(where: \.beginsInLowerCase) }
+    /// Whether several of its cells have real words, unlike the parts of a formula.
+    var hasText: Bool {
+        cells.count { cell in
+            cell.contains { $0.words.contains { $0.text.count(where: \.isLetter) >= Rules.wordLength } }
+        } > 1
+    }
+
+    /// For each cell, whether a sentence runs on in it.
+    var wraps: [Bool] { cells.map { $0.dropFirst().contains(where: \.beginsInLowerCase) } }
 
     /// Whether a cell begins above the end of the one before it, which drawing line by line never does.
     var returnsUpward: Bool {
@@ -93,7 +113,7 @@ struct DrawnRow {
     var mayBeLists: Bool {
         let columns: [PhraseColumn] = cells.filter { $0.count > 1 }.map(PhraseColumn.init)
         func hasEntries(_ column: PhraseColumn) -> Bool {
-            column.lines.count >= RecordRows.leastKeys && !column.isRunningText
+            column.lines.count >= RecordRows.leastKeys && !column.isRunningText && column.uniformity >= Rules.listShare
                 && !column.lines.dropFirst().contains(where: \.beginsInLowerCase)
         }
         return columns.enumerated().contains { index, own in
