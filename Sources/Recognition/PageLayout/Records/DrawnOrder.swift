@@ -34,7 +34,7 @@ package struct DrawnOrder {
         words = WordSequence(isChecked ? parts : [], of: lines, isRightToLeft: isRightToLeft)
         let rows: [DrawnRow] = DrawnRow.rows(of: words.drawnWords)
         for table in rows.runs(while: { $1.isBelow($0[$0.count - 1]) }) {
-            joinRows(Self.tableRows(among: table.filter { $0.cells.count > 1 }))
+            joinRows(of: table)
         }
         for cell in rows.flatMap(\.cells) where isInterleavedProse(cell) { joinProse(cell) }
         for row in rows where isLeftInterleaved(row) && !joinTexts(row) { isAmbiguous = true }
@@ -57,7 +57,9 @@ package struct DrawnOrder {
         }.map { rows[$0] }
     }
 
-    private mutating func joinRows(_ rows: [DrawnRow]) {
+    /// - Parameter table: rows of any number of cells, each below the one before it.
+    private mutating func joinRows(of table: [DrawnRow]) {
+        let rows: [DrawnRow] = Self.tableRows(among: table.filter { $0.cells.count > 1 })
         var separated: [Int] = rows.indices.filter { isSeparated(rows[$0]) }
         guard !separated.isEmpty else { return }
         let lists: [Int] = separated.filter { rows[$0].mayBeLists }
@@ -66,15 +68,22 @@ package struct DrawnOrder {
         if !rows.contains(where: { $0.returnsUpward && !$0.mayBeLists }) {
             // Whatever is drawn line by line seems to be rows: wrapped cells, and the columns of a page.
             let areByColumn: Bool = areReadByColumn(rows)
-            let haveKeys: Bool = rows.allSatisfy { $0.cells[0].count == 1 } && rows.share(where: \.hasWrappedCell) > 0.5
+            let haveKeys: Bool =
+                rows.allSatisfy {
+                    $0.cells[0].count == 1 && $0.cells[0].box.intersection(rows[0].cells[0].box).width > 0
+                } && rows.share(where: \.hasWrappedCell) > 0.5
             if !(areByColumn && haveKeys) {
                 if areByColumn, !PhraseColumn(rows.flatMap { $0.cells[0] }).isRunningText { isAmbiguous = true }
                 separated.removeAll { rows[$0].hasWrappedCell || words.isInterruptedVertically(rows[$0].lines) }
             }
         }
-        let block: Int = rows[0].cells[0][0].positions[0]
+        let (block, drawn) = (rows[0].cells[0][0].positions[0], Set(table.flatMap(\.lines).flatMap(\.positions)))
         for index in separated {
             let row: DrawnRow = rows[index]
+            if mayBeSliceOfCards(row, besides: drawn) {
+                isAmbiguous = true
+                continue
+            }
             if words.join(row.lines.map { ($0, index) }, filling: [row.box], block: block) { continue }
             // A heading above the first cell is drawn like a line of it.
             let isCertain: Bool = row.returnsUpward || row.cells[0].count == 1
@@ -82,6 +91,13 @@ package struct DrawnOrder {
             // The first row is no record, but a header.
             if !isMerged, index > 0, isCertain { isAmbiguous = true }
         }
+    }
+
+    /// Whether its cells are read whole, with only words between them that stand above or below them and are no part of the
+    /// table. A browser draws positioned or translucent text in a pass of its own.
+    private func mayBeSliceOfCards(_ row: DrawnRow, besides table: Set<Int>) -> Bool {
+        row.cells.allSatisfy(words.isInOrder) && table.isDisjoint(with: words.others(among: row.lines))
+            && words.isInterruptedVertically(row.lines)
     }
 
     private func isSeparated(_ row: DrawnRow) -> Bool {

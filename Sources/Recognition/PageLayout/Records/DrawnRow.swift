@@ -7,8 +7,10 @@ struct DrawnRow {
     private enum Rules {
         static let widestSpace: Double = 1
         static let widestLeading: Double = 1.2
+        static let usualLeading: Double = 0.6
         /// In the least distance between the lines of a cell: a wider one may be that between two cells.
         static let padding: Double = 1.15
+        static let labelWords: Int = 4
         /// In letters.
         static let wordLength: Int = 4
         /// Of the lines of a list, those with one pattern. The lines of a card or an address differ.
@@ -82,8 +84,13 @@ struct DrawnRow {
             guard phrase.box.left > line.box.left, phrase.box.left < cells[cell].box.right else { return false }
             cells[cell][cells[cell].count - 1] = Phrase(joining: [line, phrase])
         } else {
-            guard phrase.box.middle.y > line.box.middle.y, phrase.box.intersection(cells[cell].box).width > 0,
-                phrase.box.top - line.box.bottom < Rules.widestLeading * line.height,
+            let (own, gap) = (cells[cell].box, (phrase.box.top - line.box.bottom) / line.height)
+            // The next paragraph of a cell may be far below, and the line after a right-aligned label far to the left.
+            let isNear: Bool =
+                phrase.box.right > own.left
+                ? gap < Rules.widestLeading || cell > 0 && isBeside(phrase)
+                : gap < Rules.usualLeading && cells[cell].flatMap(\.words).count <= Rules.labelWords
+            guard phrase.box.middle.y > line.box.middle.y, phrase.box.left < own.right, isNear,
                 cell == 0 || phrase.box.left >= cells[cell - 1].box.right
             else { return false }
             cells[cell].append(phrase)

@@ -79,7 +79,7 @@ struct WordSequence {
     }
 
     /// The positions of the words that are read between some lines.
-    private func others(among lines: [Phrase]) -> [Int] {
+    func others(among lines: [Phrase]) -> [Int] {
         let own: Set<Int> = Set(lines.flatMap(\.positions).map { places[$0] })
         return ((own.min() ?? 0)...(own.max() ?? 0)).filter { !own.contains($0) }.map { order[$0] }
     }
