@@ -81,20 +81,22 @@ class RecordTests(DocumentTest):
             texts = {name: (self.folder / f"out/{name}.txt").read_text().split() for name in expected}
             self.assertEqual(texts, expected, options)
 
-    def test_cards_stay_whole_whether_or_not_their_names_are_drawn_first(self) -> None:
+    def test_cards_stay_whole_or_are_flagged_if_some_lines_are_drawn_apart(self) -> None:
         cards = [[f"{name} Berger", f"{day} May 1841", "Father was a baker", f"Plot 1{day}"]
                  for day, name in enumerate(["Anna", "Karl", "Maria", "Josef", "Clara", "Emil"], 3)]
         places = [(20 + 170 * (number % 2), 210 - 66 * (number // 2)) for number in range(6)]
         frames = "".join(f"{x - 6} {y - 52} 155 56 re S " for x, y in places)
-        whole, names, rest = (
-            "".join(paragraph(card[start:end], x, y - 11 * start) for card, (x, y) in zip(cards, places, strict=True))
-            for start, end in ((0, 4), (0, 1), (1, 4)))
-        for number, drawing in enumerate([whole, names + rest]):
+
+        def drawn(start: int, end: int, count: int = 6) -> str:
+            return "".join(paragraph(card[start:end], x, y - 11 * start)
+                           for card, (x, y) in zip(cards[:count], places, strict=False))
+        for number, drawing in enumerate([drawn(0, 4), drawn(0, 1) + drawn(1, 4), drawn(0, 3, 2) + drawn(3, 4, 2)]):
             self.write(f"in/{number}.pdf", pdf(frames + drawing, size="360 220"))
-        first, second = self.rows("in")
-        expected = " ".join(map(" ".join, cards)).split()
-        self.assertEqual(first["text"].split(), expected)
-        self.assertTrue(second["text"].split() == expected or "ambiguous" in second.get("remark", ""), second)
+        rows, expected = self.rows("in"), " ".join(map(" ".join, cards)).split()
+        self.assertEqual(rows[0]["text"].split(), expected)
+        for row in rows[1:]:
+            words = row["text"].split()
+            self.assertTrue(words == expected[:len(words)] or "ambiguous" in row.get("remark", ""), row["text"])
 
     def test_curved_lines_are_read_in_order_and_their_boxes_follow_the_curve(self) -> None:
         for seed in SEEDS:

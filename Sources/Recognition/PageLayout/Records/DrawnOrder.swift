@@ -77,10 +77,12 @@ package struct DrawnOrder {
                 separated.removeAll { rows[$0].hasWrappedCell || words.isInterruptedVertically(rows[$0].lines) }
             }
         }
-        let (block, drawn) = (rows[0].cells[0][0].positions[0], Set(table.flatMap(\.lines).flatMap(\.positions)))
+        let block: Int = rows[0].cells[0][0].positions[0]
+        // Two rows may be the bodies of cards and their last lines.
+        let drawn: Set<Int> = rows.count < Rules.leastRows.table ? [] : Set(table.flatMap(\.lines).flatMap(\.positions))
         for index in separated {
             let row: DrawnRow = rows[index]
-            if mayBeSliceOfCards(row, besides: drawn) {
+            if drawn.isEmpty || row.cells.allSatisfy({ $0.count > 1 }), mayBeSliceOfCards(row, besides: drawn) {
                 isAmbiguous = true
                 continue
             }
@@ -93,11 +95,12 @@ package struct DrawnOrder {
         }
     }
 
-    /// Whether its cells are read whole, with only words between them that stand above or below them and are no part of the
-    /// table. A browser draws positioned or translucent text in a pass of its own.
+    /// Whether its cells are read whole, and one of them together with a line that is no part of the table. A browser draws
+    /// positioned or translucent text in a pass of its own.
     private func mayBeSliceOfCards(_ row: DrawnRow, besides table: Set<Int>) -> Bool {
-        row.cells.allSatisfy(words.isInOrder) && table.isDisjoint(with: words.others(among: row.lines))
-            && words.isInterruptedVertically(row.lines)
+        let between: Set<Int> = Set(words.others(among: row.lines)).subtracting(table)
+        return row.cells.allSatisfy(words.isInOrder)
+            && row.cells.contains { !between.isDisjoint(with: words.neighbours(of: $0)) }
     }
 
     private func isSeparated(_ row: DrawnRow) -> Bool {

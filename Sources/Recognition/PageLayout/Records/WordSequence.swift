@@ -73,6 +73,16 @@ struct WordSequence {
         return others(among: lines).contains { entries[$0].box.intersection(box).width > 0 }
     }
 
+    /// The positions of the words that are read just before and after some lines, if they stand above or below them.
+    func neighbours(of lines: [Phrase]) -> [Int] {
+        let (own, box) = (lines.flatMap(\.positions).map { places[$0] }, lines.box)
+        return [(own.min() ?? 0) - 1, (own.max() ?? 0) + 1].filter(order.indices.contains).map { order[$0] }.filter {
+            let line: Int = entries[$0].line
+            return entries.contains { $0.line == line && $0.box.intersection(box).width > 0 }
+                && abs(entries[$0].box.middle.y - box.middle.y) > box.height / 2
+        }
+    }
+
     /// Whether some lines lie in several rows of a table.
     func spanTableRows(_ lines: [Phrase]) -> Bool {
         Set(lines.flatMap(\.positions).compactMap { entries[$0].cell?.row }).count > 1
