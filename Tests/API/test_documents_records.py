@@ -87,10 +87,10 @@ class RecordTests(DocumentTest):
         places = [(20 + 170 * (number % 2), 210 - 66 * (number // 2)) for number in range(6)]
         frames = "".join(f"{x - 6} {y - 52} 155 56 re S " for x, y in places)
 
-        def drawn(start: int, end: int, count: int = 6) -> str:
-            return "".join(paragraph(card[start:end], x, y - 11 * start)
-                           for card, (x, y) in zip(cards[:count], places, strict=False))
-        for number, drawing in enumerate([drawn(0, 4), drawn(0, 1) + drawn(1, 4), drawn(0, 3, 2) + drawn(3, 4, 2)]):
+        def drawn(start: int, end: int, numbers: range = range(6)) -> str:
+            return "".join(paragraph(cards[n][start:end], places[n][0], places[n][1] - 11 * start) for n in numbers)
+        by_row = [drawn(0, 3, pair) + drawn(3, 4, pair) for pair in (range(2), range(2, 4), range(4, 6))]
+        for number, drawing in enumerate([drawn(0, 4), drawn(0, 1) + drawn(1, 4), by_row[0], "".join(by_row)]):
             self.write(f"in/{number}.pdf", pdf(frames + drawing, size="360 220"))
         rows, expected = self.rows("in"), " ".join(map(" ".join, cards)).split()
         self.assertEqual(rows[0]["text"].split(), expected)

@@ -15,6 +15,8 @@ package struct DrawnOrder {
         /// The least words of a line of prose, and of a cell that is more than a heading.
         static let proseWords: Int = 4
         static let sentenceWords: Int = 6
+        /// Of the rows of a table that is read by column, those that one column passes through.
+        static let columnShare: Double = 0.7
         /// Prose is interleaved if so many of its lines, and this share of those that are separated, wrap.
         static let interleaved: (count: Int, share: Double) = (2, 0.6)
     }
@@ -67,7 +69,7 @@ package struct DrawnOrder {
         if lists.contains(where: { $0 > 0 }), rows.contains(where: \.returnsUpward) { isAmbiguous = true }
         if !rows.contains(where: { $0.returnsUpward && !$0.mayBeLists }) {
             // Whatever is drawn line by line seems to be rows: wrapped cells, and the columns of a page.
-            let areByColumn: Bool = areReadByColumn(rows)
+            let areByColumn: Bool = longestColumn(in: rows) >= Rules.leastRows.review
             let haveKeys: Bool =
                 rows.allSatisfy {
                     $0.cells[0].count == 1 && $0.cells[0].box.intersection(rows[0].cells[0].box).width > 0
@@ -78,14 +80,17 @@ package struct DrawnOrder {
             }
         }
         let block: Int = rows[0].cells[0][0].positions[0]
-        // Two rows may be the bodies of cards and their last lines.
-        let drawn: Set<Int> = rows.count < Rules.leastRows.table ? [] : Set(table.flatMap(\.lines).flatMap(\.positions))
-        for index in separated {
+        // Cards may be drawn field by field, but their reading returns to the left after each row of cards.
+        let isTable: Bool =
+            rows.count >= Rules.leastRows.table && !Self.areFields(rows)
+            && Double(longestColumn(in: rows)) >= Rules.columnShare * Double(rows.count)
+        let drawn: Set<Int> = isTable ? Set(table.flatMap(\.lines).flatMap(\.positions)) : []
+        let slices: [Int] = separated.filter {
+            (!isTable || rows[$0].cells.allSatisfy { $0.count > 1 }) && mayBeSliceOfCards(rows[$0], besides: drawn)
+        }
+        if !slices.isEmpty { isAmbiguous = true }
+        for index in separated where !slices.contains(index) {
             let row: DrawnRow = rows[index]
-            if drawn.isEmpty || row.cells.allSatisfy({ $0.count > 1 }), mayBeSliceOfCards(row, besides: drawn) {
-                isAmbiguous = true
-                continue
-            }
             if words.join(row.lines.map { ($0, index) }, filling: [row.box], block: block) { continue }
             // A heading above the first cell is drawn like a line of it.
             let isCertain: Bool = row.returnsUpward || row.cells[0].count == 1
@@ -93,6 +98,13 @@ package struct DrawnOrder {
             // The first row is no record, but a header.
             if !isMerged, index > 0, isCertain { isAmbiguous = true }
         }
+    }
+
+    /// Whether one row has only values of one kind and others have none, so that the records are the columns.
+    private static func areFields(_ rows: [DrawnRow]) -> Bool {
+        let lines: [[Phrase]] = rows.map { $0.cells.flatMap(\.self) }
+        return lines.count { !$0.contains(where: \.hasDigit) } > 1
+            && lines.contains { $0.allSatisfy(\.hasDigit) && Set($0.map(\.pattern)).count == 1 }
     }
 
     /// Whether its cells are read whole, and one of them together with a line that is no part of the table. A browser draws
@@ -135,10 +147,10 @@ package struct DrawnOrder {
             && words.places[line.positions[0]] < words.places[above.positions[0]]
     }
 
-    /// Whether several rows in succession begin before the one above has ended.
-    private func areReadByColumn(_ rows: [DrawnRow]) -> Bool {
+    /// The most rows in succession that begin before the one above has ended.
+    private func longestColumn(in rows: [DrawnRow]) -> Int {
         let starts: [[Int]] = rows.map { $0.cells.map { words.places[$0[0].positions[0]] } }
-        return starts.runs { ($1.min() ?? 0) < ($0.last?.max() ?? 0) }.contains { $0.count >= Rules.leastRows.review }
+        return starts.runs { ($1.min() ?? 0) < ($0.last?.max() ?? 0) }.map(\.count).max() ?? 0
     }
 
     private func isInterleavedProse(_ lines: [Phrase]) -> Bool {
