@@ -132,7 +132,7 @@ class BookTests(DocumentTest):
             {"@id": f"{server.url}/d/page.jpg", "service": {"@id": f"{server.url}/d"}},
             {"id": small("e", "default"), "service": [server.url, {"id": f"{server.url}/f", "type": "ImageService2"}]},
             {"@id": small("g", "default"), "service": {"@id": f"{server.url}/login", "profile": "auth/1/login"}},
-            {"@id": f"{server.url}/t.jpg", "service": {"@id": f"{server.url}/h", "profile": [{}, "api/image/2/level1"]}},
+            {"@id": f"{server.url}/t.jpg", "service": {"@id": f"{server.url}/h", "profile": [{}, "image/2/level1"]}},
             {"id": f"{server.url}/t.jpg", "service": {"id": f"{server.url}/i", "protocol": "iiif.io/api/image"}},
         ]
         manifest = {"sequences": [{"canvases": [{"images": [{"resource": own}]} for own in resources]}]}
