@@ -80,15 +80,17 @@ package struct DrawnOrder {
             }
         }
         let block: Int = rows[0].cells[0][0].positions[0]
-        // Cards may be drawn field by field, but their reading returns to the left after each row of cards.
-        let isTable: Bool =
-            rows.count >= Rules.leastRows.table && !Self.areFields(rows)
-            && Double(longestColumn(in: rows)) >= Rules.columnShare * Double(rows.count)
+        // Two rows may be the bodies of cards and their last lines.
+        let isTable: Bool = rows.count >= Rules.leastRows.table && !Self.areFields(rows)
         let drawn: Set<Int> = isTable ? Set(table.flatMap(\.lines).flatMap(\.positions)) : []
         let slices: [Int] = separated.filter {
             (!isTable || rows[$0].cells.allSatisfy { $0.count > 1 }) && mayBeSliceOfCards(rows[$0], besides: drawn)
         }
-        if !slices.isEmpty { isAmbiguous = true }
+        // The reading of cards returns to the left after each row of them, unlike that of a table's columns.
+        let mayBeCards: Bool =
+            Double(longestColumn(in: rows)) < Rules.columnShare * Double(rows.count)
+            && separated.contains { mayBeSliceOfCards(rows[$0], besides: []) }
+        if !slices.isEmpty || mayBeCards { isAmbiguous = true }
         for index in separated where !slices.contains(index) {
             let row: DrawnRow = rows[index]
             if words.join(row.lines.map { ($0, index) }, filling: [row.box], block: block) { continue }
@@ -123,8 +125,8 @@ package struct DrawnOrder {
     /// Whether texts that are drawn whole are still read across each other, whatever kept them from being joined.
     private func isLeftInterleaved(_ row: DrawnRow) -> Bool {
         guard row.hasText, row.returnsUpward, !row.mayBeLists else { return false }
-        let places: [[Int]] = row.cells.map { $0.flatMap(\.positions).map { words.places[$0] } }
-        let areInterleaved: Bool = places.neighbours.contains { ($0.max() ?? 0) > ($1.min() ?? 0) }
+        let ranks: [[Int]] = row.cells.map { $0.flatMap(\.positions).map { words.ranks[$0] } }
+        let areInterleaved: Bool = ranks.neighbours.contains { ($0.max() ?? 0) > ($1.min() ?? 0) }
         return areInterleaved
             && zip(row.cells, row.wraps).contains { cell, wraps in
                 wraps && cell.flatMap(\.words).count >= Rules.sentenceWords && !words.isInOrder(cell)
@@ -144,12 +146,12 @@ package struct DrawnOrder {
     private func isReversed(_ above: Phrase, _ line: Phrase) -> Bool {
         line.beginsInLowerCase && above.words.count >= Rules.proseWords
             && abs(line.box.top - above.box.bottom) < line.height / 2 && line.box.left < above.box.right
-            && words.places[line.positions[0]] < words.places[above.positions[0]]
+            && words.ranks[line.positions[0]] < words.ranks[above.positions[0]]
     }
 
     /// The most rows in succession that begin before the one above has ended.
     private func longestColumn(in rows: [DrawnRow]) -> Int {
-        let starts: [[Int]] = rows.map { $0.cells.map { words.places[$0[0].positions[0]] } }
+        let starts: [[Int]] = rows.map { $0.cells.map { words.ranks[$0[0].positions[0]] } }
         return starts.runs { ($1.min() ?? 0) < ($0.last?.max() ?? 0) }.map(\.count).max() ?? 0
     }
 

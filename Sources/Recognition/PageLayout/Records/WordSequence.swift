@@ -2,7 +2,7 @@
 //
 // Invariant: every word is in exactly one part.
 
-/// The words of a page. A word's position is its index in the order that was given, and its place that in the present one.
+/// The words of a page. A word's position is its index in the order that was given, and its rank that in the present one.
 struct WordSequence {
     private struct Cell {
         /// The position of the table's first word.
@@ -26,11 +26,11 @@ struct WordSequence {
     /// One phrase for each level word that has a `drawingRank`, in that order.
     let drawnWords: [Phrase]
     /// By position.
-    private(set) var places: [Int]
+    private(set) var ranks: [Int]
     private(set) var hasChanged: Bool = false
 
     private var entries: [Entry] = []
-    /// The positions, by place.
+    /// The positions, by rank.
     private var order: [Int]
     private var mergedTables: Set<Int> = []
 
@@ -59,12 +59,12 @@ struct WordSequence {
             }
         }
         drawnWords = drawn.sorted { ($0.rank, $0.left) < ($1.rank, $1.left) }.map(\.phrase)
-        (order, places) = (Array(entries.indices), Array(entries.indices))
+        (order, ranks) = (Array(entries.indices), Array(entries.indices))
     }
 
     /// Whether some lines follow each other without another word between them.
     func isInOrder(_ lines: [Phrase]) -> Bool {
-        lines.flatMap { $0.positions.map { places[$0] }.sorted() }.neighbours.allSatisfy { $1 == $0 + 1 }
+        lines.flatMap { $0.positions.map { ranks[$0] }.sorted() }.neighbours.allSatisfy { $1 == $0 + 1 }
     }
 
     /// Whether a word from above or below some lines is read between them.
@@ -75,7 +75,7 @@ struct WordSequence {
 
     /// The positions of the words that are read just before and after some lines, if they stand above or below them.
     func neighbours(of lines: [Phrase]) -> [Int] {
-        let (own, box) = (lines.flatMap(\.positions).map { places[$0] }, lines.box)
+        let (own, box) = (lines.flatMap(\.positions).map { ranks[$0] }, lines.box)
         return [(own.min() ?? 0) - 1, (own.max() ?? 0) + 1].filter(order.indices.contains).map { order[$0] }.filter {
             let line: Int = entries[$0].line
             return entries.contains { $0.line == line && $0.box.intersection(box).width > 0 }
@@ -90,7 +90,7 @@ struct WordSequence {
 
     /// The positions of the words that are read between some lines.
     func others(among lines: [Phrase]) -> [Int] {
-        let own: Set<Int> = Set(lines.flatMap(\.positions).map { places[$0] })
+        let own: Set<Int> = Set(lines.flatMap(\.positions).map { ranks[$0] })
         return ((own.min() ?? 0)...(own.max() ?? 0)).filter { !own.contains($0) }.map { order[$0] }
     }
 
@@ -110,11 +110,11 @@ struct WordSequence {
                 && areas.contains { own.intersection($0).width > 0 && own.intersection($0).height >= own.height / 2 }
         }
         guard !leavesWords, positions.allSatisfy({ entries[$0].cell == nil }),
-            let first = positions.map({ places[$0] }).min()
+            let first = positions.map({ ranks[$0] }).min()
         else { return false }
         var (before, after): ([Int], [Int]) = ([], [])
         for run in others(among: lines).runs(while: {
-            entries[$0[0]].line == entries[$1].line && places[$1] == places[$0[$0.count - 1]] + 1
+            entries[$0[0]].line == entries[$1].line && ranks[$1] == ranks[$0[$0.count - 1]] + 1
         }) {
             let own: PageBox = run.reduce(entries[run[0]].box) { $0.union(entries[$1].box) }
             let beside: PageBox = areas.first { $0.bottom > own.middle.y } ?? box
@@ -123,7 +123,7 @@ struct WordSequence {
             if comesFirst { before += run } else { after += run }
         }
         let region: Int = entries[order[first]].part.region
-        place(before + positions + after, from: first)
+        arrange(before + positions + after, from: first)
         for (line, paragraph) in numbered {
             for position in line.positions {
                 entries[position].part.record = LinePart.Record(
@@ -153,17 +153,17 @@ struct WordSequence {
         let areDistinct: Bool = columns.values.allSatisfy { column in
             Set(column.map { owners[$0] }).count == 1 || Set(column.map { entries[$0].cell?.row }).count == 1
         }
-        guard areDistinct, places[merged[merged.count - 1]] - places[merged[0]] == merged.count - 1 else {
+        guard areDistinct, ranks[merged[merged.count - 1]] - ranks[merged[0]] == merged.count - 1 else {
             return false
         }
-        place(columns.sorted { $0.key < $1.key }.flatMap(\.value), from: places[merged[0]])
+        arrange(columns.sorted { $0.key < $1.key }.flatMap(\.value), from: ranks[merged[0]])
         for position in merged { entries[position].cell?.row = top }
         mergedTables.insert(table)
         return true
     }
 
-    private mutating func place(_ positions: [Int], from first: Int) {
-        for (place, position) in zip(first..., positions) { (order[place], places[position]) = (position, place) }
+    private mutating func arrange(_ positions: [Int], from first: Int) {
+        for (rank, position) in zip(first..., positions) { (order[rank], ranks[position]) = (position, rank) }
         hasChanged = true
     }
 
