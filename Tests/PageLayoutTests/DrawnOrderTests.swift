@@ -127,3 +127,72 @@ private struct WrappedTable {
         #expect([inTable, single].allSatisfy { !$0.isChanged && $0.isAmbiguous })
     }
 }
+
+/// Lines in columns of 40 characters, which are drawn in the order given.
+private struct DrawnPage {
+    let lines: [LayoutLine]
+
+    init(unit: Double, _ texts: [(column: Int, row: Double, text: String)]) {
+        lines = texts.enumerated().map { rank, line in
+            var x = 40 * unit * Double(line.column)
+            return LayoutLine(
+                words: line.text.split(separator: " ").map { text in
+                    let (top, width) = (2.5 * unit * line.row, unit * Double(text.count))
+                    var word = LayoutLine.Word(
+                        box: PageBox(left: x, top: top, right: x + width, bottom: top + 2 * unit), text: String(text))
+                    word.drawingRank = rank
+                    x += width + unit
+                    return word
+                })
+        }
+    }
+
+    /// The indices of the lines after a reading in some order has been checked.
+    func checked(_ order: [Int]) -> (order: [Int], isAmbiguous: Bool) {
+        let read = order.map { lines[$0] }
+        let drawn = DrawnOrder(LinePart.whole(read), of: read, isRightToLeft: false)
+        return (drawn.parts.map { order[$0.line] }, drawn.isAmbiguous)
+    }
+}
+
+@Suite struct ContradictedOrderTests {
+    @Test(arguments: [6.0, 11, 25], [1.0, 1.5, 2.5])
+    func `a heading that is read after its text needs a review`(unit: Double, gap: Double) {
+        let page = DrawnPage(
+            unit: unit,
+            [
+                (0, 0, "Closing remarks"), (0, gap, "The council met again in the spring"),
+                (0, gap + 1, "and adjourned."),
+            ]
+        )
+        #expect(page.checked([0, 1, 2]) == ([0, 1, 2], false))
+        #expect(page.checked([1, 2, 0]).isAmbiguous)
+    }
+
+    @Test(arguments: [6.0, 11, 25], [1, 2])
+    func `a wrapped entry that another column interrupts needs a review`(unit: Double, column: Int) {
+        let page = DrawnPage(
+            unit: unit,
+            [
+                (column, 0, "42 Harbour Dues"), (column, 1, "and Pilotage"), (0, 9, "Printed at the Quay"),
+                (0, 0, "12 Customs"), (0, 1, "14 Lighthouses"),
+            ])
+        #expect(!page.checked([3, 4, 0, 1, 2]).isAmbiguous)
+        #expect(page.checked([3, 0, 4, 1, 2]).isAmbiguous)
+    }
+
+    @Test(arguments: [6.0, 11, 25])
+    func `a heading stays above its column if the next column begins higher`(unit: Double) {
+        let page = DrawnPage(
+            unit: unit,
+            [
+                (0, 3, "Closing remarks"), (0, 5, "The council met again in the spring,"),
+                (0, 6, "and it heard the report of the clerk."), (0, 7, "Then it adjourned until the autumn,"),
+                (0, 8, "when the harvest had been brought in."), (1, 0, "The clerk wishes to thank all those"),
+                (1, 1, "who lent their books for this report."), (1, 2, "He has returned them to their owners,"),
+                (1, 3, "with the exception of the two oldest."), (1, 4, "Those are kept in the parish chest,"),
+                (1, 5, "where anyone may ask to consult them."),
+            ])
+        #expect(page.checked([5, 6, 7, 0, 1, 8, 2, 9, 3, 10, 4]).order == Array(0...10))
+    }
+}

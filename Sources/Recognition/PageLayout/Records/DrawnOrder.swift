@@ -19,6 +19,8 @@ package struct DrawnOrder {
         static let columnShare: Double = 0.7
         /// Prose is interleaved if so many of its lines, and this share of those that are separated, wrap.
         static let interleaved: (count: Int, share: Double) = (2, 0.6)
+        /// In heights of a line: the widest gap within a paragraph, and that below a heading.
+        static let gap: (wrap: Double, heading: Double) = (0.5, 3)
     }
 
     /// In reading order.
@@ -40,7 +42,7 @@ package struct DrawnOrder {
         }
         for cell in rows.flatMap(\.cells) where isInterleavedProse(cell) { joinProse(cell) }
         for row in rows where isLeftInterleaved(row) && !joinTexts(row) { isAmbiguous = true }
-        if Array(rows.flatMap(\.cells).joined()).neighbours.contains(where: isReversed) { isAmbiguous = true }
+        if Array(rows.flatMap(\.cells).joined()).neighbours.contains(where: isContradicted) { isAmbiguous = true }
         if words.hasChanged { self.parts = words.parts }
     }
 
@@ -67,9 +69,10 @@ package struct DrawnOrder {
         let lists: [Int] = separated.filter { rows[$0].mayBeLists }
         separated.removeAll(where: lists.contains)
         if lists.contains(where: { $0 > 0 }), rows.contains(where: \.returnsUpward) { isAmbiguous = true }
+        let columnLength: Int = longestColumn(in: rows)
         if !rows.contains(where: { $0.returnsUpward && !$0.mayBeLists }) {
             // Whatever is drawn line by line seems to be rows: wrapped cells, and the columns of a page.
-            let areByColumn: Bool = longestColumn(in: rows) >= Rules.leastRows.review
+            let areByColumn: Bool = columnLength >= Rules.leastRows.review
             let haveKeys: Bool =
                 rows.allSatisfy {
                     $0.cells[0].count == 1 && $0.cells[0].box.intersection(rows[0].cells[0].box).width > 0
@@ -88,7 +91,7 @@ package struct DrawnOrder {
         }
         // The reading of cards returns to the left after each row of them, unlike that of a table's columns.
         let mayBeCards: Bool =
-            Double(longestColumn(in: rows)) < Rules.columnShare * Double(rows.count)
+            Double(columnLength) < Rules.columnShare * Double(rows.count)
             && separated.contains { mayBeSliceOfCards(rows[$0], besides: []) }
         if !slices.isEmpty || mayBeCards { isAmbiguous = true }
         for index in separated where !slices.contains(index) {
@@ -142,11 +145,16 @@ package struct DrawnOrder {
         return words.join(lines, filling: row.cells.map(\.box), block: row.cells[0][0].positions[0])
     }
 
-    /// Whether the line in which a sentence runs on is read before the one above it.
-    private func isReversed(_ above: Phrase, _ line: Phrase) -> Bool {
-        line.beginsInLowerCase && above.words.count >= Rules.proseWords
-            && abs(line.box.top - above.box.bottom) < line.height / 2 && line.box.left < above.box.right
-            && words.ranks[line.positions[0]] < words.ranks[above.positions[0]]
+    /// Whether a line that is drawn after the one above it is read before that, or continues its sentence after text from
+    /// another column. This holds the final order against both the geometry and the drawing, whatever led to it.
+    private func isContradicted(_ above: Phrase, _ line: Phrase) -> Bool {
+        let gap: Double = (line.box.top - above.box.bottom) / line.height
+        let wraps: Bool = gap < Rules.gap.wrap && line.beginsInLowerCase && line.box.left < above.box.right
+        guard gap > -Rules.gap.wrap, wraps || gap < Rules.gap.heading && line.box.intersection(above.box).width > 0,
+            (above.words + line.words).count(where: \.isSubstantial) >= Rules.proseWords
+        else { return false }
+        return words.ranks[line.positions[0]] < words.ranks[above.positions[0]]
+            || wraps && words.isInterruptedHorizontally([above, line])
     }
 
     /// The most rows in succession that begin before the one above has ended.

@@ -3,6 +3,7 @@
 // Invariant: every word is in exactly one part.
 
 /// The words of a page. A word's position is its index in the order that was given, and its rank that in the present one.
+/// Neither is its `drawingRank`.
 struct WordSequence {
     private struct Cell {
         /// The position of the table's first word.
@@ -36,7 +37,7 @@ struct WordSequence {
 
     /// - Parameter parts: of `lines`, in reading order.
     init(_ parts: [LinePart], of lines: [LayoutLine], isRightToLeft: Bool) {
-        var drawn: [(rank: Int, left: Double, phrase: Phrase)] = []
+        var drawn: [(drawingRank: Int, left: Double, phrase: Phrase)] = []
         var tables: [[Int?]: Int] = [:]
         for part in parts {
             let source: LayoutLine = lines[part.line]
@@ -58,7 +59,7 @@ struct WordSequence {
                 entries.append(Entry(part: own, box: phrase.box, line: line, cell: cell))
             }
         }
-        drawnWords = drawn.sorted { ($0.rank, $0.left) < ($1.rank, $1.left) }.map(\.phrase)
+        drawnWords = drawn.sorted { ($0.drawingRank, $0.left) < ($1.drawingRank, $1.left) }.map(\.phrase)
         (order, ranks) = (Array(entries.indices), Array(entries.indices))
     }
 
@@ -71,6 +72,12 @@ struct WordSequence {
     func isInterruptedVertically(_ lines: [Phrase]) -> Bool {
         let box: PageBox = lines.box
         return others(among: lines).contains { entries[$0].box.intersection(box).width > 0 }
+    }
+
+    /// Whether a word from beside some lines is read between them.
+    func isInterruptedHorizontally(_ lines: [Phrase]) -> Bool {
+        let box: PageBox = lines.box.grown(lines[0].height, 0)
+        return others(among: lines).contains { entries[$0].box.intersection(box).width <= 0 }
     }
 
     /// The positions of the words that are read just before and after some lines, if they stand above or below them.
@@ -118,8 +125,12 @@ struct WordSequence {
         }) {
             let own: PageBox = run.reduce(entries[run[0]].box) { $0.union(entries[$1].box) }
             let beside: PageBox = areas.first { $0.bottom > own.middle.y } ?? box
+            // A later column may begin higher than the first, and than the heading of that.
             let comesFirst: Bool =
-                own.middle.y < box.top ? own.left < box.right : own.right <= beside.left && own.top < box.bottom
+                own.middle.y < box.top
+                ? own.left < box.right
+                : own.right <= beside.left && own.top < box.bottom
+                    || own.middle.y < lines[0].box.top && own.intersection(lines[0].box).width > 0
             if comesFirst { before += run } else { after += run }
         }
         let region: Int = entries[order[first]].part.region
