@@ -19,13 +19,11 @@ extension PageReading {
         throws(Failure)
     {
         let read: [PositionedLine] = try lines()
-        let (lines, isRightToLeft) = (read.layout(in: survey), read.areRightToLeft)
+        var (tilt, origins): (TiltedText?, TextOrigins?) = (nil, nil)
+        if let text { (tilt, origins) = (TiltedText(text, on: decoded), TextOrigins(text, on: decoded)) }
+        let (lines, isRightToLeft) = (read.layout(in: survey, origins: origins), read.areRightToLeft)
         let ordered: [LinePart] = survey?.regions?.order(lines, isRightToLeft: isRightToLeft) ?? LinePart.whole(lines)
-        var (levelled, tilt): ([LayoutLine], TiltedText?) = (lines, nil)
-        if let text {
-            tilt = TiltedText(text, on: decoded)
-            levelled = read.layout(in: survey, tilt: tilt, origins: TextOrigins(text, on: decoded))
-        }
+        let levelled: [LayoutLine] = tilt == nil ? lines : read.layout(in: survey, tilt: tilt, origins: origins)
         let records = RecordLayout(ordered, of: levelled, isRightToLeft: isRightToLeft, findsTables: survey != nil)
         let drawn = DrawnOrder(records.parts, of: levelled, isRightToLeft: isRightToLeft)
         // Records have their order from their words, whatever the regions.

@@ -4,13 +4,8 @@ import PageLayout
 
 /// The points at which the text operators of a page begin their baselines.
 struct TextOrigins {
-    /// Shares of a word's height.
-    private enum Rules {
-        static let descent: Double = 0.22
-        /// By which an origin may miss the baseline, and lie beyond the left edge of its first word.
-        static let slack: Double = 0.3
-    }
-
+    /// The share of a word's height by which an origin may miss its baseline, or lie beyond its left edge.
+    private static let slack: Double = 0.3
     /// In pixels.
     private static let bandHeight: Double = 8
 
@@ -28,7 +23,7 @@ struct TextOrigins {
 
     /// The index of the operator that draws a level word: the one that begins nearest before it on its baseline.
     func rank(of word: PageBox) -> Int? {
-        let (baseline, slack) = (word.bottom - Rules.descent * word.height, Rules.slack * word.height)
+        let (baseline, slack) = (word.typesetBaseline, Self.slack * word.height)
         guard slack > 0 else { return nil }
         let limit: Double = word.left + min(slack, word.width / 2)
         var nearest: (rank: Int?, x: Double) = (nil, -.infinity)

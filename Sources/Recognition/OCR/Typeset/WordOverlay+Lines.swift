@@ -8,7 +8,6 @@ import SystemSupport
 extension WordOverlay {
     /// Shares of a word's height, unless they say otherwise.
     private enum LineRules {
-        static let descender: Double = 0.22
         static let baselineDistance: Double = 0.5
         /// Layout analysis finds steeper lines in a grid of symbols. They cross the lines of the text.
         static let steepestSlope: Double = 0.2
@@ -174,7 +173,7 @@ extension WordOverlay {
     private func line(of word: Word, reach: Double) -> Int? {
         guard word.quarterTurns == 0, !word.isSteep else { return nil }
         let box: PageBox = word.box
-        let (middle, baseline) = ((box.left + box.right) / 2, box.bottom - LineRules.descender * box.height)
+        let (middle, baseline) = ((box.left + box.right) / 2, box.typesetBaseline)
         var best: (index: Int, distance: Double)?
         for (index, line) in lines.enumerated() where line.box.top < box.bottom && line.box.bottom > box.top {
             let beside: Double = max(line.box.left - box.right, box.left - line.box.right, 0)
@@ -196,4 +195,11 @@ extension WordOverlay {
         return line.quarterTurns == next.quarterTurns && other.top > own.top && other.left < own.right
             && other.right > own.left && other.top - own.bottom < Self.leading * min(own.height, other.height)
     }
+}
+
+extension PageBox {
+    private static let descenderShare: Double = 0.22
+
+    /// Of a level word of a PDF, whose box has the height of its font.
+    var typesetBaseline: Double { bottom - Self.descenderShare * height }
 }

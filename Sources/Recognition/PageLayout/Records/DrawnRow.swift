@@ -158,8 +158,3 @@ extension Phrase {
         box.intersection(other.box).height > min(box.height, other.box.height) / 2
     }
 }
-
-extension [Phrase] {
-    /// Around all of them, of which there is at least one.
-    var box: PageBox { reduce(self[0].box) { $0.union($1.box) } }
-}

@@ -26,7 +26,7 @@ struct Phrase {
     init(joining row: [Phrase]) {
         self = row.max { $0.box.width < $1.box.width } ?? row[0]
         (positions, words) = (row.flatMap(\.positions), row.flatMap(\.words))
-        box = row.reduce(box) { $0.union($1.box) }
+        box = row.box
     }
 
     /// Without the spaces.
@@ -68,6 +68,11 @@ struct Phrase {
             }
             .map { $0.sorted { $0.box.left < $1.box.left } }
     }
+}
+
+extension [Phrase] {
+    /// Around all of them, of which there is at least one.
+    var box: PageBox { reduce(self[0].box) { $0.union($1.box) } }
 }
 
 extension [LayoutLine.Word] {
