@@ -366,6 +366,27 @@ class TypesetTests(DocumentTest):
         self.assertIn("1250", reread["text"])
         self.assertRegex(reread["remark"], "read differently.*: 1$")
 
+    def test_a_kept_layer_that_is_wider_than_its_scan_loses_no_word(self) -> None:
+        struck = ["Former members were these several", "companies along with their agents"]
+        struck += ["which have since left this trade", "before these pages were written"]
+        clear = ["Crowley Maritime Company from Oakland", "Evergreen Marine Republic of China"]
+
+        def text(lines: list[str], width: int = 100) -> str:
+            return f"BT /F 8 Tf {width} Tz 11 TL 12 73 Td " + " ".join(f"({line}) '" for line in lines) + " ET "
+        # Recognition fails on the lines that are struck through, so the layer is preferred.
+        shown = text(struck + clear) + "".join(f"0.35 w 12 {y} m 150 {y} l S " for y in (63.5, 52.5, 41.5, 30.5))
+        widths = [116, 120]
+        for width in widths:
+            self.write(f"in/{width}.pdf", scanned(shown, text(struck + clear, width)))
+        ran = self.ocr("run", "in", "--to", "out", "--format", "text,pdf")
+        self.assertIn("the new reading is worse", ran.stderr)
+        self.assertIn("to review: 2 pages", ran.stderr)
+        for width in widths:
+            written = tool("pdftotext", self.folder / f"out/{width}.pdf.pdf", "-").decode()
+            for own in written, (self.folder / f"out/{width}.pdf.txt").read_text():
+                with self.subTest(width):
+                    self.assertEqual({own.split().count(word) for word in " ".join(clear).split()}, {1}, own)
+
     def test_two_stamps_of_different_styles_on_one_line_stay_whole(self) -> None:
         stamps = {12: "Case 4:08-2214    Document 26    Page 1 of 2", 30: "Case 4:08-2214  Document 27  Page 1 of 2"}
         drawing = "".join(f"0.{left} g BT /F 12 Tf {left} 40 Td ({text}) Tj ET " for left, text in stamps.items())

@@ -122,7 +122,7 @@ struct LayerMerge {
         if areKnown, !isReadKnown, words.count > 1 ? maySplit(read, into: words) : text.count(where: \.isLetter) > 2 {
             return read.confidence < Rules.certain
         }
-        let (own, other) = (Self.letters(text), Self.letters(read.text))
+        let (own, other) = (text.foldedLetters, read.text.foldedLetters)
         // A dictionary says nothing of the first part of a hyphenated word.
         let isAsGood: Bool = areKnown || !isReadKnown || text.last == "-" || own == other
         // The layer's engine may have lacked a letter of the reading.
@@ -135,7 +135,7 @@ struct LayerMerge {
 
     /// Whether a different text neither loses a part of a reading, nor adds what the scan may have redacted.
     private static func mayReplace(_ read: PositionedWord, with text: String, isShown: Bool) -> Bool {
-        let (own, other): ([Unicode.Scalar], [Unicode.Scalar]) = (letters(text), letters(read.text))
+        let (own, other): ([Unicode.Scalar], [Unicode.Scalar]) = (text.foldedLetters, read.text.foldedLetters)
         return max(text.count, read.text.count) <= Rules.lengthLimit
             && withPlainSigns(text) != withPlainSigns(read.text)
             && !omitsPart(text.filter { $0 != " " }, of: read)
@@ -147,12 +147,12 @@ struct LayerMerge {
     /// Layers also have spaces within names and numbers.
     private func maySplit(_ read: PositionedWord, into words: [String]) -> Bool {
         isReliable && Self.core(of: words.joined()).allSatisfy(\.isLetter)
-            && (Self.letters(words.joined()).dropFirst() == Self.letters(read.text).dropFirst()
+            && (words.joined().foldedLetters.dropFirst() == read.text.foldedLetters.dropFirst()
                 || read.confidence < TextAudit.plausibleConfidence)
     }
 
     private static func areSimilar(_ one: String, _ other: String) -> Bool {
-        let (own, others): ([Unicode.Scalar], [Unicode.Scalar]) = (letters(one), letters(other))
+        let (own, others): ([Unicode.Scalar], [Unicode.Scalar]) = (one.foldedLetters, other.foldedLetters)
         let common: Int = own.count - own.difference(from: others).insertions.count
         return Double(common) >= Rules.commonShare * Double(max(own.count, others.count))
     }
@@ -190,7 +190,7 @@ struct LayerMerge {
         // A speck behind a number does not change its value.
         if other == own + "." || other == own + "," { return false }
         if own.contains(where: \.isNumber) { return read.confidence >= TextAudit.plausibleConfidence }
-        return read.confidence >= Rules.likely && letters(own) != letters(other)
+        return read.confidence >= Rules.likely && own.foldedLetters != other.foldedLetters
     }
 
     // MARK: Unread words
@@ -205,7 +205,7 @@ struct LayerMerge {
             let under: [WordOverlay.Word] = words.filter { TextAudit.share(of: read.box, on: $0) > 0 }
             return under.reduce(0) { $0 + TextAudit.share(of: read.box, on: $1) } > Rules.coveredShare
                 && under.map(\.placed.text).contains {
-                    isKnown($0) && (Self.letters($0).count > 1 || $0.allSatisfy(\.isNumber))
+                    isKnown($0) && ($0.foldedLetters.count > 1 || $0.allSatisfy(\.isNumber))
                 }
         }
         // Each word that is withdrawn may let another reading stay.
@@ -268,9 +268,5 @@ struct LayerMerge {
     /// Most layers have no typographic quotation marks and dashes.
     private static func withPlainSigns(_ text: String) -> String {
         String(text.map { "“”".contains($0) ? "\"" : "‘’".contains($0) ? "'" : "–—".contains($0) ? "-" : $0 })
-    }
-
-    private static func letters(_ text: String) -> [Unicode.Scalar] {
-        text.folded.unicodeScalars.filter(\.isAlphanumeric)
     }
 }

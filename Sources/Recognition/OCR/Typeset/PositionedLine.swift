@@ -124,3 +124,8 @@ extension PositionedLine {
         }.joined()
     }
 }
+
+extension String {
+    /// Its letters and digits, without case and accents.
+    var foldedLetters: [Unicode.Scalar] { folded.unicodeScalars.filter(\.isAlphanumeric) }
+}

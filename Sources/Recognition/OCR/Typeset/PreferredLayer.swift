@@ -5,9 +5,11 @@ import PageLayout
 struct PreferredLayer {
     /// As a clause.
     let reason: String
-    /// The boxes of its words where the page shows other words.
-    let labelled: [PageBox]
-    /// Those other words, and the plausible lines beside the layer, with boxes in shares of the rendering.
+    /// The boxes of its words where the page shows other words, and of those on a `DisplacedLine`.
+    let replaced: [PageBox]
+    /// Whether it has such a line.
+    let isDisplaced: Bool
+    /// What was read in their place, and the plausible lines beside the layer, with boxes in shares of the rendering.
     let readings: [[PositionedWord]]
     /// The other readings beside the layer.
     let omitted: [PositionedWord]
@@ -20,12 +22,16 @@ struct PreferredLayer {
         toShares: PageMap
     ) {
         reason = unfitLanguage.map { "\($0) does not read its script" } ?? "the new reading is worse"
-        let replaced: [TextAudit.Entry] = entries.filter(audit.labels.cover)
-        labelled = replaced.compactMap(\.origin)
-        let labels: [PositionedWord] = audit.labels.all(on: replaced)
+        let labelled: [TextAudit.Entry] = entries.filter(audit.labels.cover)
+        let displaced: [DisplacedLine] = DisplacedLine.all(in: entries, on: lines, labels: audit.labels)
+        (replaced, isDisplaced) = ((labelled + displaced.flatMap(\.entries)).compactMap(\.origin), !displaced.isEmpty)
+        let reread: [[PositionedWord]] = displaced.map { lines[$0.index].words.filter { !$0.isTypeset } }
+        let labels: [PositionedWord] = audit.labels.all(on: labelled).filter { label in
+            !reread.joined().contains { $0.box == label.box }
+        }
         let taken: [PageBox] =
             entries.filter { $0.isOnLetters || $0.isForeign || $0.isRotated }.map(\.word.placed.box)
-            + labels.map(\.box)
+            + (labels + reread.joined()).map(\.box)
         let beside: [[PositionedWord]] = lines.map { line in
             line.words.filter { read in
                 !read.isTypeset && 4 * taken.reduce(0) { $0 + $1.intersection(read.box).area } < read.box.area
@@ -37,7 +43,7 @@ struct PreferredLayer {
             isRotated && !line.contains { $0.text.contains(where: \.isLetter) } ? [] : line
         }
         omitted = AddedWords.omitted(beside, plausible)
-        readings = (labels.map { [$0] } + plausible).map { line in
+        readings = (labels.map { [$0] } + reread + plausible).map { line in
             var words: [PositionedWord] = line
             for index in words.indices { words[index].box = words[index].box.mapped(toShares) }
             return words

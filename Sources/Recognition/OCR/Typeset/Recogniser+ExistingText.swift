@@ -222,8 +222,8 @@ extension Recogniser {
         let isScan: Bool = text.isScan || 2 * unseen.count { $0.isPainted && $0.isOfLayer } > text.words.count
         func isKept(_ word: UnseenText.Word) -> Bool {
             guard isScan || !word.isPainted else { return false }
-            guard let labelled = job.preferredLayer?.labelled else { return !word.isPainted || word.isOfLayer }
-            return word.isOnLetters && !labelled.contains(word.typeset.pageBox)
+            guard let replaced = job.preferredLayer?.replaced else { return !word.isPainted || word.isOfLayer }
+            return word.isOnLetters && !replaced.contains(word.typeset.pageBox)
         }
         var layer: [TypesetWord] = unseen.filter(isKept).map(\.typeset)
         var sorter = GlyphSorter(models: [])

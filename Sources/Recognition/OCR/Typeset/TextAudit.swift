@@ -124,7 +124,11 @@ struct TextAudit {
     /// - Parameters:
     ///   - omitted: the readings of pictures that were left out.
     ///   - merge: what the reading has from the OCR layer.
-    func mark(_ notes: inout PageNotes, ofPage number: Int, omitted: [PositionedWord], merge: LayerMerge?) {
+    ///   - isLayerDisplaced: whether words of a kept layer lie beside their letters, so that a blank ground proves nothing.
+    func mark(
+        _ notes: inout PageNotes, ofPage number: Int, omitted: [PositionedWord], merge: LayerMerge?,
+        isLayerDisplaced: Bool
+    ) {
         let uncheckedCount: Int = merge?.uncheckedCount ?? 0
         func count(_ source: Source) -> Int { missing.count { $0.source == source } }
         func length(_ words: [PositionedWord]) -> Int { words.reduce(0) { $0 + $1.text.unicodeScalars.count } }
@@ -147,6 +151,7 @@ struct TextAudit {
             count(.visible) + count(.layer) + uncheckedCount + omitted.count(where: AddedWords.isLikely)
         if lostCount >= max(Rules.reviewCount, Int(Rules.reviewShare * Double(readings.count)))
             || suspects.count >= Rules.reviewCount && 2 * length(suspects) > length(readings)
+            || isLayerDisplaced && count(.concealed) > 0
         {
             notes.hasUnreadInk = true
         }

@@ -149,18 +149,18 @@ struct WordOverlay {
                 func share(_ own: [Int]) -> Double {
                     own.reduce(0) { $0 + boxes[$1].intersection(read.box).area } / read.box.area
                 }
-                let (counted, found) = (own.filter { words[$0].counts }, Self.letters(read.text))
+                let (counted, found) = (own.filter { words[$0].counts }, read.text.foldedLetters)
                 let repeated: [Int] = counted.filter {
                     boxes[$0].intersection(read.box).width >= Rules.coveredArea * boxes[$0].width
-                        && found.contains(Self.letters(words[$0].placed.text))
+                        && found.contains(words[$0].placed.text.foldedLetters)
                 }
                 let completes: Bool =
                     !repeated.isEmpty && read.confidence >= Rules.confident
-                    && found.count > repeated.reduce(0) { $0 + Self.letters(words[$1].placed.text).count }
+                    && found.count > repeated.reduce(0) { $0 + words[$1].placed.text.foldedLetters.count }
                     && repeated.count == counted.count && Self.span(of: rest.glyphs ?? [], in: read.box) > 0
                 if completes || share(own.filter { !words[$0].counts }) > share(counted) / 2 {
                     replacing[index].append(read)
-                    contained += repeated.filter { !Self.letters(words[$0].placed.text).isEmpty }
+                    contained += repeated.filter { !words[$0].placed.text.foldedLetters.isEmpty }
                 } else if share(counted) < Rules.coveredArea, repeated.isEmpty {
                     // A checkbox and the first letter of its label are read as a short word.
                     let borrowsLetter: Bool =
@@ -214,7 +214,7 @@ struct WordOverlay {
             line.words.filter { read in
                 !words.contains {
                     $0.box.intersection(read.box).area > read.box.area / 2
-                        && (!$0.placed.isTypeset || Self.letters($0.placed.text) == Self.letters(read.text))
+                        && (!$0.placed.isTypeset || $0.placed.text.foldedLetters == read.text.foldedLetters)
                 }
             }
         }
@@ -260,10 +260,6 @@ struct WordOverlay {
     /// The boxes that a font draws for punctuation that it lacks are read as one letter again and again.
     private static func isRowOfBoxes(_ read: PositionedWord, for word: Word) -> Bool {
         word.placed.text.allSatisfy(\.isPunctuation) && read.text.count > 1 && read.text.allSatisfy(\.isLetter)
-            && Set(letters(read.text)).count == 1
-    }
-
-    private static func letters(_ text: String) -> [Unicode.Scalar] {
-        text.folded.unicodeScalars.filter(\.isAlphanumeric)
+            && Set(read.text.foldedLetters).count == 1
     }
 }
