@@ -98,6 +98,21 @@ class RecordTests(DocumentTest):
             words = row["text"].split()
             self.assertTrue(words == expected[:len(words)] or "ambiguous" in row.get("remark", ""), row["text"])
 
+    def test_values_stay_with_their_labels_if_they_are_printed_higher_or_lower(self) -> None:
+        fields = [("Surname", "Brandt"), ("Given name", "Adam"), ("Father", ""), ("Mother", "Anna Roth"),
+                  ("Birthplace", "Bremen"), ("Witness", "Emil Fuchs"), ("Priest", "Georg Hahn")]
+        cases = list(itertools.product([":", ""], [-6, 4, 6]))
+        for number, (colon, offset) in enumerate(cases):
+            drawing = "".join(
+                paragraph([label + colon], 20, 180 - 20 * row) + paragraph([value], 140, 180 - 20 * row + offset)
+                + f"136 {164 - 20 * row + offset} m 280 {164 - 20 * row + offset} l S "
+                for row, (label, value) in enumerate(fields))
+            self.write(f"in/{number}.pdf", pdf(drawing, size="300 200"))
+        for (colon, offset), row in zip(cases, self.rows("in"), strict=True):
+            with self.subTest(colon=colon, offset=offset):
+                is_paired = row["text"].split() == " ".join(f"{label}{colon} {value}" for label, value in fields).split()
+                self.assertTrue(is_paired or not colon and "ambiguous" in row.get("remark", ""), row["text"])
+
     def test_curved_lines_are_read_in_order_and_their_boxes_follow_the_curve(self) -> None:
         for seed in SEEDS:
             page = RecordPage("curved", seed)

@@ -129,7 +129,7 @@ private struct WrappedTable {
 }
 
 /// Lines in columns of 40 characters, which are drawn in the order given.
-private struct DrawnPage {
+private struct DrawnColumns {
     let lines: [LayoutLine]
 
     init(unit: Double, _ texts: [(column: Int, row: Double, text: String)]) {
@@ -158,7 +158,7 @@ private struct DrawnPage {
 @Suite struct ContradictedOrderTests {
     @Test(arguments: [6.0, 11, 25], [1.0, 1.5, 2.5])
     func `a heading that is read after its text needs a review`(unit: Double, gap: Double) {
-        let page = DrawnPage(
+        let page = DrawnColumns(
             unit: unit,
             [
                 (0, 0, "Closing remarks"), (0, gap, "The council met again in the spring"),
@@ -171,7 +171,7 @@ private struct DrawnPage {
 
     @Test(arguments: [6.0, 11, 25], [1, 2])
     func `a wrapped entry that another column interrupts needs a review`(unit: Double, column: Int) {
-        let page = DrawnPage(
+        let page = DrawnColumns(
             unit: unit,
             [
                 (column, 0, "42 Harbour Dues"), (column, 1, "and Pilotage"), (0, 9, "Printed at the Quay"),
@@ -183,7 +183,7 @@ private struct DrawnPage {
 
     @Test(arguments: [6.0, 11, 25])
     func `a heading stays above its column if the next column begins higher`(unit: Double) {
-        let page = DrawnPage(
+        let page = DrawnColumns(
             unit: unit,
             [
                 (0, 3, "Closing remarks"), (0, 5, "The council met again in the spring,"),

@@ -27,6 +27,8 @@ struct PhraseColumn {
         static let cellGap: Double = 1.08
         /// Fewer paragraphs may stand beside each other by chance.
         static let leastEntries: Int = 6
+        /// Of values beside their labels: the greatest offset in line pitches, and its variation in heights of a line.
+        static let stagger: (offset: Double, variation: Double) = (0.45, 0.15)
     }
 
     /// With more, it is several columns, or text with wide spaces.
@@ -143,6 +145,26 @@ struct PhraseColumn {
             other.lines.contains { abs($0.baseline - line.baseline) < Rules.reach * min(pitch, other.pitch) }
         }
         return 2 * beside.count > lines.count && beside.share { other.lines.contains(where: $0.isLevel) } >= Rules.most
+    }
+
+    /// This column on the baselines of some labels. Nil unless its lines all miss those by one distance, as the values
+    /// of a filled form do.
+    func aligned(with labels: PhraseColumn) -> PhraseColumn? {
+        guard !labels.isRunningText, !isRunningText, !isLevel(with: labels) else { return nil }
+        let offsets: [Double] = lines.compactMap { line in
+            labels.lines.map { line.baseline - $0.baseline }.min { abs($0) < abs($1) }
+        }
+        let (offset, height): (Double, Double) = (offsets.quantile(0.5), lines.map(\.height).quantile(0.5))
+        guard offsets.count >= RecordRows.leastKeys, abs(offset) < min(Rules.stagger.offset * labels.pitch, height),
+            offsets.share(where: { abs($0 - offset) <= Rules.stagger.variation * height }) >= Rules.most
+        else { return nil }
+        return PhraseColumn(
+            phrases.map { phrase in
+                var moved: Phrase = phrase
+                (moved.box.top, moved.box.bottom) = (phrase.box.top - offset, phrase.box.bottom - offset)
+                moved.baseline -= offset
+                return moved
+            })
     }
 
     /// Whether both have the same rows, except perhaps for a heading.

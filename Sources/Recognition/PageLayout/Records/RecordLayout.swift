@@ -84,8 +84,20 @@ package struct RecordLayout {
 
     private mutating func search(_ phrases: [Phrase], depth: Int) {
         guard depth <= Rules.depthLimit else { return }
-        for columns in PhraseBand.columns(among: phrases) {
+        for var columns in PhraseBand.columns(among: phrases) {
+            var staggered: [Int] = []
+            for index in columns.indices.dropFirst() {
+                let labels: PhraseColumn = columns[index - 1]
+                guard labels.hasLabels || !labels.isWide || areReadAcross([labels, columns[index]]),
+                    let aligned = columns[index].aligned(with: labels)
+                else { continue }
+                columns[index] = aligned
+                staggered.append(index)
+            }
             for rest in examine(columns) { search(rest, depth: depth + 1) }
+            for index in staggered where !isInRecords(columns[index]) {
+                joinStaggered(Array(columns[(index - 1)...index]))
+            }
             for (one, other) in columns.filter(\.isSubstantial).neighbours
             where !(isInRecords(one) && isInRecords(other))
                 && (one.hasEntries(pairedWith: other) || other.hasEntries(pairedWith: one))
@@ -297,6 +309,17 @@ package struct RecordLayout {
     }
 
     // MARK: Joining them
+
+    /// Lists a pair of columns for review that only their offset relates. If they are read across, each value comes
+    /// after its own label instead of the one above.
+    private mutating func joinStaggered(_ pair: [PhraseColumn]) {
+        isAmbiguous = true
+        guard areReadAcross(pair),
+            pair.flatMap(\.phrases).flatMap(\.positions).allSatisfy({ pieces[$0].record == nil }),
+            let records = RecordRows(pair, key: 0)
+        else { return }
+        add(records)
+    }
 
     private mutating func add(_ cards: Cards) {
         let positions: [[Int]] = cards.blocks.map { $0.flatMap(\.positions) }
