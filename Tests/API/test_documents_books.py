@@ -141,6 +141,17 @@ class BookTests(DocumentTest):
         full += ["/f/full/full/0/default.jpg", "/g/full/!200,200/0/default.jpg", "/h/full/full/0/default.jpg"]
         self.assertEqual(set(server.paths), {*full, "/i/full/max/0/default.jpg"})
 
+    def test_parts_of_a_manifest_that_are_not_read_get_a_warning(self) -> None:
+        self.write("a.png", image("anchor"))
+        painted = {"items": [{"body": {"id": "a.png", "type": "Image"}}]}
+        for manifest in [
+            {"items": [{"type": "Canvas", "items": [painted, {"id": "more"}]}]},
+            {"items": [{"type": "Canvas", "items": [painted, {"items": [{"body": {"id": "more", "type": "Text"}}]}]}]},
+            {"sequences": [{"canvases": [{"images": [{"resource": {"@id": "a.png"}}]}]}, {"@id": "more"}]},
+        ]:
+            ran = self.ocr("run", "--manifest", self.write("book.json", json.dumps(manifest).encode()))
+            self.assertRegex(ran.stderr, "not read, because.*: 1, such as more;")
+
     def test_a_manifest_of_thumbnails_gets_a_warning(self) -> None:
         self.write("small.png", png(pdf("BT /F 14 Tf 12 44 Td (anchor) Tj ET"), 40))
         manifest = {"sequences": [{"canvases": [{"images": [{"resource": {"@id": "small.png"}}]}]}]}

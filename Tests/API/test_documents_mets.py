@@ -104,6 +104,40 @@ class METSTests(DocumentTest):
                 self.assertEqual(ran.stderr.count(message), 1, ran.stderr)
                 joined.unlink()
 
+    def test_whatever_may_have_pages_is_read_or_reported(self) -> None:
+        for name in "anchor", "barrel":
+            self.write(f"{name}.png", image(name))
+        book = mets({"A": ["anchor.png"]})
+        pointer, located = b'<m:fptr FILEID="X"/>', b'<m:FLocat xlink:href="%s"/>'
+        second = (b'"A-0"/></m:div>', b'"A-0"/>' + pointer + b"</m:div>")
+        whole = (b'"PHYSICAL"><m:div>', b'"PHYSICAL"><m:div>' + pointer)
+        supplement = (b"</m:structMap>", b"</m:structMap><m:structMap><m:div><m:div>%s</m:div></m:div></m:structMap>")
+        series = (b"</m:structMap>", b'</m:structMap><m:structMap TYPE="LOGICAL"><m:div><m:mptr/><m:div/></m:div></m:structMap>')
+
+        def further(content: bytes) -> tuple[bytes, bytes]:
+            return b"</m:div></m:structMap>", b"<m:div>%s</m:div></m:div></m:structMap>" % content
+        document, unread = (b"application/pdf", located % b"x.pdf"), "not read, because"
+        for number, (file, change, status, message) in enumerate([
+            (None, second, 0, unread),
+            ((b"image/png", located % b""), second, 0, unread),
+            ((b"image/png", b"<m:FContent/>"), (b"", b""), 0, unread),
+            (document, (b"", b""), 0, unread),
+            (document, (supplement[0], supplement[1] % pointer), 0, unread),
+            (document, further(pointer + b"<m:div/>"), 1, "those files separately"),
+            (None, further(b"<m:mptr/><m:div><m:div/></m:div>"), 1, "those files separately"),
+            ((b"text/plain", located % b"barrel.png"), further(pointer), 0, "barrel"),
+            (document, second, 0, None),
+            (document, whole, 0, None),
+            ((b"text/xml", located % b"x.xml"), second, 0, None),
+            (None, series, 0, None),
+        ]):
+            with self.subTest(number):
+                own = b'<m:file ID="X" MIMETYPE="%s">%s</m:file>' % file if file else b""
+                self.write("m.xml", book.replace(b"</m:fileGrp>", own + b"</m:fileGrp>").replace(*change))
+                ran = self.ocr("run", "m.xml", status=status)
+                self.assertIn(message or "anchor", ran.stdout + ran.stderr)
+                self.assertEqual("warning" in ran.stderr, message is not None, ran.stderr)
+
     def test_the_order_comes_from_a_physical_map_of_any_spelling(self) -> None:
         for name in "harbour", "garden":
             self.write(f"{name}.png", image(name))

@@ -29,11 +29,13 @@ enum BookManifest {
         guard fileGroup == nil else {
             throw SubmissionError("the manifest \(name) is not a METS file", hint: "leave out --file-group")
         }
-        guard head.first == "{", let canvases = try canvases(&source, head: head, name: name) else { return nil }
-        let pages: [BookPages.Versions] = canvases.map { urls in
+        guard head.first == "{", let manifest = try iiif(&source, head: head, name: name) else { return nil }
+        let pages: [BookPages.Versions] = manifest.pages.map { urls in
             urls.isEmpty ? [:] : [0: urls.map { BookPages.Image(location: $0, source: resolve($0), isReachable: true) }]
         }
-        return BookPages(name: name, pages: pages)
+        var book = BookPages(name: name, pages: pages)
+        book.unreadParts = manifest.unreadParts
+        return book
     }
 
     /// Whether a file is such a list, which may still be malformed. False if it cannot be read.
@@ -42,7 +44,7 @@ enum BookManifest {
             first.first.map({ $0 <= 0x20 || "<{".utf8.contains($0) }) ?? true, let head = try? head(&source)
         else { return false }
         guard head.first == "{" else { return isMETS(head) }
-        return isIIIF(head) || (try? canvases(&source, head: head, name: ""))?.contains { !$0.isEmpty } ?? false
+        return isIIIF(head) || (try? iiif(&source, head: head, name: ""))?.pages.contains { !$0.isEmpty } ?? false
     }
 
     private static func head(_ source: inout ByteSource) throws(SubmissionError) -> Substring {
@@ -63,17 +65,17 @@ enum BookManifest {
             && ["presentation/", "presentation\\/", "shared-canvas"].contains(where: head.contains)
     }
 
-    /// The images of a IIIF manifest, whose `@context` may come last; nil for JSON Lines.
-    private static func canvases(_ source: inout ByteSource, head: Substring, name: String) throws(SubmissionError)
-        -> [[[UInt8]]]?
+    /// A IIIF manifest, whose `@context` may come last; nil for JSON Lines.
+    private static func iiif(_ source: inout ByteSource, head: Substring, name: String) throws(SubmissionError)
+        -> IIIFManifest?
     {
-        if isIIIF(head) { return try IIIFManifest.pages(try whole(&source, name: name), name: name) }
+        if isIIIF(head) { return try IIIFManifest.read(try whole(&source, name: name), name: name) }
         let firstLine: Substring = head.prefix { !$0.isNewline }
         let isOneLine: Bool = firstLine.last { !$0.isWhitespace } == "}" && firstLine.count < head.count
         guard !isOneLine || ["\"canvases\"", "\"Canvas\""].contains(where: firstLine.contains) else { return nil }
         let (document, isAll) = try source.beginning(limit: byteLimit) { _ in false }
-        guard isAll, let pages = try IIIFManifest.pagesOfAnyJSON(document, name: name) else { return nil }
-        guard pages.isEmpty else { return pages }
+        guard isAll, let manifest = try IIIFManifest.readAnyJSON(document, name: name) else { return nil }
+        guard manifest.pages.isEmpty else { return manifest }
         guard document.split(separator: 0x0A).count(where: { $0.contains { $0 > 0x20 } }) > 1 else { return nil }
         throw SubmissionError(
             "the manifest \(name) is a JSON document, but not a IIIF manifest",

@@ -196,7 +196,7 @@ extension BookPages {
     {
         guard hasFileGroups else {
             let warning: String? = evidence(of: 0, measurements)?.sizeWarning(about: "the manifest")
-            return warning.map { [Remark(text: "\(name): \($0)", isWarning: true)] } ?? []
+            return [warning, unreadWarning].compactMap(\.self).map { Remark(text: "\(name): \($0)", isWarning: true) }
         }
         order = ranking(by: measurements)
         try requireImages()
@@ -284,9 +284,16 @@ extension BookPages {
         return warnings + structureWarnings(about: selection)
     }
 
+    private var unreadWarning: String? {
+        unreadParts.first.map {
+            "parts that are not read, because they are no images or have no location: \(unreadParts.count), such as "
+                + "\(SourceReference(bytes: Array($0.utf8)).withoutSecrets.text); submit them separately if they have further pages"
+        }
+    }
+
     /// Reports what the structure map does not account for.
     private func structureWarnings(about selection: [SelectedPage]) -> [String] {
-        var warnings: [String] = []
+        var warnings: [String] = unreadWarning.map { [$0] } ?? []
         if linkCount > 0 {
             warnings.append(
                 "divisions that fail because they link to a PDF, an archive or a METS file instead of an image: "

@@ -3,7 +3,7 @@
 internal import ClusterModel
 internal import FoundationEssentials
 
-enum IIIFManifest {
+struct IIIFManifest {
     /// As much of JSON as matters here.
     private enum Node: Decodable {
         case text(String)
@@ -47,15 +47,19 @@ enum IIIFManifest {
     }
 
     /// The URLs of the images on each canvas.
-    static func pages(_ document: [UInt8], name: String) throws(SubmissionError) -> [[[UInt8]]] {
-        guard let pages = try pagesOfAnyJSON(document, name: name) else {
+    let pages: [[[UInt8]]]
+    /// For `BookPages.unreadParts`.
+    let unreadParts: [String]
+
+    static func read(_ document: [UInt8], name: String) throws(SubmissionError) -> IIIFManifest {
+        guard let manifest = try readAnyJSON(document, name: name) else {
             throw SubmissionError("the IIIF manifest \(name) is not valid JSON", hint: "download it again")
         }
-        return pages
+        return manifest
     }
 
     /// The same of a file that may be something else: nil unless it is one JSON value, and empty without canvases.
-    static func pagesOfAnyJSON(_ document: [UInt8], name: String) throws(SubmissionError) -> [[[UInt8]]]? {
+    static func readAnyJSON(_ document: [UInt8], name: String) throws(SubmissionError) -> IIIFManifest? {
         guard let manifest = try? JSONDecoder().decode(Node.self, from: Data(document)) else { return nil }
         if manifest.text("type")?.hasSuffix("Collection") == true {
             throw SubmissionError("\(name) is a IIIF collection", hint: "submit each of its manifests")
@@ -70,15 +74,22 @@ enum IIIFManifest {
                 images(on: $0).isEmpty ? !ids.contains($0.text("id")) : !seen.contains(identity($0))
             }
         }
-        return canvases.map { images(on: $0).map { Array($0.utf8) } }
+        let unread: [Node] =
+            manifest["sequences"].filter { $0["canvases"].isEmpty }
+            + canvases.filter { !images(on: $0).isEmpty }.flatMap { canvas in
+                canvas["items"].filter { $0["items"].isEmpty } + bodies(on: canvas).filter { urls(of: $0).isEmpty }
+            }
+        return IIIFManifest(
+            pages: canvases.map { images(on: $0).map { Array($0.utf8) } },
+            unreadParts: unread.compactMap { $0.string ?? $0.text("id") })
     }
 
     private static func identity(_ canvas: Node) -> [String] { [canvas.text("id") ?? ""] + images(on: canvas) }
 
-    private static func images(on canvas: Node) -> [String] {
-        let bodies: [Node] =
-            canvas["images"].flatMap { $0["resource"] } + canvas["items"].flatMap { $0["items"] }.flatMap { $0["body"] }
-        return bodies.flatMap(urls)
+    private static func images(on canvas: Node) -> [String] { bodies(on: canvas).flatMap(urls) }
+
+    private static func bodies(on canvas: Node) -> [Node] {
+        canvas["images"].flatMap { $0["resource"] } + canvas["items"].flatMap { $0["items"] }.flatMap { $0["body"] }
     }
 
     /// One alternative of a choice, and all images of anything else.

@@ -51,13 +51,18 @@ struct METSDocument {
         /// Nil if only its content can tell.
         var isImage: Bool? {
             if mediaType.hasPrefix("image/") { return true }
-            if METSDocument.otherTypes.contains(where: mediaType.contains) { return false }
-            if locations.contains(where: { ImageFormat.hasExtension($0) }) { return true }
-            return METSDocument.otherExtensions.contains(fileExtension) ? false : nil
+            let isNamedImage: Bool = locations.contains { ImageFormat.hasExtension($0) }
+            if METSDocument.otherTypes.contains(where: mediaType.contains) {
+                return isNamedImage && !isLinked ? nil : false
+            }
+            return isNamedImage ? true : METSDocument.otherExtensions.contains(fileExtension) ? false : nil
         }
 
         /// False for transcriptions, metadata and recordings.
-        var mayHavePages: Bool { isImage != false || mediaType.contains("pdf") || mediaType.contains("zip") }
+        var mayHavePages: Bool { isImage != false || isLinked }
+
+        /// Whether it is declared as a document, which may have any number of pages.
+        var isLinked: Bool { mediaType.contains("pdf") || mediaType.contains("zip") }
     }
 
     /// A `div` of a structure map.
@@ -78,6 +83,7 @@ struct METSDocument {
 
         /// Without this in its type, a division is a page only if others of its type have images.
         var isDeclared: Bool { type == "page" || type.hasSuffix("_page") }
+        var hasPointer: Bool { isExternal || !fileIDs.isEmpty }
     }
 
     /// Words in the names of file groups, from the best images to the worst. They only break ties.
@@ -96,6 +102,8 @@ struct METSDocument {
     private let name: String
     private var files: [File] = []
     private var maps: [(type: String, pages: [Page])] = []
+    /// The files of the outermost divisions, which stand for the whole book.
+    private var wholeBookIDs: Set<String> = []
 
     init(_ document: [UInt8], name: String) throws(SubmissionError) {
         self.name = name
@@ -139,10 +147,13 @@ struct METSDocument {
                 case .start("mptr") where !open.isEmpty: open[open.count - 1].isExternal = true
                 case .end("div"):
                     guard let division = open.popLast(), !maps.isEmpty else { continue }
+                    let own: [Page] = Self.pages(
+                        of: division, isPhysical: maps[maps.count - 1].type.contains("physical"))
                     if open.isEmpty {
-                        maps[maps.count - 1].pages += Self.pages(of: division)
+                        maps[maps.count - 1].pages += own
+                        wholeBookIDs.formUnion(division.fileIDs)
                     } else {
-                        open[open.count - 1].children.append((division.order, Self.pages(of: division)))
+                        open[open.count - 1].children.append((division.order, own))
                     }
                 default: break
                 }
@@ -209,7 +220,22 @@ struct METSDocument {
         }
         var book = BookPages(name: name, groups: groups, pages: named, loose: loose, unwanted: unwanted)
         (book.linkCount, book.declaredPages) = (linkCount, Set(divisions.indices.filter { divisions[$0].isDeclared }))
+        book.unreadParts = unreadParts(of: divisions, byID)
         return book
+    }
+
+    /// What may have pages, and is neither an image, a copy of a page or of the whole book, nor a page that fails.
+    private func unreadParts(of pages: [Page], _ images: [String: Int]) -> [String] {
+        let known: Set<String> = Set(files.map(\.id))
+        let (read, failing): ([Page], [Page]) = (
+            pages.filter { $0.fileIDs.contains { images[$0] != nil } },
+            pages.filter { $0.fileIDs.allSatisfy { images[$0] == nil } }
+        )
+        let (copies, failed) = (wholeBookIDs.union(read.flatMap(\.fileIDs)), Set(failing.flatMap(\.fileIDs)))
+        let unread: [File] = files.filter {
+            !failed.contains($0.id) && ($0.isLinked ? !copies.contains($0.id) : $0.mayHavePages && $0.locations.isEmpty)
+        }
+        return unread.map(\.id) + read.flatMap(\.fileIDs).filter { !known.contains($0) }
     }
 
     /// The names in `--file-group`, in lower case, and whether a plus precedes each. A single name may contain a comma or a plus.
@@ -310,7 +336,7 @@ struct METSDocument {
     /// A page whose image is lost keeps its position.
     private func pages(_ byID: [String: Int]) -> (pages: [Page], linkCount: Int, undecidedIDs: [String]) {
         let otherIDs: Set<String> = Set(files.filter { !$0.mayHavePages }.map(\.id))
-        let linkedIDs: Set<String> = Set(files.filter { $0.mayHavePages && $0.isImage == false }.map(\.id))
+        let linkedIDs: Set<String> = Set(files.filter(\.isLinked).map(\.id))
         func images(_ page: Page) -> [File] { page.fileIDs.compactMap { byID[$0] }.map { files[$0] } }
         func hasContent(_ page: Page) -> Bool { page.isExternal || !page.fileIDs.allSatisfy(otherIDs.contains) }
         let main: Int =
@@ -345,12 +371,15 @@ struct METSDocument {
     }
 
     /// `ORDER` counts among siblings, and what lies inside a page belongs to it, unless it is a page itself.
-    private static func pages(of division: Division) -> [Page] {
+    ///
+    /// - Parameter isPhysical: in another map, a link around empty divisions leads to the series that the book is part of.
+    private static func pages(of division: Division, isPhysical: Bool) -> [Page] {
         var children: [(order: Int?, pages: [Page])] = division.children
         if children.allSatisfy({ $0.order != nil }) { children.sort { $0.order ?? 0 < $1.order ?? 0 } }
         let inner: [Page] = children.flatMap(\.pages)
         var page = Page(fileIDs: division.fileIDs, type: division.type, isExternal: division.isExternal)
-        guard inner.isEmpty || page.isDeclared else { return inner }
+        let isOnlyLink: Bool = isPhysical && page.hasPointer && !inner.contains { $0.hasPointer || $0.isDeclared }
+        guard inner.isEmpty || page.isDeclared || isOnlyLink else { return inner }
         if inner.contains(where: \.isDeclared) {
             page.fileIDs.removeAll(where: Set(inner.flatMap(\.fileIDs)).contains)
             return page.fileIDs.isEmpty ? inner : [page] + inner
