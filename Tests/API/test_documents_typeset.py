@@ -366,7 +366,7 @@ class TypesetTests(DocumentTest):
         self.assertIn("1250", reread["text"])
         self.assertRegex(reread["remark"], "read differently.*: 1$")
 
-    def test_a_kept_layer_that_is_wider_than_its_scan_loses_no_word(self) -> None:
+    def test_a_kept_layer_that_misses_its_scan_has_each_clear_word_once(self) -> None:
         struck = ["Former members were these several", "companies along with their agents"]
         struck += ["which have since left this trade", "before these pages were written"]
         clear = ["Crowley Maritime Company from Oakland", "Evergreen Marine Republic of China"]
@@ -375,17 +375,25 @@ class TypesetTests(DocumentTest):
             return f"BT /F 8 Tf {width} Tz 11 TL 12 73 Td " + " ".join(f"({line}) '" for line in lines) + " ET "
         # Recognition fails on the lines that are struck through, so the layer is preferred.
         shown = text(struck + clear) + "".join(f"0.35 w 12 {y} m 150 {y} l S " for y in (63.5, 52.5, 41.5, 30.5))
-        widths = [116, 120]
-        for width in widths:
-            self.write(f"in/{width}.pdf", scanned(shown, text(struck + clear, width)))
+        layers = {f"width{width}": text(struck + clear, width) for width in (80, 116, 120)}
+        layers["lower"] = f"q 1 0 0 1 0 -11 cm {text(struck + clear)} Q"
+        for name, layer in layers.items():
+            self.write(f"in/{name}.pdf", scanned(shown, layer))
         ran = self.ocr("run", "in", "--to", "out", "--format", "text,pdf")
         self.assertIn("the new reading is worse", ran.stderr)
-        self.assertIn("to review: 2 pages", ran.stderr)
-        for width in widths:
-            written = tool("pdftotext", self.folder / f"out/{width}.pdf.pdf", "-").decode()
-            for own in written, (self.folder / f"out/{width}.pdf.txt").read_text():
-                with self.subTest(width):
+        self.assertIn("width120.pdf page 1", ran.stderr.partition("to review")[2])
+        for name in layers:
+            written = tool("pdftotext", self.folder / f"out/{name}.pdf.pdf", "-").decode()
+            for own in written, (self.folder / f"out/{name}.pdf.txt").read_text():
+                with self.subTest(name):
                     self.assertEqual({own.split().count(word) for word in " ".join(clear).split()}, {1}, own)
+
+    def test_a_kept_layer_has_numbers_that_touch_other_marks(self) -> None:
+        text = "BT /F 14 Tf 12 50 Td (The register lists the anchor and the rope) Tj 0 -30 Td ({}) Tj ET".format
+        layer = text("anchor") + " BT /F 14 Tf 109 20 Td (2016) Tj ET "
+        leaders = "1 w 80 25 m 108 25 l 138 25 m 170 25 l S"
+        [row] = self.rows(self.write("in.pdf", scanned(layer + leaders, layer, "Symbol")))
+        self.assertIn("2016", row["text"])
 
     def test_two_stamps_of_different_styles_on_one_line_stay_whole(self) -> None:
         stamps = {12: "Case 4:08-2214    Document 26    Page 1 of 2", 30: "Case 4:08-2214  Document 27  Page 1 of 2"}

@@ -173,7 +173,7 @@ extension Recogniser {
         if job.profile.existingText != .ignore {
             audit.mark(
                 &read.result.notes, ofPage: job.number, omitted: read.omitted + (existing?.omittedSmallPrint ?? []),
-                merge: merge, isLayerDisplaced: job.preferredLayer?.isDisplaced == true)
+                merge: merge, isLayerKept: job.preferredLayer != nil)
         }
         if job.writesLayer, job.preferredLayer != nil {
             let rewritten: [PositionedLine] = TextAudit.rewriting(own.entries, in: lines)

@@ -5,7 +5,7 @@ import PageLayout
 
 /// A recognised line that has more than what would be kept of the layer's words on it.
 struct DisplacedLine {
-    /// Of those words, the share that the reading must have too. Otherwise it may be the worse of the two.
+    /// Of those words, the share that the reading must have too. Otherwise it may be worse, or another line.
     private static let confirmedShare: Double = 0.5
     /// A word may be so many times further from its line sideways than vertically.
     private static let sidewaysTolerance: Double = 20
@@ -26,10 +26,12 @@ struct DisplacedLine {
             let read: [Unicode.Scalar] = lines[index].words
                 .filter { !$0.isTypeset && $0.confidence >= TextAudit.plausibleConfidence }.flatMap(
                     \.text.foldedLetters)
-            let confirmedCount: Int = kept.count { $0.isEmpty || read.firstRange(of: $0) != nil }
+            let confirmedCount: Int = own.map(\.word.placed.text.foldedLetters).count {
+                $0.isEmpty || read.firstRange(of: $0) != nil
+            }
             let isBetter: Bool =
                 kept.count < own.count && read.count > kept.joined().count
-                && Double(confirmedCount) >= confirmedShare * Double(kept.count)
+                && Double(confirmedCount) >= confirmedShare * Double(own.count)
             return isBetter ? DisplacedLine(index: index, entries: own) : nil
         }
     }

@@ -222,8 +222,7 @@ extension Recogniser {
         let isScan: Bool = text.isScan || 2 * unseen.count { $0.isPainted && $0.isOfLayer } > text.words.count
         func isKept(_ word: UnseenText.Word) -> Bool {
             guard isScan || !word.isPainted else { return false }
-            guard let replaced = job.preferredLayer?.replaced else { return !word.isPainted || word.isOfLayer }
-            return word.isOnLetters && !replaced.contains(word.typeset.pageBox)
+            return job.preferredLayer?.kept.contains(word.typeset.pageBox) ?? (!word.isPainted || word.isOfLayer)
         }
         var layer: [TypesetWord] = unseen.filter(isKept).map(\.typeset)
         var sorter = GlyphSorter(models: [])
@@ -296,7 +295,7 @@ extension Recogniser {
                 TextAudit.Entry(
                     word: word, source: own.isOfLayer ? .layer : .concealed,
                     isForeign: sorter.areForeign([own.typeset]),
-                    isRemoved: isRemoved && own.ground == .strokes && !text.hasKeptWords,
+                    isRemoved: isRemoved && own.isOnLetters && !text.hasKeptWords,
                     isShown: own.ground == .strokes, isOnLetters: own.isOnLetters, isRotated: isRotated,
                     degrees: own.typeset.slant?.degrees ?? 0,
                     origin: own.typeset.pageBox))

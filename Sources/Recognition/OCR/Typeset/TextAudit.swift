@@ -124,10 +124,10 @@ struct TextAudit {
     /// - Parameters:
     ///   - omitted: the readings of pictures that were left out.
     ///   - merge: what the reading has from the OCR layer.
-    ///   - isLayerDisplaced: whether words of a kept layer lie beside their letters, so that a blank ground proves nothing.
+    ///   - isLayerKept: whether recognition has failed, so that it cannot show that a missing word is redacted.
     func mark(
         _ notes: inout PageNotes, ofPage number: Int, omitted: [PositionedWord], merge: LayerMerge?,
-        isLayerDisplaced: Bool
+        isLayerKept: Bool
     ) {
         let uncheckedCount: Int = merge?.uncheckedCount ?? 0
         func count(_ source: Source) -> Int { missing.count { $0.source == source } }
@@ -151,7 +151,7 @@ struct TextAudit {
             count(.visible) + count(.layer) + uncheckedCount + omitted.count(where: AddedWords.isLikely)
         if lostCount >= max(Rules.reviewCount, Int(Rules.reviewShare * Double(readings.count)))
             || suspects.count >= Rules.reviewCount && 2 * length(suspects) > length(readings)
-            || isLayerDisplaced && count(.concealed) > 0
+            || isLayerKept && !missing.isEmpty
         {
             notes.hasUnreadInk = true
         }

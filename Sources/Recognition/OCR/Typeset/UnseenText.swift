@@ -20,7 +20,7 @@ struct UnseenText {
         var typeset: TypesetWord
         let isPainted: Bool
         var ground: Ground
-        /// It lies on strokes, or on any letters in a layer whose boxes rarely fit, as those of handwriting do.
+        /// It lies on about as many letters as it has. Only a reading of those can show that they are other ones.
         var isOnLetters: Bool = false
 
         /// Whether it is likely to be part of an OCR layer.
@@ -91,9 +91,7 @@ struct UnseenText {
         let details: [Double] = fits.values.map(\.detail).sorted()
         for (index, fit) in fits {
             let isMosaic: Bool = fit.detail < Self.mosaicDetail * details[details.count / 2]
-            // A sign hides no secret, and engines only guess where a word ends in a script without spaces.
-            let letters: [Unicode.Scalar] = words[index].typeset.scalars.filter(\.isAlphanumeric)
-            words[index].isOnLetters = (rarelyFits || letters.allSatisfy(\.isEastAsian)) && fit.hasLetters && !isMosaic
+            words[index].isOnLetters = fit.hasLetters && !isMosaic
             // In tight type, words touch each other. Names and numbers, which may have been redacted, must still fit exactly.
             let isTight: Bool =
                 fit.isLoose && words[index].typeset.scalars.allSatisfy(\.properties.isLowercase)
