@@ -110,8 +110,22 @@ class RecordTests(DocumentTest):
             self.write(f"in/{number}.pdf", pdf(drawing, size="300 200"))
         for (colon, offset), row in zip(cases, self.rows("in"), strict=True):
             with self.subTest(colon=colon, offset=offset):
-                is_paired = row["text"].split() == " ".join(f"{label}{colon} {value}" for label, value in fields).split()
-                self.assertTrue(is_paired or not colon and "ambiguous" in row.get("remark", ""), row["text"])
+                expected = " ".join(f"{label}{colon} {value}" for label, value in fields).split()
+                is_flagged = not colon and "ambiguous" in row.get("remark", "")
+                self.assertTrue(row["text"].split() == expected or is_flagged, row["text"])
+
+    def test_a_value_after_another_label_is_listed_for_review(self) -> None:
+        labels = ["Surname:", "Given name:", "Father:", "Mother:", "Birthplace:", "Witness:", "Priest:"]
+        values = ["Brandt", "Adam", "Karl Brandt", "Anna Roth", "Bremen", "Emil Fuchs", "Georg Hahn"]
+        offsets = [{2: 6}, {2: -4}, {1: 4, 4: -4}, dict.fromkeys(range(7), 9), dict(enumerate([0, 4, 1, 4, 3, 0, 4]))]
+        for number, own in enumerate(offsets):
+            drawing = "".join(paragraph([label], 20, 210 - 28 * row) for row, label in enumerate(labels))
+            drawing += "".join(paragraph([values[row]], 140, 210 - 28 * row + offset) for row, offset in own.items())
+            self.write(f"in/{number}.pdf", pdf(drawing, size="300 230"))
+        for own, row in zip(offsets, self.rows("in"), strict=True):
+            with self.subTest(own):
+                is_paired = all(f"{labels[n]} {values[n]}" in " ".join(row["text"].split()) for n in own)
+                self.assertTrue(is_paired or "ambiguous" in row.get("remark", ""), row["text"])
 
     def test_curved_lines_are_read_in_order_and_their_boxes_follow_the_curve(self) -> None:
         for seed in SEEDS:

@@ -32,6 +32,7 @@ struct Phrase {
     /// Without the spaces.
     var characters: [Character] { words.flatMap(\.text) }
     var hasDigit: Bool { words.contains(where: \.hasDigit) }
+    var isLabel: Bool { words[words.count - 1].text.last == ":" }
     var beginsInLowerCase: Bool { words[0].text.first?.isLowercase == true }
     /// Of its words, those that were read with some confidence.
     var legibleShare: Double { words.share(where: \.isLegible) }

@@ -110,7 +110,7 @@ struct PhraseColumn {
     }
 
     var isUniform: Bool { uniformity >= Rules.uniformShare }
-    var hasLabels: Bool { lines.share { $0.characters.last == ":" } > 0.5 }
+    var hasLabels: Bool { lines.share(where: \.isLabel) > 0.5 }
 
     /// Whether it has numbers, dates or bullets, which mean nothing without a text beside them. "2 eggs" does.
     var hasValues: Bool {

@@ -93,6 +93,7 @@ package struct RecordLayout {
                 else { continue }
                 columns[index] = aligned
                 staggered.append(index)
+                if !labels.hasLabels { isAmbiguous = true }
             }
             for rest in examine(columns) { search(rest, depth: depth + 1) }
             for index in staggered where !isInRecords(columns[index]) {
