@@ -144,10 +144,16 @@ class BookTests(DocumentTest):
     def test_parts_of_a_manifest_that_are_not_read_get_a_warning(self) -> None:
         self.write("a.png", image("anchor"))
         painted = {"items": [{"body": {"id": "a.png", "type": "Image"}}]}
+        canvas, other = {"type": "Canvas", "items": [painted]}, {"items": [{"body": "b.png"}]}
+        composite = {"type": "Composite", "items": ["a.png", {"id": "more", "type": "Text"}]}
         for manifest in [
             {"items": [{"type": "Canvas", "items": [painted, {"id": "more"}]}]},
             {"items": [{"type": "Canvas", "items": [painted, {"items": [{"body": {"id": "more", "type": "Text"}}]}]}]},
             {"sequences": [{"canvases": [{"images": [{"resource": {"@id": "a.png"}}]}]}, {"@id": "more"}]},
+            {"sequences": [{"canvases": [{"images": [{"resource": {"@id": "a.png"}}, {"@id": "more"}]}]}]},
+            {"items": [canvas], "mediaSequences": [{"elements": [{"@id": "more"}]}]},
+            {"items": [canvas], "structures": [{"items": [{"id": "more", "type": "Canvas", "items": [other]}]}]},
+            {"items": [{"type": "Canvas", "items": [{"items": [{"body": composite}]}]}]},
         ]:
             ran = self.ocr("run", "--manifest", self.write("book.json", json.dumps(manifest).encode()))
             self.assertRegex(ran.stderr, "not read, because.*: 1, such as more;")

@@ -112,7 +112,8 @@ class METSTests(DocumentTest):
         second = (b'"A-0"/></m:div>', b'"A-0"/>' + pointer + b"</m:div>")
         whole = (b'"PHYSICAL"><m:div>', b'"PHYSICAL"><m:div>' + pointer)
         supplement = (b"</m:structMap>", b"</m:structMap><m:structMap><m:div><m:div>%s</m:div></m:div></m:structMap>")
-        series = (b"</m:structMap>", b'</m:structMap><m:structMap TYPE="LOGICAL"><m:div><m:mptr/><m:div/></m:div></m:structMap>')
+        logical = b'<m:structMap TYPE="LOGICAL"><m:div><m:mptr/><m:div/></m:div></m:structMap>'
+        series = (b"</m:mets>", logical + b"</m:mets>")
 
         def further(content: bytes) -> tuple[bytes, bytes]:
             return b"</m:div></m:structMap>", b"<m:div>%s</m:div></m:div></m:structMap>" % content
@@ -126,6 +127,10 @@ class METSTests(DocumentTest):
             (document, further(pointer + b"<m:div/>"), 1, "those files separately"),
             (None, further(b"<m:mptr/><m:div><m:div/></m:div>"), 1, "those files separately"),
             ((b"text/plain", located % b"barrel.png"), further(pointer), 0, "barrel"),
+            ((b"application/vnd.openxmlformats-officedocument", located % b"x.docx"), further(pointer), 0, unread),
+            (None, whole, 0, unread),
+            (None, (supplement[0], supplement[1] % pointer), 0, unread),
+            (None, (second[0], b'"A-0"/><m:mptr/></m:div>'), 0, unread),
             (document, second, 0, None),
             (document, whole, 0, None),
             ((b"text/xml", located % b"x.xml"), second, 0, None),

@@ -74,22 +74,37 @@ struct IIIFManifest {
                 images(on: $0).isEmpty ? !ids.contains($0.text("id")) : !seen.contains(identity($0))
             }
         }
+        let taken: Set<String> = Set(canvases.flatMap(images))
         let unread: [Node] =
-            manifest["sequences"].filter { $0["canvases"].isEmpty }
-            + canvases.filter { !images(on: $0).isEmpty }.flatMap { canvas in
-                canvas["items"].filter { $0["items"].isEmpty } + bodies(on: canvas).filter { urls(of: $0).isEmpty }
+            manifest["sequences"].filter { $0["canvases"].isEmpty } + manifest["mediaSequences"].flatMap(leaves)
+            + canvases.filter { !images(on: $0).isEmpty }.flatMap(leaves).filter {
+                !taken.contains(urls(of: $0).first ?? "")
             }
+            + manifest["structures"].flatMap(embeddedCanvases).filter { !taken.isSuperset(of: images(on: $0)) }
         return IIIFManifest(
             pages: canvases.map { images(on: $0).map { Array($0.utf8) } },
             unreadParts: unread.compactMap { $0.string ?? $0.text("id") })
     }
 
+    /// What is painted on a canvas or a part of it, down to single resources, choices and bare references.
+    private static func leaves(_ node: Node) -> [Node] {
+        let parts: [Node] = ["images", "resource", "body", "elements"].flatMap { node[$0] } + node.inner
+        // As in `urls`, alternatives without a type are a choice.
+        let isChoice: Bool = node.text("type")?.hasSuffix("Choice") ?? (!node.inner.isEmpty && !urls(of: node).isEmpty)
+        return parts.isEmpty || isChoice ? [node] : parts.flatMap(leaves)
+    }
+
+    /// Of a range and of those within it.
+    private static func embeddedCanvases(_ range: Node) -> [Node] {
+        range.text("type") == "Canvas" ? [range] : range["items"].flatMap(embeddedCanvases)
+    }
+
     private static func identity(_ canvas: Node) -> [String] { [canvas.text("id") ?? ""] + images(on: canvas) }
 
-    private static func images(on canvas: Node) -> [String] { bodies(on: canvas).flatMap(urls) }
-
-    private static func bodies(on canvas: Node) -> [Node] {
-        canvas["images"].flatMap { $0["resource"] } + canvas["items"].flatMap { $0["items"] }.flatMap { $0["body"] }
+    private static func images(on canvas: Node) -> [String] {
+        let bodies: [Node] =
+            canvas["images"].flatMap { $0["resource"] } + canvas["items"].flatMap { $0["items"] }.flatMap { $0["body"] }
+        return bodies.flatMap(urls)
     }
 
     /// One alternative of a choice, and all images of anything else.

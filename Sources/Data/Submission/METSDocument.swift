@@ -104,6 +104,10 @@ struct METSDocument {
     private var maps: [(type: String, pages: [Page])] = []
     /// The files of the outermost divisions, which stand for the whole book.
     private var wholeBookIDs: Set<String> = []
+    /// Every `FILEID`, and the link of each physical division to another METS file.
+    private var pointers: (fileIDs: [String], links: [String]) = ([], [])
+
+    private var isInPhysicalMap: Bool { maps.last?.type.contains("physical") == true }
 
     init(_ document: [UInt8], name: String) throws(SubmissionError) {
         self.name = name
@@ -143,12 +147,14 @@ struct METSDocument {
                 case .start("fptr"), .start("area"):
                     if !open.isEmpty, let id = try reader.attribute("FILEID") {
                         open[open.count - 1].fileIDs.append(id)
+                        pointers.fileIDs.append(id)
                     }
-                case .start("mptr") where !open.isEmpty: open[open.count - 1].isExternal = true
+                case .start("mptr") where !open.isEmpty:
+                    open[open.count - 1].isExternal = true
+                    if isInPhysicalMap { pointers.links.append(try reader.attribute("href") ?? "mptr") }
                 case .end("div"):
                     guard let division = open.popLast(), !maps.isEmpty else { continue }
-                    let own: [Page] = Self.pages(
-                        of: division, isPhysical: maps[maps.count - 1].type.contains("physical"))
+                    let own: [Page] = Self.pages(of: division, isPhysical: isInPhysicalMap)
                     if open.isEmpty {
                         maps[maps.count - 1].pages += own
                         wholeBookIDs.formUnion(division.fileIDs)
@@ -235,7 +241,12 @@ struct METSDocument {
         let unread: [File] = files.filter {
             !failed.contains($0.id) && ($0.isLinked ? !copies.contains($0.id) : $0.mayHavePages && $0.locations.isEmpty)
         }
-        return unread.map(\.id) + read.flatMap(\.fileIDs).filter { !known.contains($0) }
+        let placed: Set<String> = copies.union(failed).union(images.keys).union(unread.map(\.id))
+        // A physical division without an image has no copy, whatever type its files declare.
+        let alone: [String] = maps.filter { $0.type.contains("physical") }.flatMap(\.pages)
+            .filter { $0.fileIDs.allSatisfy { known.contains($0) && !placed.contains($0) } }.flatMap(\.fileIDs)
+        return unread.map(\.id) + alone + pointers.fileIDs.filter { !known.contains($0) && !failed.contains($0) }
+            + (pointers.links.count > failing.count(where: \.isExternal) ? pointers.links : [])
     }
 
     /// The names in `--file-group`, in lower case, and whether a plus precedes each. A single name may contain a comma or a plus.
