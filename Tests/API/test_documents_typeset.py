@@ -395,6 +395,22 @@ class TypesetTests(DocumentTest):
         [row] = self.rows(self.write("in.pdf", scanned(layer + leaders, layer, "Symbol")))
         self.assertIn("2016", row["text"])
 
+    def test_light_words_on_a_dark_bar_are_not_redacted(self) -> None:
+        first = "BT /F 12 Tf 12 56 Td (The register lists the anchor and the rope) Tj ET "
+        first += "BT /F 12 Tf 12 8 Td (and nothing else of value was there) Tj ET "
+        second = "BT /F 12 Tf 12 32 Td ({}) Tj ET ".format
+        names = "anchor 1841762"
+        cases = [(colour, shown) for colour in ("0.1 0.1 0.1", "0.7 0 0", "0.5 0.5 0.5") for shown in (names, "b6")]
+        for number, (colour, shown) in enumerate(cases):
+            drawing = f"{first} {colour} rg 2 24 284 24 re f 1 g {second(shown)}"
+            self.write(f"in/{number}.pdf", scanned(drawing, first + second(names), "Symbol"))
+        self.ocr("run", "in", "--to", "out", "--format", "text,pdf")
+        for number, (colour, shown) in enumerate(cases):
+            written = tool("pdftotext", self.folder / f"out/{number}.pdf.pdf", "-").decode()
+            for own in written, (self.folder / f"out/{number}.pdf.txt").read_text():
+                with self.subTest(colour=colour, shown=shown):
+                    self.assertEqual({own.count("ανχηορ") - 1, own.count("1841762")}, {int(shown == names)}, own)
+
     def test_two_stamps_of_different_styles_on_one_line_stay_whole(self) -> None:
         stamps = {12: "Case 4:08-2214    Document 26    Page 1 of 2", 30: "Case 4:08-2214  Document 27  Page 1 of 2"}
         drawing = "".join(f"0.{left} g BT /F 12 Tf {left} 40 Td ({text}) Tj ET " for left, text in stamps.items())

@@ -80,12 +80,12 @@ struct PreferredLayer {
             surplus[TextAudit.key(word.text), default: 0] += 1
         }
         let unseen: [TextAudit.Entry] = entries.filter { $0.source != .visible }
-        func isInPlace(_ entry: TextAudit.Entry) -> Bool { entry.isOnLetters && !replaced.contains(entry.origin) }
-        for text in unseen.filter(isInPlace).map(\.word.placed.text) + reread.joined().map(\.text) {
+        func isUncontested(_ entry: TextAudit.Entry) -> Bool { entry.isOnLetters && !replaced.contains(entry.origin) }
+        for text in unseen.filter(isUncontested).map(\.word.placed.text) + reread.joined().map(\.text) {
             surplus[TextAudit.key(text), default: 0] -= 1
         }
         return unseen.filter { entry in
-            guard !isInPlace(entry) else { return true }
+            guard !isUncontested(entry) else { return true }
             let key: [Unicode.Scalar] = TextAudit.key(entry.word.placed.text)
             surplus[key, default: 0] -= 1
             return !key.isEmpty && surplus[key, default: 0] >= 0

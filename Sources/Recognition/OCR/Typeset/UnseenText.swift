@@ -192,6 +192,8 @@ private struct WordPicture {
         static let edgeShare: Double = 0.05
         /// Levels by which marks differ from their ground.
         static let contrast: Int = 12
+        /// Those by which light letters do.
+        static let negativeContrast: Int = 60
         /// From this level, a dark ground is a shadow if the word is clearly darker still.
         static let darkestShadow: Int = 40
         /// Between the rows in which the level of the paper is sought.
@@ -214,7 +216,7 @@ private struct WordPicture {
     }
 
     private let word: TypesetWord
-    private let rows: [[Int]]
+    private var rows: [[Int]]
     /// Those of the word's box.
     private let columns: Range<Int>
 
@@ -226,13 +228,12 @@ private struct WordPicture {
         let length = Int(box.width / step)
         self.word = word
         columns = Rules.sideMargin..<(Rules.sideMargin + length)
-        let sampled: [[Int]] = (-Rules.margin..<(Rules.height + Rules.margin)).map { row in
+        rows = (-Rules.margin..<(Rules.height + Rules.margin)).map { row in
             (-Rules.sideMargin..<(length + Rules.sideMargin)).map { column in
                 let (x, y) = toPixels.point(box.left + step * Double(column), box.top + step * Double(row))
                 return greys.level(x, y)
             }
         }
-        rows = Self.withoutShadow(sampled)
     }
 
     /// Raises the columns under a shadow to the paper of the others. Unlike a bar, it also darkens the margins.
@@ -244,9 +245,24 @@ private struct WordPicture {
         return rows.map { zip($0, papers).map { $1 < Rules.darkestShadow ? $0 : min($0 * lightest / $1, lightest) } }
     }
 
-    /// Only marks have a fit.
+    /// Those in the word's box, the darkest first.
+    private var levels: [Int] { rows[Rules.margin..<(Rules.margin + Rules.height)].flatMap { $0[columns] }.sorted() }
+
+    /// Only marks have a fit. Light letters on a dark bar must fit exactly, because a redaction may have a label.
     func measured() -> (ground: UnseenText.Ground, fit: Fit?) {
-        let levels: [Int] = rows[Rules.margin..<(Rules.margin + Rules.height)].flatMap { $0[columns] }.sorted()
+        var other: WordPicture = self
+        let levels: [Int] = levels
+        let (ground, lightest): (Int, Int) = (levels[levels.count / 3], levels[levels.count - 1 - levels.count / 100])
+        if lightest - levels[levels.count / 2] >= Rules.negativeContrast {
+            other.rows = rows.map { $0.map { 0xFF - min(max($0 - ground, 0) * 0xFF / (lightest - ground), 0xFF) } }
+            if case let negative = other.measuredAsDarkInk(), negative.fit?.isExact == true { return negative }
+        }
+        other.rows = Self.withoutShadow(rows)
+        return other.measuredAsDarkInk()
+    }
+
+    private func measuredAsDarkInk() -> (ground: UnseenText.Ground, fit: Fit?) {
+        let levels: [Int] = levels
         let (darkest, paper) = (levels[levels.count / 100], levels[2 * levels.count / 3])
         let isDark: Bool = paper < ScanGreys.darkestPaper
         if isDark, paper < Rules.darkestShadow || 2 * darkest > paper { return (.covered, nil) }
