@@ -118,10 +118,12 @@ class RecordTests(DocumentTest):
         labels = ["Surname:", "Given name:", "Father:", "Mother:", "Birthplace:", "Witness:", "Priest:"]
         values = ["Brandt", "Adam", "Karl Brandt", "Anna Roth", "Bremen", "Emil Fuchs", "Georg Hahn"]
         offsets = [{2: 6}, {2: -4}, {1: 4, 4: -4}, dict.fromkeys(range(7), 9), dict(enumerate([0, 4, 1, 4, 3, 0, 4]))]
+        offsets += [{0: 6, 3: 6}, {5: 6, 6: 6}]
+        labels[5], values[0], values[3] = "Name of the first of the witnesses:", "2", "Anna Roth of the upper mill lane"
         for number, own in enumerate(offsets):
             drawing = "".join(paragraph([label], 20, 210 - 28 * row) for row, label in enumerate(labels))
-            drawing += "".join(paragraph([values[row]], 140, 210 - 28 * row + offset) for row, offset in own.items())
-            self.write(f"in/{number}.pdf", pdf(drawing, size="300 230"))
+            drawing += "".join(paragraph([values[row]], 190, 210 - 28 * row + offset) for row, offset in own.items())
+            self.write(f"in/{number}.pdf", pdf(drawing, size="340 230"))
         for own, row in zip(offsets, self.rows("in"), strict=True):
             with self.subTest(own):
                 is_paired = all(f"{labels[n]} {values[n]}" in " ".join(row["text"].split()) for n in own)

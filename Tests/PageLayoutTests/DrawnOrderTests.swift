@@ -155,7 +155,7 @@ private struct DrawnColumns {
     }
 }
 
-@Suite struct ContradictedOrderTests {
+@Suite(.computes) struct ContradictedOrderTests {
     @Test(arguments: [6.0, 11, 25], [1.0, 1.5, 2.5])
     func `a heading that is read after its text needs a review`(unit: Double, gap: Double) {
         let page = DrawnColumns(

@@ -1,9 +1,9 @@
 // Checks a finished reading order against the labels and values of a form, whatever analysis led to that order.
 
-/// The lines of a reading, among which short texts may stand beside a column of labels.
+/// The phrases of a reading, among which values may stand beside a column of labels.
 package struct FormFields {
     private enum Rules {
-        /// The most words of a label or a value.
+        /// The most words of a label without a colon, and of its value.
         static let words: Int = 5
         /// In heights of a line: between the baselines of a value and its label, and between the edges of labels.
         static let offset: Double = 1.2
@@ -11,49 +11,56 @@ package struct FormFields {
     }
 
     /// Their positions are those in the reading.
-    private let lines: [Phrase]
-    private let fields: [Phrase]
+    private let phrases: [Phrase]
 
     /// - Parameter parts: of `lines`, in reading order.
     package init(_ parts: [LinePart], of lines: [LayoutLine], isRightToLeft: Bool) {
-        let level: [LinePart] =
-            parts.count <= RecordLayout.phraseLimit ? parts.filter { lines[$0.line].isLevel && !$0.words.isEmpty } : []
-        self.lines = level.runs { $1.continuesLine }.enumerated().map { position, own in
-            Phrase(own.flatMap { lines[$0.line].words[$0.words] }, position: position, isRightToLeft: isRightToLeft)
+        let runs: [[LayoutLine.Word]] = parts.filter { lines[$0.line].isLevel }.runs { $1.continuesLine }.flatMap {
+            own in
+            let words: [LayoutLine.Word] = own.flatMap { lines[$0.line].words[$0.words] }
+            return words.phrases(in: words.indices).map { Array(words[$0]) }
         }
-        fields = self.lines.filter {
-            $0.words.count <= Rules.words && $0.words.contains(where: \.isSubstantial) && $0.legibleShare > 0.5
-        }
+        phrases = (runs.count <= RecordLayout.phraseLimit ? runs : []).enumerated()
+            .map { Phrase($1, position: $0, isRightToLeft: isRightToLeft) }
     }
 
-    /// Whether a value is read after another label than its own. Labels without a colon may be any text, so several
+    /// Whether a value is read before its label or after another. Labels without a colon may be any text, so several
     /// values must come just before theirs.
     package var areMispaired: Bool {
         var earlyCount: Int = 0
-        for value in fields where !value.isLabel {
+        for value in phrases where !value.isLabel && !value.pattern.isEmpty && value.legibleShare > 0.5 {
             guard let label = label(of: value) else { continue }
-            let column: [Phrase] = fields.filter {
-                min(abs($0.box.left - label.box.left), abs($0.box.right - label.box.right)) < Rules.alignment
-                    * label.height
-            }
             let (first, own): (Int, Int) = (label.positions[0], value.positions[0])
-            if label.isLabel, column.count(where: \.isLabel) > 1 {
-                if own < first || lines[(first + 1)..<own].contains(where: \.isLabel) { return true }
-            } else if own == first - 1, column.count >= RecordRows.leastKeys {
+            if label.isLabel {
+                let isApart: Bool = own < first || phrases[(first + 1)..<own].contains(where: \.isLabel)
+                if isApart, neighbours(of: label).contains(where: \.isLabel) { return true }
+            } else if own == first - 1, ([label, value] + neighbours(of: label)).allSatisfy(Self.isShort) {
                 earlyCount += 1
             }
         }
         return earlyCount >= RecordRows.leastKeys
     }
 
-    /// The line at the nearest height in the next column on its left, if that is short.
+    private static func isShort(_ phrase: Phrase) -> Bool {
+        phrase.words.count <= Rules.words && phrase.words.contains(where: \.isSubstantial)
+    }
+
+    /// The phrase at the nearest height in the next column on its left.
     private func label(of value: Phrase) -> Phrase? {
         func offset(_ other: Phrase) -> Double { abs(other.baseline - value.baseline) }
-        let left: [Phrase] = lines.filter {
+        let left: [Phrase] = phrases.filter {
             $0.box.right < value.box.left && offset($0) < Rules.offset * max($0.height, value.height)
         }
         let edge: Double = left.map(\.box.left).max() ?? 0
-        let nearest: Phrase? = left.filter { $0.box.right > edge }.min { offset($0) < offset($1) }
-        return nearest?.words.count ?? 0 <= Rules.words ? nearest : nil
+        return left.filter { $0.box.right > edge }.min { offset($0) < offset($1) }
+    }
+
+    /// The nearest phrases above and below that begin or end where it does.
+    private func neighbours(of label: Phrase) -> [Phrase] {
+        let column: [Phrase] = phrases.filter {
+            min(abs($0.box.left - label.box.left), abs($0.box.right - label.box.right)) < Rules.alignment * label.height
+        }.sorted { $0.baseline < $1.baseline }
+        return [column.last { $0.baseline < label.baseline }, column.first { $0.baseline > label.baseline }]
+            .compactMap(\.self)
     }
 }

@@ -77,6 +77,17 @@ extension [Phrase] {
 }
 
 extension [LayoutLine.Word] {
+    /// In widths of a character: a wider gap ends a phrase.
+    private static let widestSpace: Double = 1.8
+
+    /// Divides some words of a line at its wide gaps.
+    func phrases(in range: Range<Int>) -> [Range<Int>] {
+        let limit: Double = Self.widestSpace * characterWidth
+        return range.runs { -self[$1].box.intersection(self[$1 - 1].box).width <= limit }.map {
+            $0[0]..<$0[0] + $0.count
+        }
+    }
+
     /// The usual one. Unlike the height of a word's box, it is the same in a scan and in a PDF's own text.
     var characterWidth: Double { map { $0.box.width / Double(Swift.max($0.text.count, 1)) }.quantile(0.5) }
 }

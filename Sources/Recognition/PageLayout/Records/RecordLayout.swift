@@ -8,8 +8,6 @@
 /// The reading order of a page after its records have been joined.
 package struct RecordLayout {
     private enum Rules {
-        /// In widths of a character: a wider gap ends a phrase.
-        static let widestSpace: Double = 1.8
         /// Of columns within columns.
         static let depthLimit: Int = 4
         /// By this share of their distance, the columns of a page may be out of step.
@@ -70,13 +68,10 @@ package struct RecordLayout {
 
     private func split(_ part: LinePart) -> [LinePart] {
         guard lines[part.line].isLevel else { return [part] }
-        let words: [LayoutLine.Word] = lines[part.line].words
-        let unit: Double = words.characterWidth
-        return part.words.runs { -words[$1].box.intersection(words[$1 - 1].box).width <= Rules.widestSpace * unit }.map
-        {
+        return lines[part.line].words.phrases(in: part.words).map {
             LinePart(
-                line: part.line, words: $0[0]..<$0[0] + $0.count, region: part.region,
-                continuesLine: part.continuesLine || $0[0] > part.words.lowerBound)
+                line: part.line, words: $0, region: part.region,
+                continuesLine: part.continuesLine || $0.lowerBound > part.words.lowerBound)
         }
     }
 
