@@ -151,6 +151,8 @@ class BookTests(DocumentTest):
             {"items": [{"type": "Canvas", "items": [painted, {"items": [{"body": {"id": "more", "type": "Text"}}]}]}]},
             {"sequences": [{"canvases": [{"images": [{"resource": {"@id": "a.png"}}]}]}, {"@id": "more"}]},
             {"sequences": [{"canvases": [{"images": [{"resource": {"@id": "a.png"}}, {"@id": "more"}]}]}]},
+            {"items": [canvas], "structures": [{"members": [{"@id": "more", "@type": "sc:Canvas"}]}]},
+            {"items": [{"id": "c", **canvas}], "structures": [{"canvases": ["c#xywh=0,0,9,9", "more"]}]},
             {"items": [canvas], "mediaSequences": [{"elements": [{"@id": "more"}]}]},
             {"items": [canvas], "structures": [{"items": [{"id": "more", "type": "Canvas", "items": [other]}]}]},
             {"items": [{"type": "Canvas", "items": [{"items": [{"body": composite}]}]}]},

@@ -142,6 +142,7 @@ class METSTests(DocumentTest):
                 ran = self.ocr("run", "m.xml", status=status)
                 self.assertIn(message or "anchor", ran.stdout + ran.stderr)
                 self.assertEqual("warning" in ran.stderr, message is not None, ran.stderr)
+                self.assertEqual("archives are not read: 1" in ran.stderr, file == document, ran.stderr)
 
     def test_the_order_comes_from_a_physical_map_of_any_spelling(self) -> None:
         for name in "harbour", "garden":

@@ -250,6 +250,7 @@ extension BookPages {
         return "taking the file group "
             + names(taken) { size($0) + " for \(counts[$0] ?? 0) page\(counts[$0] == 1 ? "" : "s")" }
             + (others.isEmpty ? "" : "; not \(names(others, size))")
+            + (documentCount == 0 ? "" : "; PDFs and archives are not read: \(documentCount)")
     }
 
     private func warnings(about selection: [SelectedPage], _ measurements: Measurements) -> [String] {

@@ -59,6 +59,8 @@ package struct BookPages: Sendable {
     var linkCount: Int = 0
     /// The identifiers of what may have pages, but is no image or has no location, and fails no page.
     var unreadParts: [String] = []
+    /// Of the PDFs and archives that a METS file lists. None is read.
+    var documentCount: Int = 0
     /// The `pages` that the structure map calls a page. Any other may be a leaf with two sides.
     var declaredPages: Set<Int> = []
     /// Whether a batch has all these images, so that groups of one size and format were submitted together on purpose.

@@ -34,6 +34,9 @@ struct IIIFManifest {
         var string: String? { if case .text(let text) = self { text } else { nil } }
         var isOfVersion2: Bool { if case .object(let members) = self { members["@id"] != nil } else { false } }
 
+        /// Its ID, without the fragment that selects an area.
+        var address: Substring? { (string ?? text("id"))?.prefix { $0 != "#" } }
+
         func text(_ name: String) -> String? { self[name].first?.string }
 
         /// The alternatives of a choice, or the image that a resource is a part of.
@@ -74,16 +77,20 @@ struct IIIFManifest {
                 images(on: $0).isEmpty ? !ids.contains($0.text("id")) : !seen.contains(identity($0))
             }
         }
+        let ids: Set<Substring?> = Set(canvases.map(\.address))
         let taken: Set<String> = Set(canvases.flatMap(images))
         let unread: [Node] =
-            manifest["sequences"].filter { $0["canvases"].isEmpty } + manifest["mediaSequences"].flatMap(leaves)
+            manifest["sequences"].filter { $0["canvases"].isEmpty && $0.address != nil }
+            + manifest["mediaSequences"].flatMap(leaves)
             + canvases.filter { !images(on: $0).isEmpty }.flatMap(leaves).filter {
                 !taken.contains(urls(of: $0).first ?? "")
             }
-            + manifest["structures"].flatMap(embeddedCanvases).filter { !taken.isSuperset(of: images(on: $0)) }
+            + manifest["structures"].flatMap(Self.canvases).filter {
+                !taken.isSuperset(of: images(on: $0)) || !ids.contains($0.address)
+            }
         return IIIFManifest(
             pages: canvases.map { images(on: $0).map { Array($0.utf8) } },
-            unreadParts: unread.compactMap { $0.string ?? $0.text("id") })
+            unreadParts: unread.map { $0.address.map(String.init) ?? "one without an ID" })
     }
 
     /// What is painted on a canvas or a part of it, down to single resources, choices and bare references.
@@ -94,9 +101,10 @@ struct IIIFManifest {
         return parts.isEmpty || isChoice ? [node] : parts.flatMap(leaves)
     }
 
-    /// Of a range and of those within it.
-    private static func embeddedCanvases(_ range: Node) -> [Node] {
-        range.text("type") == "Canvas" ? [range] : range["items"].flatMap(embeddedCanvases)
+    /// Those that a range and the ranges within it embed or refer to.
+    private static func canvases(in range: Node) -> [Node] {
+        range.text("type")?.hasSuffix("Canvas") == true
+            ? [range] : range["canvases"] + ["items", "members", "source"].flatMap { range[$0] }.flatMap(canvases)
     }
 
     private static func identity(_ canvas: Node) -> [String] { [canvas.text("id") ?? ""] + images(on: canvas) }

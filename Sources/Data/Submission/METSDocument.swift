@@ -227,6 +227,7 @@ struct METSDocument {
         var book = BookPages(name: name, groups: groups, pages: named, loose: loose, unwanted: unwanted)
         (book.linkCount, book.declaredPages) = (linkCount, Set(divisions.indices.filter { divisions[$0].isDeclared }))
         book.unreadParts = unreadParts(of: divisions, byID)
+        book.documentCount = files.count(where: \.isLinked)
         return book
     }
 
