@@ -395,21 +395,33 @@ class TypesetTests(DocumentTest):
         [row] = self.rows(self.write("in.pdf", scanned(layer + leaders, layer, "Symbol")))
         self.assertIn("2016", row["text"])
 
-    def test_light_words_on_a_dark_bar_are_not_redacted(self) -> None:
+    def test_unread_words_on_a_dark_bar_are_counted_and_listed_for_review(self) -> None:
         first = "BT /F 12 Tf 12 56 Td (The register lists the anchor and the rope) Tj ET "
         first += "BT /F 12 Tf 12 8 Td (and nothing else of value was there) Tj ET "
-        second = "BT /F 12 Tf 12 32 Td ({}) Tj ET ".format
-        names = "anchor 1841762"
-        cases = [(colour, shown) for colour in ("0.1 0.1 0.1", "0.7 0 0", "0.5 0.5 0.5") for shown in (names, "b6")]
-        for number, (colour, shown) in enumerate(cases):
-            drawing = f"{first} {colour} rg 2 24 284 24 re f 1 g {second(shown)}"
-            self.write(f"in/{number}.pdf", scanned(drawing, first + second(names), "Symbol"))
+        second = "BT /F 12 Tf 12 32 Td (anchor barrel) Tj ET "
+        for number, colour in enumerate(["0.1 0.1 0.1", "0.7 0 0"]):
+            drawing = f"{first} {colour} rg 2 24 284 24 re f 1 g {second}"
+            self.write(f"in/{number}.pdf", scanned(drawing, first + second, "Symbol"))
+        for row in self.rows("in"):
+            self.assertRegex(row["remark"], "light on dark.*: 2;")
+            self.assertTrue(row["unread_ink"])
+
+    def test_a_label_as_wide_as_its_word_does_not_undo_a_redaction(self) -> None:
+        text = "BT /F 10 Tf 12 56 Td (The register lists the anchor and the rope) Tj "
+        text += "0 -46 Td (and nothing else of value) Tj ET "
+        line = "BT /F 12 Tf 12 32 Td (account) Tj 60 0 Td {} 70 0 Td 0 g (was closed) Tj ET".format
+        for size in 9, 10:
+            shown = f"{text} 68 27 62 17 re f " + line(f"1 g /F {size} Tf (REDACTED) Tj /F 12 Tf")
+            self.write(f"in/{size}.pdf", scanned(shown, text + line("(48213977) Tj")))
         self.ocr("run", "in", "--to", "out", "--format", "text,pdf")
-        for number, (colour, shown) in enumerate(cases):
-            written = tool("pdftotext", self.folder / f"out/{number}.pdf.pdf", "-").decode()
-            for own in written, (self.folder / f"out/{number}.pdf.txt").read_text():
-                with self.subTest(colour=colour, shown=shown):
-                    self.assertEqual({own.count("ανχηορ") - 1, own.count("1841762")}, {int(shown == names)}, own)
+        for size in 9, 10:
+            written = tool("pdftotext", self.folder / f"out/{size}.pdf.pdf", "-").decode()
+            self.assertNotIn("48213977", written + (self.folder / f"out/{size}.pdf.txt").read_text())
+
+    def test_a_number_that_is_read_with_another_separator_is_counted(self) -> None:
+        text = "BT /F 14 Tf 12 50 Td (This register lists every anchor) Tj 0 -30 Td (which cost {} pounds) Tj ET".format
+        [row] = self.rows(self.write("in.pdf", scanned(text("12.50"), text("1250"))))
+        self.assertRegex(row.get("remark", ""), "read differently.*: 1$")
 
     def test_two_stamps_of_different_styles_on_one_line_stay_whole(self) -> None:
         stamps = {12: "Case 4:08-2214    Document 26    Page 1 of 2", 30: "Case 4:08-2214  Document 27  Page 1 of 2"}

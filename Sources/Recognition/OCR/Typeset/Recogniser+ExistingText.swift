@@ -295,8 +295,9 @@ extension Recogniser {
                 TextAudit.Entry(
                     word: word, source: own.isOfLayer ? .layer : .concealed,
                     isForeign: sorter.areForeign([own.typeset]),
-                    isRemoved: isRemoved && own.isOnLetters && !text.hasKeptWords,
-                    isShown: own.ground == .strokes, isOnLetters: own.isOnLetters, isRotated: isRotated,
+                    isRemoved: isRemoved && own.ground == .strokes && !text.hasKeptWords,
+                    isShown: own.ground == .strokes, isOnLetters: own.isOnLetters,
+                    isOnLightLetters: own.isOnLightLetters, isRotated: isRotated,
                     degrees: own.typeset.slant?.degrees ?? 0,
                     origin: own.typeset.pageBox))
         }

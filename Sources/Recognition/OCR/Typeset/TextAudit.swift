@@ -18,6 +18,7 @@ struct TextAudit {
         var isShown: Bool = false
         /// As in `UnseenText.Word`.
         var isOnLetters: Bool = false
+        var isOnLightLetters: Bool = false
         /// Whether it was too far from level for recognition, which may then misread it with full confidence.
         var isRotated: Bool = false
         /// Its slant in the PDF.
@@ -130,7 +131,8 @@ struct TextAudit {
         isLayerKept: Bool
     ) {
         let uncheckedCount: Int = merge?.uncheckedCount ?? 0
-        func count(_ source: Source) -> Int { missing.count { $0.source == source } }
+        func count(_ source: Source) -> Int { missing.count { $0.source == source && !$0.isOnLightLetters } }
+        let lightCount: Int = missing.count(where: \.isOnLightLetters)
         func length(_ words: [PositionedWord]) -> Int { words.reduce(0) { $0 + $1.text.unicodeScalars.count } }
         let suspects: [PositionedWord] = readings.filter {
             $0.isTypeset && $0.confidence <= WordOverlay.suspectWordConfidence
@@ -142,6 +144,7 @@ struct TextAudit {
             ("words of its OCR layer that were read differently (see --existing-text)", rereadCount),
             ("words taken unchecked from its OCR layer", uncheckedCount),
             ("readings replaced by a word of its OCR layer", merge?.correctedCount ?? 0),
+            ("words left out as light on dark, like the label of a redaction (see --existing-text)", lightCount),
             ("words left out as covered, clipped or too faint", count(.concealed)),
             ("words of pictures left out for their low confidence", omitted.count),
             ("words extracted from a font that may be wrong", suspects.count),
@@ -151,7 +154,7 @@ struct TextAudit {
             count(.visible) + count(.layer) + uncheckedCount + omitted.count(where: AddedWords.isLikely)
         if lostCount >= max(Rules.reviewCount, Int(Rules.reviewShare * Double(readings.count)))
             || suspects.count >= Rules.reviewCount && 2 * length(suspects) > length(readings)
-            || isLayerKept && !missing.isEmpty
+            || isLayerKept && !missing.isEmpty || lightCount > 0
         {
             notes.hasUnreadInk = true
         }
@@ -201,9 +204,14 @@ struct TextAudit {
         return shared.area > 0 && 2 * shared.height >= min(read.height, own.height) ? shared.width / read.width : 0
     }
 
-    /// Letters and digits. Beyond ASCII they are in no order, because the PDF has right-to-left words reversed.
+    /// Letters, digits and the separators within a number. Beyond ASCII they are in no order, because the PDF has
+    /// right-to-left words reversed.
     static func key(_ text: String) -> [Unicode.Scalar] {
-        let own: [Unicode.Scalar] = text.unicodeScalars.filter(\.isAlphanumeric)
+        let all: [Unicode.Scalar] = Array(text.unicodeScalars)
+        func isDigit(_ index: Int) -> Bool { all.indices.contains(index) && ("0"..."9").contains(all[index]) }
+        let own: [Unicode.Scalar] = all.indices.filter {
+            all[$0].isAlphanumeric || ".,:".unicodeScalars.contains(all[$0]) && isDigit($0 - 1) && isDigit($0 + 1)
+        }.map { all[$0] }
         return own.allSatisfy(\.isASCII) ? own : own.sorted()
     }
 }

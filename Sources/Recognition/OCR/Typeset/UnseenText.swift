@@ -22,6 +22,8 @@ struct UnseenText {
         var ground: Ground
         /// It lies on about as many letters as it has. Only a reading of those can show that they are other ones.
         var isOnLetters: Bool = false
+        /// As `WordPicture.hasLightLetters`.
+        var isOnLightLetters: Bool = false
 
         /// Whether it is likely to be part of an OCR layer.
         var isOfLayer: Bool { isPainted ? ground == .marks || ground == .strokes : ground != .covered }
@@ -76,7 +78,10 @@ struct UnseenText {
             let picture: WordPicture? = WordPicture(of: word, in: greys, scale: scale)
             let (ground, fit) = picture?.measured() ?? (.blank, nil)
             fits[words.count] = fit
-            words.append(Word(typeset: word, isPainted: isPainted, ground: ground))
+            words.append(
+                Word(
+                    typeset: word, isPainted: isPainted, ground: ground,
+                    isOnLightLetters: picture?.hasLightLetters == true))
         }
         noteStrokes(fits)
     }
@@ -248,17 +253,21 @@ private struct WordPicture {
     /// Those in the word's box, the darkest first.
     private var levels: [Int] { rows[Rules.margin..<(Rules.margin + Rules.height)].flatMap { $0[columns] }.sorted() }
 
-    /// Only marks have a fit. Light letters on a dark bar must fit exactly, because a redaction may have a label.
+    /// Only marks have a fit.
     func measured() -> (ground: UnseenText.Ground, fit: Fit?) {
-        var other: WordPicture = self
+        var even: WordPicture = self
+        even.rows = Self.withoutShadow(rows)
+        return even.measuredAsDarkInk()
+    }
+
+    /// Whether the box has light letters on a dark ground. They may be the word, or the label of a redaction.
+    var hasLightLetters: Bool {
         let levels: [Int] = levels
         let (ground, lightest): (Int, Int) = (levels[levels.count / 3], levels[levels.count - 1 - levels.count / 100])
-        if lightest - levels[levels.count / 2] >= Rules.negativeContrast {
-            other.rows = rows.map { $0.map { 0xFF - min(max($0 - ground, 0) * 0xFF / (lightest - ground), 0xFF) } }
-            if case let negative = other.measuredAsDarkInk(), negative.fit?.isExact == true { return negative }
-        }
-        other.rows = Self.withoutShadow(rows)
-        return other.measuredAsDarkInk()
+        guard lightest - levels[levels.count / 2] >= Rules.negativeContrast else { return false }
+        var negative: WordPicture = self
+        negative.rows = rows.map { $0.map { 0xFF - min(max($0 - ground, 0) * 0xFF / (lightest - ground), 0xFF) } }
+        return negative.measuredAsDarkInk().fit?.hasLetters == true
     }
 
     private func measuredAsDarkInk() -> (ground: UnseenText.Ground, fit: Fit?) {
