@@ -129,6 +129,20 @@ class RecordTests(DocumentTest):
                 is_paired = all(f"{labels[n]} {values[n]}" in " ".join(row["text"].split()) for n in own)
                 self.assertTrue(is_paired or "ambiguous" in row.get("remark", ""), row["text"])
 
+    def test_a_value_on_the_filler_of_its_label_follows_it_or_is_listed_for_review(self) -> None:
+        fields = [("Surname:", "Brandt"), ("Father:", ""), ("Mother:", "Anna Roth"), ("Occupation:", "Weaver")]
+        cases = list(itertools.product([" " + "_" * 30, "." * 60, " *"], [0, 6]))
+        for number, (filler, offset) in enumerate(cases):
+            drawing = "".join(
+                paragraph([label + filler], 20, 120 - 22 * row) + paragraph([value], 110, 120 - 22 * row + offset)
+                for row, (label, value) in enumerate(fields))
+            self.write(f"in/{number}.pdf", pdf(drawing, size="300 140"))
+        for case, row in zip(cases, self.rows("in"), strict=True):
+            with self.subTest(case):
+                words = row["text"].translate(str.maketrans("_.*", "   ")).split()
+                is_paired = words == " ".join(map(" ".join, fields)).split()
+                self.assertTrue(is_paired or "ambiguous" in row.get("remark", ""), row["text"])
+
     def test_curved_lines_are_read_in_order_and_their_boxes_follow_the_curve(self) -> None:
         for seed in SEEDS:
             page = RecordPage("curved", seed)

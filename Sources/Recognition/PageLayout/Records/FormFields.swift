@@ -6,7 +6,7 @@ package struct FormFields {
         /// The most words of a label without a colon, and of its value.
         static let words: Int = 5
         /// In heights of a line: between the baselines of a value and its label, and between the edges of labels.
-        static let offset: Double = 1.2
+        static let offset: Double = 1.6
         static let alignment: Double = 0.5
     }
 
@@ -17,7 +17,7 @@ package struct FormFields {
     package init(_ parts: [LinePart], of lines: [LayoutLine], isRightToLeft: Bool) {
         let runs: [[LayoutLine.Word]] = parts.filter { lines[$0.line].isLevel }.runs { $1.continuesLine }.flatMap {
             own in
-            let words: [LayoutLine.Word] = own.flatMap { lines[$0.line].words[$0.words] }
+            let words: [LayoutLine.Word] = own.flatMap { lines[$0.line].words[$0.words] }.compactMap(Self.withoutFiller)
             return words.phrases(in: words.indices).map { Array(words[$0]) }
         }
         phrases = (runs.count <= RecordLayout.phraseLimit ? runs : []).enumerated()
@@ -39,6 +39,16 @@ package struct FormFields {
             }
         }
         return earlyCount >= RecordRows.leastKeys
+    }
+
+    /// Without the underscores, dots or other signs that follow a label, and on which its value may stand.
+    private static func withoutFiller(_ word: LayoutLine.Word) -> LayoutLine.Word? {
+        guard let last = word.text.lastIndex(where: { $0.isLetter || $0.isNumber || $0 == ":" }) else { return nil }
+        guard word.text[last] == ":" else { return word }
+        var own: LayoutLine.Word = word
+        own.text = String(word.text[...last])
+        own.box.right = word.box.left + word.box.width * Double(own.text.count) / Double(word.text.count)
+        return own
     }
 
     private static func isShort(_ phrase: Phrase) -> Bool {
