@@ -153,6 +153,7 @@ class BookTests(DocumentTest):
             {"sequences": [{"canvases": [{"images": [{"resource": {"@id": "a.png"}}, {"@id": "more"}]}]}]},
             {"items": [canvas], "structures": [{"members": [{"@id": "more", "@type": "sc:Canvas"}]}]},
             {"items": [{"id": "c", **canvas}], "structures": [{"canvases": ["c#xywh=0,0,9,9", "more"]}]},
+            {"items": [{**canvas, "otherContent": [{"resources": [{"resource": {"id": "more", "type": "Image"}}]}]}]},
             {"items": [canvas], "mediaSequences": [{"elements": [{"@id": "more"}]}]},
             {"items": [canvas], "structures": [{"items": [{"id": "more", "type": "Canvas", "items": [other]}]}]},
             {"items": [{"type": "Canvas", "items": [{"items": [{"body": composite}]}]}]},

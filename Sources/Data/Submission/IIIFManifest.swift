@@ -85,6 +85,9 @@ struct IIIFManifest {
             + canvases.filter { !images(on: $0).isEmpty }.flatMap(leaves).filter {
                 !taken.contains(urls(of: $0).first ?? "")
             }
+            + canvases.flatMap { $0["annotations"] + $0["otherContent"] }.flatMap(leaves).filter {
+                $0.text("type")?.hasSuffix("Image") == true && !taken.isSuperset(of: urls(of: $0))
+            }
             + manifest["structures"].flatMap(Self.canvases).filter {
                 !taken.isSuperset(of: images(on: $0)) || !ids.contains($0.address)
             }
@@ -95,7 +98,7 @@ struct IIIFManifest {
 
     /// What is painted on a canvas or a part of it, down to single resources, choices and bare references.
     private static func leaves(_ node: Node) -> [Node] {
-        let parts: [Node] = ["images", "resource", "body", "elements"].flatMap { node[$0] } + node.inner
+        let parts: [Node] = ["images", "resource", "resources", "body", "elements"].flatMap { node[$0] } + node.inner
         // As in `urls`, alternatives without a type are a choice.
         let isChoice: Bool = node.text("type")?.hasSuffix("Choice") ?? (!node.inner.isEmpty && !urls(of: node).isEmpty)
         return parts.isEmpty || isChoice ? [node] : parts.flatMap(leaves)
