@@ -388,6 +388,16 @@ class TypesetTests(DocumentTest):
                 with self.subTest(name):
                     self.assertEqual({own.split().count(word) for word in " ".join(clear).split()}, {1}, own)
 
+    def test_visible_text_beside_a_kept_layer_is_there_once(self) -> None:
+        text = "BT /F 14 Tf 12 50 Td (This register lists every anchor) Tj 0 -20 Td (which went with ships) Tj ET"
+        inverted = f"q -1 0 0 -1 288 72 cm {text} Q"
+        stamp = "q 0 Tr BT /F 9 Tf 12 60 Td (Received yesterday) Tj ET Q"
+        scan = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(inverted)))
+        drawing = f"q 3 Tr {inverted} 288 0 0 72 0 0 cm /I Do Q {stamp}"
+        [row] = self.rows(self.write("in.pdf", pdf(drawing, scan, resources=PICTURE)))
+        self.assertIn("kept unchecked", row["remark"])
+        self.assertEqual(row["text"].count("Received"), 1, row["text"])
+
     def test_a_kept_layer_has_numbers_that_touch_other_marks(self) -> None:
         text = "BT /F 14 Tf 12 50 Td (The register lists the anchor and the rope) Tj 0 -30 Td ({}) Tj ET".format
         layer = text("anchor") + " BT /F 14 Tf 109 20 Td (2016) Tj ET "

@@ -53,7 +53,7 @@ struct PreferredLayer {
                 \.word.box) + labels.map(\.box)
         let beside: [[PositionedWord]] = lines.map { line in
             line.words.filter { read in
-                !settled.contains(read.box)
+                !read.isTypeset && !settled.contains(read.box)
                     && 4 * taken.reduce(0) { $0 + $1.intersection(read.box).area } < read.box.area
             }
         }
