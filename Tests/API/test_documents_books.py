@@ -144,7 +144,7 @@ class BookTests(DocumentTest):
     def test_parts_of_a_manifest_that_are_not_read_get_a_warning(self) -> None:
         self.write("a.png", image("anchor"))
         painted = {"items": [{"body": {"id": "a.png", "type": "Image"}}]}
-        canvas, other = {"type": "Canvas", "items": [painted]}, {"items": [{"body": "b.png"}]}
+        canvas, other = {"type": "Canvas", "items": [painted]}, {"items": [{"body": "more"}]}
         composite = {"type": "Composite", "items": ["a.png", {"id": "more", "type": "Text"}]}
         for manifest in [
             {"items": [{"type": "Canvas", "items": [painted, {"id": "more"}]}]},
@@ -155,11 +155,23 @@ class BookTests(DocumentTest):
             {"items": [{"id": "c", **canvas}], "structures": [{"canvases": ["c#xywh=0,0,9,9", "more"]}]},
             {"items": [{**canvas, "otherContent": [{"resources": [{"resource": {"id": "more", "type": "Image"}}]}]}]},
             {"items": [canvas], "mediaSequences": [{"elements": [{"@id": "more"}]}]},
-            {"items": [canvas], "structures": [{"items": [{"id": "more", "type": "Canvas", "items": [other]}]}]},
+            {"items": [canvas], "structures": [{"items": [{"id": "c", "type": "Canvas", "items": [other]}]}]},
             {"items": [{"type": "Canvas", "items": [{"items": [{"body": composite}]}]}]},
+            {"items": [canvas], "annotations": [{"items": [{"body": {"id": "more", "type": "Image"}}]}]},
+            {"items": [canvas], "structures": [{"type": "Range", "items": ["more"]}]},
+            {"items": [{**canvas, "annotations": [{"id": "more", "type": "AnnotationPage"}]}]},
+            {"items": [{**canvas, "accompanyingCanvas": {"items": [other]}}]},
+            {"items": [{**canvas, "unknown": {"list": [{"id": "more", "format": "application/pdf"}]}}]},
+            {"items": [{"items": [{"items": [{"body": {"type": "Choice", "items": ["a.png", "more"]}}]}]}]},
         ]:
             ran = self.ocr("run", "--manifest", self.write("book.json", json.dumps(manifest).encode()))
             self.assertRegex(ran.stderr, "not read, because.*: 1, such as more;")
+        comments = {"id": "page", "items": [{"body": {"id": "note", "value": "Text"}, "target": "elsewhere"}]}
+        described = {"id": "c", "thumbnail": [{"id": "t", "type": "Image"}], "annotations": [comments], **canvas}
+        ranges = [{"id": "r", "items": ["c#xywh=0,0,9,9"]}, {"items": ["r"]}]
+        whole = {"items": [described], "structures": ranges, "rendering": [{"id": "all", "format": "application/pdf"}]}
+        ran = self.ocr("run", "--manifest", self.write("book.json", json.dumps(whole).encode()))
+        self.assertNotIn("not read", ran.stderr)
 
     def test_a_manifest_of_thumbnails_gets_a_warning(self) -> None:
         self.write("small.png", png(pdf("BT /F 14 Tf 12 44 Td (anchor) Tj ET"), 40))

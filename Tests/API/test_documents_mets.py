@@ -144,6 +144,15 @@ class METSTests(DocumentTest):
                 self.assertEqual("warning" in ran.stderr, message is not None, ran.stderr)
                 self.assertEqual("archives are not read: 1" in ran.stderr, file == document, ran.stderr)
 
+    def test_a_division_inside_a_page_is_read_or_reported(self) -> None:
+        self.write("page.png", blank(1000, 1400))
+        pointer = b'<m:fptr FILEID="B-0"/>'
+        book = mets({"A": ["page.png"], "B": ["insert.tif"]}).replace(pointer, b"<m:div>%s</m:div>" % pointer)
+        self.write("m.xml", book)
+        for side, skipped in (700, "insert.tif"), (2000, "page.png"):
+            self.write("insert.tif", blank(side, side, "TIFF"))
+            self.assertRegex(self.submit("--dry-run").stderr, f"warning: .*not read: 1, such as .*{skipped}")
+
     def test_the_order_comes_from_a_physical_map_of_any_spelling(self) -> None:
         for name in "harbour", "garden":
             self.write(f"{name}.png", image(name))

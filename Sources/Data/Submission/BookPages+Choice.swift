@@ -287,7 +287,7 @@ extension BookPages {
 
     private var unreadWarning: String? {
         unreadParts.first.map {
-            "parts that are not read, because they are no images or have no location: \(unreadParts.count), such as "
+            "parts that are not read, because no page has them as its image: \(unreadParts.count), such as "
                 + "\(SourceReference(bytes: Array($0.utf8)).withoutSecrets.text); submit them separately if they have further pages"
         }
     }
@@ -300,7 +300,16 @@ extension BookPages {
                 "divisions that fail because they link to a PDF, an archive or a METS file instead of an image: "
                     + "\(linkCount); submit those files separately")
         }
-        let count: Int = selection.flatMap { $0?.images ?? [] }.count { $0.position == .max }
+        let taken: [Image] = selection.flatMap { $0?.images ?? [] }
+        let sources: Set<SourceReference> = Set(taken.map(\.source))
+        let skipped: [Image] = divisions.filter { own in !own.contains { sources.contains($0.image.source) } }
+            .compactMap { own in own.first { order.contains($0.group) }?.image }
+        if let first = skipped.first {
+            warnings.append(
+                "divisions that count as copies or details of another, and are not read: \(skipped.count), such as "
+                    + "\(first.source.withoutSecrets.text); submit them separately if they have further pages")
+        }
+        let count: Int = taken.count { $0.position == .max }
         if count > 0,
             (pages + [loose, unwanted]).contains(where: { $0.values.joined().contains { $0.position < .max } })
         {

@@ -59,6 +59,8 @@ package struct BookPages: Sendable {
     var linkCount: Int = 0
     /// The identifiers of what may have pages, but is no image or has no location, and fails no page.
     var unreadParts: [String] = []
+    /// The images of each physical division at any depth. Only those of one division are known to show the same.
+    var divisions: [[(group: Int, image: Image)]] = []
     /// Of the PDFs and archives that a METS file lists. None is read.
     var documentCount: Int = 0
     /// The `pages` that the structure map calls a page. Any other may be a leaf with two sides.

@@ -34,6 +34,20 @@ struct IIIFManifest {
         var string: String? { if case .text(let text) = self { text } else { nil } }
         var isOfVersion2: Bool { if case .object(let members) = self { members["@id"] != nil } else { false } }
 
+        var memberNames: [String] { if case .object(let members) = self { members.keys.sorted() } else { [] } }
+
+        var isImageOrDocument: Bool {
+            let format: String = text("format")?.lowercased() ?? ""
+            return text("type")?.lowercased().hasSuffix("image") == true || format.hasPrefix("image/")
+                || format.contains("pdf")
+        }
+
+        /// Whether it is a transcription or a comment, so that there is nothing to recognise.
+        var isText: Bool {
+            ["value", "chars", "bodyValue"].contains { !self[$0].isEmpty }
+                || METSDocument.textTypes.contains { text("format")?.lowercased().contains($0) == true }
+        }
+
         /// Its ID, without the fragment that selects an area.
         var address: Substring? { (string ?? text("id"))?.prefix { $0 != "#" } }
 
@@ -48,6 +62,17 @@ struct IIIFManifest {
                 + (inner + self["service"]).compactMap(\.side)).filter { $0 > 0 }.max()
         }
     }
+
+    /// These describe a resource, point to it or offer it in another form. What any other member has may be a page.
+    private static let descriptiveMembers: Set<String> = [
+        "thumbnail", "logo", "provider", "placeholderCanvas", "rendering", "seeAlso", "service", "services", "target",
+        "on",
+    ]
+    /// These hold the parts of a resource, so an address there refers to a part that is stored elsewhere.
+    private static let partMembers: Set<String> = [
+        "items", "item", "default", "source", "full", "sequences", "canvases", "members", "ranges", "structures",
+        "images", "resource", "resources", "body", "elements", "mediaSequences", "annotations", "otherContent",
+    ]
 
     /// The URLs of the images on each canvas.
     let pages: [[[UInt8]]]
@@ -77,37 +102,32 @@ struct IIIFManifest {
                 images(on: $0).isEmpty ? !ids.contains($0.text("id")) : !seen.contains(identity($0))
             }
         }
-        let ids: Set<Substring?> = Set(canvases.map(\.address))
-        let taken: Set<String> = Set(canvases.flatMap(images))
-        let unread: [Node] =
-            manifest["sequences"].filter { $0["canvases"].isEmpty && $0.address != nil }
-            + manifest["mediaSequences"].flatMap(leaves)
-            + canvases.filter { !images(on: $0).isEmpty }.flatMap(leaves).filter {
-                !taken.contains(urls(of: $0).first ?? "")
-            }
-            + canvases.flatMap { $0["annotations"] + $0["otherContent"] }.flatMap(leaves).filter {
-                $0.text("type")?.hasSuffix("Image") == true && !taken.isSuperset(of: urls(of: $0))
-            }
-            + manifest["structures"].flatMap(Self.canvases).filter {
-                !taken.isSuperset(of: images(on: $0)) || !ids.contains($0.address)
-            }
         return IIIFManifest(
             pages: canvases.map { images(on: $0).map { Array($0.utf8) } },
-            unreadParts: unread.map { $0.address.map(String.init) ?? "one without an ID" })
+            unreadParts: unreadParts(of: manifest, besides: canvases))
     }
 
-    /// What is painted on a canvas or a part of it, down to single resources, choices and bare references.
-    private static func leaves(_ node: Node) -> [Node] {
-        let parts: [Node] = ["images", "resource", "resources", "body", "elements"].flatMap { node[$0] } + node.inner
-        // As in `urls`, alternatives without a type are a choice.
-        let isChoice: Bool = node.text("type")?.hasSuffix("Choice") ?? (!node.inner.isEmpty && !urls(of: node).isEmpty)
-        return parts.isEmpty || isChoice ? [node] : parts.flatMap(leaves)
-    }
-
-    /// Those that a range and the ranges within it embed or refer to.
-    private static func canvases(in range: Node) -> [Node] {
-        range.text("type")?.hasSuffix("Canvas") == true
-            ? [range] : range["canvases"] + ["items", "members", "source"].flatMap { range[$0] }.flatMap(canvases)
+    /// Every image or document anywhere in a manifest that is not read, and every part that it only refers to.
+    private static func unreadParts(of manifest: Node, besides canvases: [Node]) -> [String] {
+        let taken: Set<String> = Set(canvases.flatMap(images))
+        var present: Set<Substring> = Set(canvases.compactMap(\.address))
+        var candidates: [Node] = []
+        func visit(_ node: Node, isPart: Bool) {
+            let members: [String] = node.memberNames.filter { !descriptiveMembers.contains($0) }
+            let isContainer: Bool = members.contains(where: partMembers.contains)
+            if isContainer, let address = node.address { present.insert(address) }
+            if !isContainer, node.isImageOrDocument || isPart && node.address != nil && !node.isText {
+                let isThumbnail: Bool = node.side ?? .infinity <= Double(BookPages.thumbnailPixels)
+                if !isThumbnail, !taken.contains(url(of: node) ?? "") { candidates.append(node) }
+            }
+            for name in members {
+                for member in node[name] { visit(member, isPart: partMembers.contains(name)) }
+            }
+        }
+        visit(manifest, isPart: false)
+        var seen: Set<String> = ["rdf:nil"]
+        return candidates.filter { $0.address.map(present.contains) != true }
+            .map { $0.address.map(String.init) ?? "one without an ID" }.filter { seen.insert($0).inserted }
     }
 
     private static func identity(_ canvas: Node) -> [String] { [canvas.text("id") ?? ""] + images(on: canvas) }

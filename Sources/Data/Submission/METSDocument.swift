@@ -95,7 +95,9 @@ struct METSDocument {
     private static let abbreviationLength: Int = 3
     private static let usualRank: Int = 2
     /// Files of these kinds are not worth a request.
-    private static let otherTypes: [String] = ["text/", "audio/", "video/", "xml", "json", "pdf", "zip"]
+    private static let otherTypes: [String] = textTypes + ["audio/", "video/", "pdf", "zip"]
+    /// Parts of the media types of transcriptions and metadata.
+    static let textTypes: [String] = ["text/", "xml", "json"]
     private static let otherExtensions: Set<String> = [".xml", ".txt", ".html", ".hocr", ".json"]
     private static let depthLimit: Int = 256
 
@@ -106,6 +108,9 @@ struct METSDocument {
     private var wholeBookIDs: Set<String> = []
     /// Every `FILEID`, and the link of each physical division to another METS file.
     private var pointers: (fileIDs: [String], links: [String]) = ([], [])
+
+    /// The files that each physical division points to itself.
+    private var divisionIDs: [[String]] = []
 
     private var isInPhysicalMap: Bool { maps.last?.type.contains("physical") == true }
 
@@ -155,6 +160,7 @@ struct METSDocument {
                 case .end("div"):
                     guard let division = open.popLast(), !maps.isEmpty else { continue }
                     let own: [Page] = Self.pages(of: division, isPhysical: isInPhysicalMap)
+                    if isInPhysicalMap { divisionIDs.append(division.fileIDs) }
                     if open.isEmpty {
                         maps[maps.count - 1].pages += own
                         wholeBookIDs.formUnion(division.fileIDs)
@@ -227,6 +233,7 @@ struct METSDocument {
         var book = BookPages(name: name, groups: groups, pages: named, loose: loose, unwanted: unwanted)
         (book.linkCount, book.declaredPages) = (linkCount, Set(divisions.indices.filter { divisions[$0].isDeclared }))
         book.unreadParts = unreadParts(of: divisions, byID)
+        book.divisions = divisionIDs.map { $0.compactMap { byID[$0].flatMap { images[$0] } } }
         book.documentCount = files.count(where: \.isLinked)
         return book
     }
