@@ -129,6 +129,21 @@ class RecordTests(DocumentTest):
                 is_paired = all(f"{labels[n]} {values[n]}" in " ".join(row["text"].split()) for n in own)
                 self.assertTrue(is_paired or "ambiguous" in row.get("remark", ""), row["text"])
 
+    def test_values_that_miss_labels_without_a_final_colon_follow_them_or_are_listed_for_review(self) -> None:
+        fields = [("Surname", "Brandt"), ("Given name", "Adam"), ("Father", "Karl Brandt"), ("Mother", "Anna Roth"),
+                  ("Birthplace", "Bremen"), ("Witness", "Emil Fuchs"), ("Priest", "Georg Hahn"), ("Trade", "Weaver")]
+        cases = list(itertools.product(["", ": [print]", " . . . . . ."], [1, 2], [(1, 5), range(8)], [5, 7]))
+        for number, (suffix, columns, filled, offset) in enumerate(cases):
+            corners = [(20 + 230 * (row % columns), 200 - 22 * (row // columns)) for row in range(8)]
+            drawing = "".join(paragraph([fields[row][0] + suffix], *corners[row]) for row in range(8))
+            drawing += "".join(paragraph([fields[n][1]], corners[n][0] + 100, corners[n][1] + offset) for n in filled)
+            self.write(f"in/{number:02}.pdf", pdf(drawing, size="460 220"))
+        for case, row in zip(cases, self.rows("in"), strict=True):
+            with self.subTest(case):
+                text = " ".join(row["text"].replace(": [print]", "").replace(".", "").split())
+                is_paired = all(" ".join(fields[n]) in text for n in case[2])
+                self.assertTrue(is_paired or "ambiguous" in row.get("remark", ""), row["text"])
+
     def test_a_value_on_the_filler_of_its_label_follows_it_or_is_listed_for_review(self) -> None:
         fields = [("Surname:", "Brandt"), ("Father:", ""), ("Mother:", "Anna Roth"), ("Occupation:", "Weaver")]
         cases = list(itertools.product([" " + "_" * 30, "." * 60, " *"], [0, 6]))

@@ -2,12 +2,33 @@
 
 /// The phrases of a reading, among which values may stand beside a column of labels.
 package struct FormFields {
-    private enum Rules {
+    fileprivate enum Rules {
         /// The most words of a label without a colon, and of its value.
         static let words: Int = 5
         /// In heights of a line: between the baselines of a value and its label, and between the edges of labels.
         static let offset: Double = 1.6
         static let alignment: Double = 0.5
+        /// In those heights too: by which values are printed too high or low, and by which that differs between them.
+        static let shift: Range<Double> = 0.2..<1.2
+        static let variation: Double = 0.1
+    }
+
+    private struct Field {
+        let label: Phrase
+        let value: Phrase
+        /// Whether the value is read before its label, or after the next.
+        let isApart: Bool
+
+        /// In heights of a line. Words that were read as one line share its baseline, wherever they stand.
+        private var shift: Double { (value.box.middle.y - label.box.middle.y) / max(label.height, value.height) }
+
+        /// Whether another field has another label in the same row or columns, and both values miss their labels by the same distance.
+        func isShifted(like other: Field) -> Bool {
+            Rules.shift.contains(abs(shift)) && abs(shift - other.shift) < Rules.variation
+                && (label.isLevel(with: other.label)
+                    || label.isAligned(with: other.label) && value.isAligned(with: other.value))
+                && label.characters != other.label.characters
+        }
     }
 
     /// Their positions are those in the reading.
@@ -24,21 +45,25 @@ package struct FormFields {
             .map { Phrase($1, position: $0, isRightToLeft: isRightToLeft) }
     }
 
-    /// Whether a value is read before its label or after another. Labels without a colon may be any text, so several
-    /// values must come just before theirs.
+    /// Whether a value is read before its label or after another. Labels without a colon may be any short text, so
+    /// several values must miss theirs alike, as they do when they are printed onto a form.
     package var areMispaired: Bool {
-        var earlyCount: Int = 0
+        var fields: [Field] = []
         for value in phrases where !value.isLabel && !value.pattern.isEmpty && value.legibleShare > 0.5 {
             guard let label = label(of: value) else { continue }
             let (first, own): (Int, Int) = (label.positions[0], value.positions[0])
+            let column: [Phrase] = neighbours(of: label)
             if label.isLabel {
                 let isApart: Bool = own < first || phrases[(first + 1)..<own].contains(where: \.isLabel)
-                if isApart, neighbours(of: label).contains(where: \.isLabel) { return true }
-            } else if own == first - 1, ([label, value] + neighbours(of: label)).allSatisfy(Self.isShort) {
-                earlyCount += 1
+                if isApart, column.contains(where: \.isLabel) { return true }
+            } else if label.pattern.first == "A", !column.isEmpty, ([label, value] + column).allSatisfy(Self.isShort),
+                neighbours(of: value).allSatisfy(Self.isShort)
+            {
+                let isApart: Bool = own < first || column.contains { (first..<own).contains($0.positions[0]) }
+                fields.append(Field(label: label, value: value, isApart: isApart))
             }
         }
-        return earlyCount >= RecordRows.leastKeys
+        return fields.contains { one in one.isApart && fields.contains(where: one.isShifted) }
     }
 
     /// Without the underscores, dots or other signs that follow a label, and on which its value may stand.
@@ -67,10 +92,15 @@ package struct FormFields {
 
     /// The nearest phrases above and below that begin or end where it does.
     private func neighbours(of label: Phrase) -> [Phrase] {
-        let column: [Phrase] = phrases.filter {
-            min(abs($0.box.left - label.box.left), abs($0.box.right - label.box.right)) < Rules.alignment * label.height
-        }.sorted { $0.baseline < $1.baseline }
+        let column: [Phrase] = phrases.filter(label.isAligned).sorted { $0.baseline < $1.baseline }
         return [column.last { $0.baseline < label.baseline }, column.first { $0.baseline > label.baseline }]
             .compactMap(\.self)
+    }
+}
+
+extension Phrase {
+    /// Whether another begins or ends where it does.
+    fileprivate func isAligned(with other: Phrase) -> Bool {
+        min(abs(other.box.left - box.left), abs(other.box.right - box.right)) < FormFields.Rules.alignment * height
     }
 }
