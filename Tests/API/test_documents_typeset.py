@@ -492,6 +492,25 @@ class TypesetTests(DocumentTest):
                 with self.subTest(font):
                     self.assertEqual((text.count(word), text.count("1841762")), (1, 0))
 
+    def test_a_kept_word_that_does_not_fit_the_scan_is_listed_for_review(self) -> None:
+        text = "BT /F 14 Tf 12 50 Td (The register lists the anchor and the rope) Tj 0 -30 Td ({}) Tj ET ".format
+        zigzag = " ".join(f"{x} {19 + (x * 7 % 4 if x % 2 else 11 - x * 5 % 3)} l" for x in range(15, 140, 3))
+        self.write("in/clear.pdf", scanned(text("Hendrickson"), text("Hendrickson"), "Symbol"))
+        self.write("in/scribble.pdf", scanned(text("") + f"1.3 w 12 20 m {zigzag} S", text("Hendrickson"), "Symbol"))
+        clear, scribble = self.rows("in")
+        self.assertNotIn("may be redacted", clear["remark"])
+        self.assertRegex(scribble["remark"], "may be redacted: 1")
+        self.assertIn("'unread_ink': True", repr(scribble))
+
+    def test_a_word_beside_an_unmapped_sign_is_once_in_the_searchable_pdf(self) -> None:
+        font = b"<</Type/Font/Subtype/Type1/BaseFont/Helvetica/ToUnicode 6 0 R>>"
+        signs = stream("", b"2 beginbfchar <28> <0010> <29> <0011> endbfchar")
+        drawing = "BT /F 14 Tf 12 40 Td (The register lists the \\(anchor\\) today) Tj ET"
+        self.write("in.pdf", pdf(drawing, font, signs, resources="/Font<</F 5 0 R>>"))
+        self.ocr("run", "in.pdf", "--to", "out", "--format", "text,pdf")
+        self.assertIn("(anchor)", (self.folder / "out/in.pdf.txt").read_text())
+        self.assertEqual(tool("pdftotext", "-raw", self.folder / "out/in.pdf.pdf", "-").count(b"anchor"), 1)
+
     def test_a_label_hides_a_word_of_an_inverted_layer(self) -> None:
         lines = "(This register lists every anchor) Tj 0 -30 Td (which went with) Tj 110 0 Td"
         inverted = f"q -1 0 0 -1 288 72 cm BT /F 14 Tf 12 50 Td {lines} ({{}}) Tj ET Q ".format

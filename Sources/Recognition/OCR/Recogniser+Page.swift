@@ -173,14 +173,14 @@ extension Recogniser {
         if job.profile.existingText != .ignore {
             audit.mark(
                 &read.result.notes, ofPage: job.number, omitted: read.omitted + (existing?.omittedSmallPrint ?? []),
-                merge: merge, isLayerKept: job.preferredLayer != nil)
+                merge: merge, keptLayer: job.preferredLayer)
         }
         if job.writesLayer, job.preferredLayer != nil {
             let rewritten: [PositionedLine] = TextAudit.rewriting(own.entries, in: lines)
             try read.reading.replace(rewritten, of: page, job, judgesInk: false, isLayerOnly: true)
         } else if job.writesLayer {
             let unique: [PositionedLine]? =
-                removed.isDisjoint(with: .painted) ? existing?.omittingCoveredWords(from: lines, on: page) : nil
+                removed.isDisjoint(with: .painted) ? existing?.omittingRepeatedWords(from: lines, on: page) : nil
             if let changed = audit.restoringLayer(in: unique ?? lines) ?? unique {
                 try read.reading.replace(changed, of: page, job, judgesInk: false, isLayerOnly: true)
             }

@@ -223,17 +223,22 @@ extension ExistingText {
         rest.marks?.removeAll { mark in read.reduce(0) { $0 + $1.intersection(mark).area } > mark.area / 3 }
     }
 
-    /// The lines of a text layer without the readings of pictures that cover the same word; nil where there are none.
-    func omittingCoveredWords(from given: [PositionedLine], on page: borrowing DecodedPage) -> [PositionedLine]? {
-        guard hasHiddenWords, hasVisibleText else { return nil }
-        let locations = Dictionary(
-            grouping: located(words.filter { $0.trust == .hidden }, on: page).map(\.placed), by: \.text)
+    /// The lines of a text layer without the readings whose letters and digits the PDF has there, under a picture or
+    /// beside an unmapped sign. Nil where there are none.
+    func omittingRepeatedWords(from given: [PositionedLine], on page: borrowing DecodedPage) -> [PositionedLine]? {
+        let replaced: [TypesetWord] = words.filter { $0.trust != .sound && $0.trust != .kept }
+        guard !replaced.isEmpty, hasVisibleText else { return nil }
+        func key(_ word: PositionedWord) -> [Unicode.Scalar] {
+            let own: [Unicode.Scalar] = TextAudit.key(word.text)
+            return own.isEmpty || !own.allSatisfy(\.isASCII) ? Array(word.text.unicodeScalars) : own
+        }
+        let locations = Dictionary(grouping: located(replaced, on: page).map(\.placed), by: key)
         var lines: [PositionedLine] = given
         var hasRepeats: Bool = false
         for line in lines.indices {
             for (index, word) in lines[line].words.enumerated()
             where !word.isTypeset
-                && locations[word.text, default: []].contains(where: { $0.box.intersection(word.box).area > 0 })
+                && locations[key(word), default: []].contains(where: { $0.box.intersection(word.box).area > 0 })
             {
                 (lines[line].words[index].isTypeset, hasRepeats) = (true, true)
             }

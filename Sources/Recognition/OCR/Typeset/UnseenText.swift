@@ -81,7 +81,7 @@ struct UnseenText {
             words.append(
                 Word(
                     typeset: word, isPainted: isPainted, ground: ground,
-                    isOnLightLetters: picture?.hasLightLetters == true))
+                    isOnLightLetters: fit?.isExact != true && picture?.hasLightLetters == true))
         }
         noteStrokes(fits)
     }
