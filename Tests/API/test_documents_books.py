@@ -158,6 +158,7 @@ class BookTests(DocumentTest):
             {"items": [canvas], "structures": [{"items": [{"id": "c", "type": "Canvas", "items": [other]}]}]},
             {"items": [{"type": "Canvas", "items": [{"items": [{"body": composite}]}]}]},
             {"items": [canvas], "annotations": [{"items": [{"body": {"id": "more", "type": "Image"}}]}]},
+            {"items": [{**canvas, "annotations": [{"items": [{"body": {"id": "more", "width": 380}}]}]}]},
             {"items": [canvas], "structures": [{"type": "Range", "items": ["more"]}]},
             {"items": [{**canvas, "annotations": [{"id": "more", "type": "AnnotationPage"}]}]},
             {"items": [{**canvas, "accompanyingCanvas": {"items": [other]}}]},

@@ -153,6 +153,15 @@ class METSTests(DocumentTest):
             self.write("insert.tif", blank(side, side, "TIFF"))
             self.assertRegex(self.submit("--dry-run").stderr, f"warning: .*not read: 1, such as .*{skipped}")
 
+    def test_a_thumbnail_without_a_page_is_reported(self) -> None:
+        self.write("page.png", blank(1000, 1400))
+        for name in "1.png", "2.png":
+            self.write(name, blank(100, 140))
+        unlisted = b'<m:file ID="X"><m:FLocat xlink:href="2.png"/></m:file></m:fileGrp></m:fileSec>'
+        book = mets({"MAX": ["page.png"], "THUMBS": ["1.png"]})
+        self.write("m.xml", book.replace(b"</m:fileGrp>\n</m:fileSec>", unlisted))
+        self.assertIn("pages may be missing: the file group THUMBS", self.submit("--dry-run").stderr)
+
     def test_the_order_comes_from_a_physical_map_of_any_spelling(self) -> None:
         for name in "harbour", "garden":
             self.write(f"{name}.png", image(name))

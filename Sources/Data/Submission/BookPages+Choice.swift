@@ -309,6 +309,14 @@ extension BookPages {
                 "divisions that count as copies or details of another, and are not read: \(skipped.count), such as "
                     + "\(first.source.withoutSecrets.text); submit them separately if they have further pages")
         }
+        // Even thumbnails show that a page exists.
+        let fuller: [Int] = groups.indices.filter {
+            !order.contains($0) && groups[$0].isDeclaredImage && loose[$0] != nil
+                && versions(of: $0).count > taken.count
+        }
+        if !fuller.isEmpty {
+            warnings.append("pages may be missing: the file group \(names(fuller)) has more images than are taken")
+        }
         let count: Int = taken.count { $0.position == .max }
         if count > 0,
             (pages + [loose, unwanted]).contains(where: { $0.values.joined().contains { $0.position < .max } })

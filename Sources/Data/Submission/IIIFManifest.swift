@@ -117,8 +117,7 @@ struct IIIFManifest {
             let isContainer: Bool = members.contains(where: partMembers.contains)
             if isContainer, let address = node.address { present.insert(address) }
             if !isContainer, node.isImageOrDocument || isPart && node.address != nil && !node.isText {
-                let isThumbnail: Bool = node.side ?? .infinity <= Double(BookPages.thumbnailPixels)
-                if !isThumbnail, !taken.contains(url(of: node) ?? "") { candidates.append(node) }
+                if !taken.contains(url(of: node) ?? "") { candidates.append(node) }
             }
             for name in members {
                 for member in node[name] { visit(member, isPart: partMembers.contains(name)) }
