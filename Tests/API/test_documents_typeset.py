@@ -545,5 +545,6 @@ class TypesetTests(DocumentTest):
                 self.assertIn(word, row["text"])
                 self.assertEqual("1841762" in row["text"], name in ("dark", "negative"))
                 self.assertEqual("readings replaced" in (row.get("remark") or ""), name == "accent")
-        source = self.write("kept.pdf", scanned(f"{number} 8 12 70 24 re f", number))
-        self.assertIn("may be redacted: 1", self.ocr("run", source, "--existing-text", "keep").stderr)
+        for shown in f"{number} 8 12 70 24 re f", text(""):
+            source = self.write("kept.pdf", scanned(shown, number))
+            self.assertIn("may be redacted: 1", self.ocr("run", source, "--existing-text", "keep").stderr)

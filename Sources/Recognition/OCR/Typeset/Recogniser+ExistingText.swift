@@ -232,8 +232,11 @@ extension Recogniser {
             return
         }
         for index in layer.indices { layer[index].trust = .kept }
-        if case let count = unseen.count(where: { isKept($0) && $0.ground == .covered }), count > 0 {
-            text.remarks.append("words of its kept OCR layer that may be redacted: \(count)")
+        let doubtfulCount: Int = unseen.count {
+            isKept($0) && !$0.isOnLetters && $0.typeset.scalars.contains(where: \.isAlphanumeric)
+        }
+        if doubtfulCount > 0, job.preferredLayer == nil {
+            text.remarks.append("words of its kept OCR layer that may be redacted: \(doubtfulCount)")
         }
         let toPixels: PageMap = .scale(text.rendering.sheet.width, text.rendering.sheet.height)
         for var line in job.preferredLayer?.readings ?? [] {
