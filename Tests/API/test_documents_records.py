@@ -133,6 +133,7 @@ class RecordTests(DocumentTest):
         fields = [("Surname", "Brandt"), ("Given name", "Adam"), ("Father", "Karl Brandt"), ("Mother", "Anna Roth"),
                   ("Birthplace", "Bremen"), ("Witness", "Emil Fuchs"), ("Priest", "Georg Hahn"), ("Trade", "Weaver")]
         cases = list(itertools.product(["", ": [print]", " . . . . . ."], [1, 2], [(1, 5), range(8)], [5, 7]))
+        cases += [("", 1, filled, 0) for filled in [(0, 2, 4, 5, 6, 7), (3, 4, 5, 6), (0, 1, 2)]]
         for number, (suffix, columns, filled, offset) in enumerate(cases):
             corners = [(20 + 230 * (row % columns), 200 - 22 * (row // columns)) for row in range(8)]
             drawing = "".join(paragraph([fields[row][0] + suffix], *corners[row]) for row in range(8))
@@ -143,6 +144,14 @@ class RecordTests(DocumentTest):
                 text = " ".join(row["text"].replace(": [print]", "").replace(".", "").split())
                 is_paired = all(" ".join(fields[n]) in text for n in case[2])
                 self.assertTrue(is_paired or "ambiguous" in row.get("remark", ""), row["text"])
+
+    def test_one_block_is_read_row_by_row_despite_the_boxes_of_a_form(self) -> None:
+        fields = [("Surname", "Brandt"), ("Given name", "Adam"), ("Father", "Karl Brandt"), ("Mother", "Anna Roth")]
+        drawing = "".join(paragraph([label], 20, 120 - 22 * row) for row, (label, _) in enumerate(fields))
+        for row, (_, value) in enumerate(fields):
+            drawing += f"q 0.8 0.84 1 rg 118 {103 - 22 * row} 150 18 re B Q " + paragraph([value], 122, 120 - 22 * row)
+        ran = self.ocr("run", self.write("in.pdf", pdf(drawing, size="300 140")), "--psm", "6")
+        self.assertEqual(ran.stdout.strip().split("\n"), [" ".join(field) for field in fields])
 
     def test_a_value_on_the_filler_of_its_label_follows_it_or_is_listed_for_review(self) -> None:
         fields = [("Surname:", "Brandt"), ("Father:", ""), ("Mother:", "Anna Roth"), ("Occupation:", "Weaver")]

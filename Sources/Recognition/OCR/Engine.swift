@@ -193,6 +193,9 @@ final class Engine {
     /// Whether a job leaves the layout of its pages to be found.
     func seeksColumns(_ profile: Profile) -> Bool { [1, 3].contains(mode(of: profile)) }
 
+    /// Whether a job takes each page for one block of text.
+    func readsRows(_ profile: Profile) -> Bool { mode(of: profile) == 6 }
+
     private func withRequest<Value>(
         for page: borrowing DecodedPage, number: Int, profile: Profile, remaining: Duration, resolution: Int? = nil,
         _ body: (UnsafePointer<ocr_request>) -> Value

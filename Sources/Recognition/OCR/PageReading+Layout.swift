@@ -36,8 +36,31 @@ extension PageReading {
             || followsRegions
                 && survey?.dividedInk?.hasUnstableOrder(ordered, of: lines, isRightToLeft: isRightToLeft) == true
         guard drawn.parts != LinePart.whole(lines), survey != nil || !mayMixRows else { return }
+        try write(drawn.parts, of: decoded, number: number, profile: profile)
+    }
+
+    /// Reads a PDF's own words row by row, also where boxes and rules have kept layout analysis from finding the rows.
+    ///
+    /// - Throws: `outOfMemory`.
+    func arrangeInRows(text: ExistingText, of decoded: borrowing DecodedPage, number: Int, profile: Profile)
+        throws(Failure)
+    {
+        let read: [PositionedLine] = try lines()
+        let lines: [LayoutLine] = read.layout(in: nil, tilt: TiltedText(text, on: decoded))
+        let rows: [LinePart] = LinePart.rows(lines, isRightToLeft: read.areRightToLeft)
+        hasAmbiguousLayout = FormFields(rows, of: lines, isRightToLeft: read.areRightToLeft).areMispaired
+        let hasChanged: Bool = zip(rows, rows.dropFirst()).contains {
+            $1.line < $0.line || $1.continuesLine != ($1.line == $0.line)
+        }
+        guard hasChanged else { return }
+        try write(rows, of: decoded, number: number, profile: profile)
+    }
+
+    private func write(_ ordered: [LinePart], of decoded: borrowing DecodedPage, number: Int, profile: Profile)
+        throws(Failure)
+    {
         func fromOne(_ index: Int?) -> Int32 { index.map { Int32($0 + 1) } ?? 0 }
-        let parts: [ocr_line_part] = drawn.parts.map {
+        let parts: [ocr_line_part] = ordered.map {
             ocr_line_part(
                 line: $0.line, first_word: $0.words.lowerBound, word_count: $0.words.count, region: Int32($0.region),
                 continues_line: $0.continuesLine, block: fromOne($0.record?.block), row: fromOne($0.record?.row),

@@ -217,6 +217,8 @@ extension Recogniser {
             try reading.replace(overlay.lines, of: page, job, judgesInk: judgesInk, isLayerOnly: !extracts)
             if extracts, survey != nil || !existing.isScan, engine.seeksColumns(job.profile) {
                 try reading.arrange(by: survey, text: existing, of: page, number: job.number, profile: job.profile)
+            } else if extracts, !existing.isScan, engine.readsRows(job.profile) {
+                try reading.arrangeInRows(text: existing, of: page, number: job.number, profile: job.profile)
             }
             if extracts {
                 (origin, omitted) = (existing.origin(of: overlay), overlay.omitted)
@@ -283,6 +285,8 @@ extension Recogniser {
         if let regions = survey?.regions, regions.areFields(by: try reading.lines().layout(in: survey)) { return nil }
         if engine.seeksColumns(job.profile) {
             try reading.arrange(by: survey, text: existing, of: page, number: job.number, profile: job.profile)
+        } else if engine.readsRows(job.profile) {
+            try reading.arrangeInRows(text: existing, of: page, number: job.number, profile: job.profile)
         }
         var result: PageResult = reading.result(of: page, job.profile.coordinates)
         result.notes.textOrigin = existing.origin(of: overlay)

@@ -74,6 +74,23 @@ package struct LinePart: Hashable, Sendable {
     package static func whole(_ lines: [LayoutLine]) -> [LinePart] {
         lines.enumerated().map { LinePart(line: $0, words: $1.words.indices, region: 0) }
     }
+
+    /// The level lines row by row, across any columns, and then the others.
+    package static func rows(_ lines: [LayoutLine], isRightToLeft: Bool) -> [LinePart] {
+        let pieces: [LinePart] = whole(lines).filter { lines[$0.line].isLevel }.flatMap { part in
+            lines[part.line].words.phrases(in: part.words).map { LinePart(line: part.line, words: $0, region: 0) }
+        }
+        let phrases: [Phrase] = pieces.enumerated().map {
+            Phrase(Array(lines[$1.line].words[$1.words]), position: $0, isRightToLeft: isRightToLeft)
+        }
+        return Phrase.rows(of: phrases).flatMap { row in
+            row.enumerated().map { column, phrase in
+                var part: LinePart = pieces[phrase.positions[0]]
+                (part.continuesLine, part.record) = (column > 0, Record(block: 0, row: 0))
+                return part
+            }
+        } + whole(lines).filter { !lines[$0.line].isLevel }
+    }
 }
 
 extension PageRegions {

@@ -22,11 +22,20 @@ package struct FormFields {
         /// In heights of a line. Words that were read as one line share its baseline, wherever they stand.
         private var shift: Double { (value.box.middle.y - label.box.middle.y) / max(label.height, value.height) }
 
+        func sharesColumns(with other: Field) -> Bool {
+            label.isAligned(with: other.label) && value.isAligned(with: other.value)
+        }
+
+        /// Whether the next value follows its own, although both are level with their labels.
+        func isListed(before next: Field) -> Bool {
+            next.value.positions[0] == value.positions[0] + 1 && sharesColumns(with: next)
+                && label.isLevel(with: value) && next.label.isLevel(with: next.value)
+        }
+
         /// Whether another field has another label in the same row or columns, and both values miss their labels by the same distance.
         func isShifted(like other: Field) -> Bool {
             Rules.shift.contains(abs(shift)) && abs(shift - other.shift) < Rules.variation
-                && (label.isLevel(with: other.label)
-                    || label.isAligned(with: other.label) && value.isAligned(with: other.value))
+                && (label.isLevel(with: other.label) || sharesColumns(with: other))
                 && label.characters != other.label.characters
         }
     }
@@ -46,7 +55,7 @@ package struct FormFields {
     }
 
     /// Whether a value is read before its label or after another. Labels without a colon may be any short text, so
-    /// several values must miss theirs alike, as they do when they are printed onto a form.
+    /// several values must be read as a list, or miss theirs alike, as when they are printed onto a form.
     package var areMispaired: Bool {
         var fields: [Field] = []
         for value in phrases where !value.isLabel && !value.pattern.isEmpty && value.legibleShare > 0.5 {
@@ -63,7 +72,22 @@ package struct FormFields {
                 fields.append(Field(label: label, value: value, isApart: isApart))
             }
         }
-        return fields.contains { one in one.isApart && fields.contains(where: one.isShifted) }
+        return fields.contains { one in
+            one.isApart
+                && fields.contains {
+                    one.isShifted(like: $0) || one.isListed(before: $0) && hasBlankField(besides: one)
+                }
+        }
+    }
+
+    /// Whether another label of a field's column is read before its value, and has none. Cards side by side are even.
+    private func hasBlankField(besides field: Field) -> Bool {
+        let (label, value): (Int, Int) = (field.label.positions[0], field.value.positions[0])
+        return label < value
+            && phrases[max(label - 1, 0)..<value].contains { other in
+                other.isAligned(with: field.label) && other.pattern.first == "A" && Self.isShort(other)
+                    && !phrases.contains { $0.isLevel(with: other) && $0.box.right > field.value.box.left }
+            }
     }
 
     /// Without the underscores, dots or other signs that follow a label, and on which its value may stand.
