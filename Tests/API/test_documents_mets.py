@@ -114,6 +114,7 @@ class METSTests(DocumentTest):
         supplement = (b"</m:structMap>", b"</m:structMap><m:structMap><m:div><m:div>%s</m:div></m:div></m:structMap>")
         logical = b'<m:structMap TYPE="LOGICAL"><m:div><m:mptr/><m:div/></m:div></m:structMap>'
         series = (b"</m:mets>", logical + b"</m:mets>")
+        linked = b"<m:div><m:div><m:mptr/><m:div/></m:div></m:div>"
 
         def further(content: bytes) -> tuple[bytes, bytes]:
             return b"</m:div></m:structMap>", b"<m:div>%s</m:div></m:div></m:structMap>" % content
@@ -131,6 +132,7 @@ class METSTests(DocumentTest):
             (None, whole, 0, unread),
             (None, (supplement[0], supplement[1] % pointer), 0, unread),
             (None, (second[0], b'"A-0"/><m:mptr/></m:div>'), 0, unread),
+            (None, (series[0], series[1].replace(b"<m:div><m:mptr/><m:div/></m:div>", linked)), 0, unread),
             (document, second, 0, None),
             (document, whole, 0, None),
             ((b"text/xml", located % b"x.xml"), second, 0, None),

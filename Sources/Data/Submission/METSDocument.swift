@@ -106,7 +106,7 @@ struct METSDocument {
     private var maps: [(type: String, pages: [Page])] = []
     /// The files of the outermost divisions, which stand for the whole book.
     private var wholeBookIDs: Set<String> = []
-    /// Every `FILEID`, and the link of each physical division to another METS file.
+    /// Every `FILEID`, and each link to another METS file that may have pages of this book.
     private var pointers: (fileIDs: [String], links: [String]) = ([], [])
 
     /// The files that each physical division points to itself.
@@ -156,7 +156,10 @@ struct METSDocument {
                     }
                 case .start("mptr") where !open.isEmpty:
                     open[open.count - 1].isExternal = true
-                    if isInPhysicalMap { pointers.links.append(try reader.attribute("href") ?? "mptr") }
+                    // The links to a series and its years lead down from the root to the book.
+                    if isInPhysicalMap || !open.allSatisfy(\.isExternal) {
+                        pointers.links.append(try reader.attribute("href") ?? "mptr")
+                    }
                 case .end("div"):
                     guard let division = open.popLast(), !maps.isEmpty else { continue }
                     let own: [Page] = Self.pages(of: division, isPhysical: isInPhysicalMap)
