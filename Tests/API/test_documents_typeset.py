@@ -511,6 +511,20 @@ class TypesetTests(DocumentTest):
         self.assertIn("(anchor)", (self.folder / "out/in.pdf.txt").read_text())
         self.assertEqual(tool("pdftotext", "-raw", self.folder / "out/in.pdf.pdf", "-").count(b"anchor"), 1)
 
+    def test_white_text_in_a_picture_is_read_on_any_darker_ground(self) -> None:
+        grounds = ["0.2 g", "0.67 g", "0.96 0.65 0.14 rg", "0.36 0.75 0.87 rg"]
+        for number, ground in enumerate(grounds):
+            bar = pdf(f"{ground} 0 0 288 72 re f 1 g BT /F 28 Tf 12 26 Td (Payment is overdue) Tj ET")
+            banner = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=bar))
+            drawing = "q 120 0 0 30 12 10 cm /I Do Q BT /F 12 Tf 12 55 Td (The register lists the anchor) Tj ET"
+            self.write(f"in/{number}.pdf", pdf(drawing, banner, resources=PICTURE))
+        self.assertEqual(["Payment is overdue" in row["text"] for row in self.rows("in")], [True] * len(grounds))
+
+    def test_the_ticked_boxes_of_a_form_are_counted(self) -> None:
+        boxes = "".join(f"<</Subtype/Widget/FT/Btn/Rect[0 0 9 9]/AS/{state}>>" for state in ("Yes", "Off", "2"))
+        [row] = self.rows(self.write("in.pdf", pdf(SHOWN, page=f"/Annots[{boxes}]")))
+        self.assertIn("ticked boxes, which the text may not show: 2", row.get("remark", ""))
+
     def test_a_label_hides_a_word_of_an_inverted_layer(self) -> None:
         lines = "(This register lists every anchor) Tj 0 -30 Td (which went with) Tj 110 0 Td"
         inverted = f"q -1 0 0 -1 288 72 cm BT /F 14 Tf 12 50 Td {lines} ({{}}) Tj ET Q ".format

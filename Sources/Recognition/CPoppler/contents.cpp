@@ -353,6 +353,8 @@ void follow_annotations(QPDF &scratch, Findings &findings, QPDFObjectHandle page
             state.place = place_of(annotation, appearance);
             Follower(scratch, findings, QPDFObjectHandle::newNull(), state, 0).enter(appearance);
         }
+        auto choice = annotation.getKey("/AS");
+        if (kind.isNameAndEquals("/Widget") && choice.isName() && !choice.isNameAndEquals("/Off")) findings.ticked_count++;
         // A viewer may draw these from their values, for which no operator stands.
         if (kind.isNameAndEquals("/Widget") || kind.isNameAndEquals("/FreeText")) {
             findings.texts.push_back({-1, PDF_TEXT_OPTIONAL, 0, {}});
@@ -530,6 +532,7 @@ bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
         look->missing_share = std::min(findings.missing_area / findings.sheet.area(), 1.0);
         look->is_complete = !findings.is_partial;
         look->has_other = findings.has_other;
+        look->ticked_count = findings.ticked_count;
         look->has_graphics = findings.has_graphics;
         look->has_lines = findings.has_lines;
         look->finest_images = bounds_of(findings, density_of(findings));

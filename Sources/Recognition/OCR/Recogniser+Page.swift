@@ -108,7 +108,11 @@ extension Recogniser {
             return kept
         }
         read.result.rotationDegrees = (read.result.rotationDegrees + 360 - 90 * ownTurns) % 360
-        if extracts, decoder.document?.pageInfo(atPage: number).is_complete == false {
+        let pageInfo: pdf_look? = decoder.document?.pageInfo(atPage: number)
+        if let count = pageInfo?.ticked_count, count > 0 {
+            read.result.notes.add(remark: "page \(job.number): ticked boxes, which the text may not show: \(count)")
+        }
+        if extracts, pageInfo?.is_complete == false {
             read.result.notes.add(
                 remark: "page \(job.number): too complex or damaged to extract all its text, so some may be misread")
         }

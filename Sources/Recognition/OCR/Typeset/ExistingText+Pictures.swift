@@ -15,8 +15,10 @@ extension ExistingText {
     private static let margin: Double = 40
     /// Pixels beside a rule that are not read, because `TextInk` widens an area by up to three.
     private static let ruleMargin: Double = 4
-    /// Light text has a ground below this level in this share of its outline, and is read in so many places of a page.
-    private static let lightText: (ground: UInt8, share: Double, limit: Int) = (150, 0.9, 40)
+    /// Light text is so many levels above a ground that has this share of its outline, and is read in so many areas of a page.
+    private static let lightText: (contrast: UInt8, share: Double, limit: Int) = (40, 0.9, 40)
+    /// Of the columns of pixels around it, those that tell both levels.
+    private static let groundColumns: Int = 40
     /// Pixels of the rendering. Lower words are not read reliably at its resolution.
     private static let smallHeight: Double = 20
     /// A picture is read by itself at so many times the resolution of its page, and with no more pixels than the page has.
@@ -150,8 +152,14 @@ extension ExistingText {
 
     /// Without the paper around it, because the bar may be a mark itself. Nil unless it has light marks.
     private static func darkBar(in columns: [[UInt8]]) -> (box: PageBox, ground: UInt8)? {
+        let sample: [UInt8] = stride(from: 0, to: columns.count, by: columns.count / groundColumns + 1)
+            .flatMap { columns[$0] }.sorted()
+        guard let lightest = sample.last else { return nil }
+        let usual: UInt8 = sample[sample.count / 2]
+        guard lightest - usual >= lightText.contrast else { return nil }
+        let threshold: UInt8 = usual + (lightest - usual) / 2
         func isDark(_ levels: [UInt8], share: Double = 0.5) -> Bool {
-            Double(levels.count { $0 < lightText.ground }) > share * Double(levels.count)
+            Double(levels.count { $0 < threshold }) > share * Double(levels.count)
         }
         let across: [Int] = columns.indices.filter { isDark(columns[$0]) }
         guard let left = across.first, let right = across.last else { return nil }
@@ -160,7 +168,7 @@ extension ExistingText {
         }
         guard let top = down.first, let bottom = down.last, 2 * (bottom - top) > columns[left].count else { return nil }
         let levels: [UInt8] = columns[left...right].flatMap { $0[top...bottom] }.sorted()
-        guard isDark(levels), levels[levels.count - 1] > lightText.ground else { return nil }
+        guard isDark(levels), levels[levels.count - 1] > threshold else { return nil }
         return (
             PageBox(left: Double(left), top: Double(top), right: Double(right), bottom: Double(bottom)),
             levels[levels.count / 2]
