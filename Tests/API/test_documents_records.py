@@ -145,6 +145,15 @@ class RecordTests(DocumentTest):
                 is_paired = all(" ".join(fields[n]) in text for n in case[2])
                 self.assertTrue(is_paired or "ambiguous" in row.get("remark", ""), row["text"])
 
+    def test_a_sparse_column_stays_in_its_rows_or_is_listed_for_review(self) -> None:
+        rows = [("Date", "Item", "Debit", "Credit"), ("3 May", "Rent", "500.00", ""), ("4 May", "Salary", "", "900.00"),
+                ("6 May", "Coal", "41.20", ""), ("9 May", "Refund", "", "12.00")]
+        drawing = "BT /F 11 Tf 20 240 Td (The annual report of the harbour committee follows here.) Tj ET "
+        drawing += "".join(f"BT /F 11 Tf {x} {200 - 16 * y} Td ({cell}) Tj ET "
+                           for y, row in enumerate(rows) for x, cell in zip((20, 90, 220, 310), row, strict=True))
+        [read] = self.rows(self.write("in.pdf", pdf(drawing, size="400 260")))
+        self.assertTrue("Salary 900.00" in read["text"] or "ambiguous" in read.get("remark", ""), read["text"])
+
     def test_one_block_is_read_row_by_row_despite_the_boxes_of_a_form(self) -> None:
         fields = [("Surname", "Brandt"), ("Given name", "Adam"), ("Father", "Karl Brandt"), ("Mother", "Anna Roth")]
         drawing = "".join(paragraph([label], 20, 120 - 22 * row) for row, (label, _) in enumerate(fields))

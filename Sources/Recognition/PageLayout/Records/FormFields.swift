@@ -28,7 +28,7 @@ package struct FormFields {
 
         /// Whether the next value follows its own, although both are level with their labels.
         func isListed(before next: Field) -> Bool {
-            next.value.positions[0] == value.positions[0] + 1 && sharesColumns(with: next)
+            next.value.positions[0] == value.positions[0] + 1 && value.isAligned(with: next.value)
                 && label.isLevel(with: value) && next.label.isLevel(with: next.value)
         }
 
@@ -75,7 +75,7 @@ package struct FormFields {
         return fields.contains { one in
             one.isApart
                 && fields.contains {
-                    one.isShifted(like: $0) || one.isListed(before: $0) && hasBlankField(besides: one)
+                    one.isShifted(like: $0) || one.isListed(before: $0) && [one, $0].contains(where: hasBlankField)
                 }
         }
     }
@@ -110,7 +110,9 @@ package struct FormFields {
         let left: [Phrase] = phrases.filter {
             $0.box.right < value.box.left && offset($0) < Rules.offset * max($0.height, value.height)
         }
-        let edge: Double = left.map(\.box.left).max() ?? 0
+        // The rows above and below may have a cell that its own row lacks.
+        let level: [Phrase] = left.filter(value.isLevel)
+        let edge: Double = (level.isEmpty ? left : level).map(\.box.left).max() ?? 0
         return left.filter { $0.box.right > edge }.min { offset($0) < offset($1) }
     }
 
