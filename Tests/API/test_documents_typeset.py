@@ -511,19 +511,25 @@ class TypesetTests(DocumentTest):
         self.assertIn("(anchor)", (self.folder / "out/in.pdf.txt").read_text())
         self.assertEqual(tool("pdftotext", "-raw", self.folder / "out/in.pdf.pdf", "-").count(b"anchor"), 1)
 
-    def test_white_text_in_a_picture_is_read_on_any_darker_ground(self) -> None:
-        grounds = ["0.2 g", "0.67 g", "0.96 0.65 0.14 rg", "0.36 0.75 0.87 rg"]
-        for number, ground in enumerate(grounds):
-            bar = pdf(f"{ground} 0 0 288 72 re f 1 g BT /F 28 Tf 12 26 Td (Payment is overdue) Tj ET")
-            banner = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=bar))
-            drawing = "q 120 0 0 30 12 10 cm /I Do Q BT /F 12 Tf 12 55 Td (The register lists the anchor) Tj ET"
-            self.write(f"in/{number}.pdf", pdf(drawing, banner, resources=PICTURE))
-        self.assertEqual(["Payment is overdue" in row["text"] for row in self.rows("in")], [True] * len(grounds))
+    def test_each_line_of_a_picture_is_read_whatever_its_colours(self) -> None:
+        orange, blue = "0.96 0.65 0.14 rg", "0.36 0.75 0.87 rg"
+        colours = [(ground, ink) for ground in ("0.4 g", "0.67 g", orange, blue) for ink in ("1 g", "0 g")]
+        colours += [("1 g", ink) for ink in ("0.7 g", orange, blue)]
+        lines = ["Payment is overdue", "Please call our office"]
+        for number, (ground, ink) in enumerate(colours):
+            text = f"BT /F 22 Tf {ink} 12 44 Td ({lines[0]}) Tj 0 g 0 -32 Td ({lines[1]}) Tj ET"
+            banner = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(f"{ground} 0 0 288 72 re f {text}")))
+            drawing = "q 160 0 0 40 12 5 cm /I Do Q BT /F 12 Tf 12 55 Td (The register lists the anchor) Tj ET"
+            self.write(f"in/{number:02}.pdf", pdf(drawing, banner, resources=PICTURE))
+        for case, row in zip(colours, self.rows("in"), strict=True):
+            with self.subTest(case):
+                self.assertEqual(row["text"].split()[5:], " ".join(lines).split())
 
-    def test_the_ticked_boxes_of_a_form_are_counted(self) -> None:
+    def test_the_ticked_boxes_and_lists_of_a_form_are_counted(self) -> None:
         boxes = "".join(f"<</Subtype/Widget/FT/Btn/Rect[0 0 9 9]/AS/{state}>>" for state in ("Yes", "Off", "2"))
+        boxes += "".join(f"<</Subtype/Widget/FT/Ch/Rect[0 0 9 9]/Ff {flags}>>" for flags in (0, 1 << 17))
         [row] = self.rows(self.write("in.pdf", pdf(SHOWN, page=f"/Annots[{boxes}]")))
-        self.assertIn("ticked boxes, which the text may not show: 2", row.get("remark", ""))
+        self.assertIn("form choices that the text may not show: 3", row.get("remark", ""))
 
     def test_a_label_hides_a_word_of_an_inverted_layer(self) -> None:
         lines = "(This register lists every anchor) Tj 0 -30 Td (which went with) Tj 110 0 Td"

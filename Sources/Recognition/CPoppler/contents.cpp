@@ -5,6 +5,7 @@
 #include "graphics_state.h"
 
 #include <qpdf/QPDFAnnotationObjectHelper.hh>
+#include <qpdf/QPDFFormFieldObjectHelper.hh>
 #include <qpdf/QPDFMatrix.hh>
 #include <qpdf/QPDFPageDocumentHelper.hh>
 #include <qpdf/QPDFPageObjectHelper.hh>
@@ -333,6 +334,14 @@ QPDFMatrix place_of(QPDFObjectHandle annotation, QPDFObjectHandle appearance) {
     return {across, 0, 0, up, to.llx - across * from.left, to.lly - up * from.bottom};
 }
 
+// Whether a field shows its value by a tick or a highlight, and not as text.
+bool draws_choice(QPDFObjectHandle widget) {
+    auto state = widget.getKey("/AS");
+    if (state.isName()) return !state.isNameAndEquals("/Off");
+    QPDFFormFieldObjectHelper field(widget);
+    return field.isChoice() && !(field.getFlags() & ff_ch_combo);
+}
+
 void follow_annotations(QPDF &scratch, Findings &findings, QPDFObjectHandle page) {
     auto annotations = page.getKey("/Annots");
     if (!annotations.isArray()) return;
@@ -353,8 +362,7 @@ void follow_annotations(QPDF &scratch, Findings &findings, QPDFObjectHandle page
             state.place = place_of(annotation, appearance);
             Follower(scratch, findings, QPDFObjectHandle::newNull(), state, 0).enter(appearance);
         }
-        auto choice = annotation.getKey("/AS");
-        if (kind.isNameAndEquals("/Widget") && choice.isName() && !choice.isNameAndEquals("/Off")) findings.ticked_count++;
+        if (kind.isNameAndEquals("/Widget") && draws_choice(annotation)) findings.choice_count++;
         // A viewer may draw these from their values, for which no operator stands.
         if (kind.isNameAndEquals("/Widget") || kind.isNameAndEquals("/FreeText")) {
             findings.texts.push_back({-1, PDF_TEXT_OPTIONAL, 0, {}});
@@ -532,7 +540,7 @@ bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
         look->missing_share = std::min(findings.missing_area / findings.sheet.area(), 1.0);
         look->is_complete = !findings.is_partial;
         look->has_other = findings.has_other;
-        look->ticked_count = findings.ticked_count;
+        look->choice_count = findings.choice_count;
         look->has_graphics = findings.has_graphics;
         look->has_lines = findings.has_lines;
         look->finest_images = bounds_of(findings, density_of(findings));

@@ -100,7 +100,7 @@ struct Findings {
     double missing_area = 0;
     // Text, lines and whatever else is seen beside or over images.
     bool has_other = false;
-    int ticked_count = 0;
+    int choice_count = 0;
     // Anything but text may be seen.
     bool has_graphics = false;
     bool has_lines = false;

@@ -109,8 +109,8 @@ extension Recogniser {
         }
         read.result.rotationDegrees = (read.result.rotationDegrees + 360 - 90 * ownTurns) % 360
         let pageInfo: pdf_look? = decoder.document?.pageInfo(atPage: number)
-        if let count = pageInfo?.ticked_count, count > 0 {
-            read.result.notes.add(remark: "page \(job.number): ticked boxes, which the text may not show: \(count)")
+        if let count = pageInfo?.choice_count, count > 0 {
+            read.result.notes.add(remark: "page \(job.number): form choices that the text may not show: \(count)")
         }
         if extracts, pageInfo?.is_complete == false {
             read.result.notes.add(

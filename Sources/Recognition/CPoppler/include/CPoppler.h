@@ -156,8 +156,8 @@ typedef struct pdf_look {
     double missing_share;
     /// Whether there is anything to see that is no image.
     bool has_other;
-    /// Check boxes and radio buttons of a form that are on.
-    int ticked_count;
+    /// List boxes of a form, and its check boxes and radio buttons that are on.
+    int choice_count;
     /// Whether there may be anything to see that is no text.
     bool has_graphics;
     /// Whether it has any of PDF_TEXT_LINES.

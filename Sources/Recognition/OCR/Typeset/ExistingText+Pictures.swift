@@ -15,10 +15,8 @@ extension ExistingText {
     private static let margin: Double = 40
     /// Pixels beside a rule that are not read, because `TextInk` widens an area by up to three.
     private static let ruleMargin: Double = 4
-    /// Light text is so many levels above a ground that has this share of its outline, and is read in so many areas of a page.
-    private static let lightText: (contrast: UInt8, share: Double, limit: Int) = (40, 0.9, 40)
-    /// Of the columns of pixels around it, those that tell both levels.
-    private static let groundColumns: Int = 40
+    /// The most tinted lines of a page that are read by themselves.
+    private static let tintedLineLimit: Int = 40
     /// Pixels of the rendering. Lower words are not read reliably at its resolution.
     private static let smallHeight: Double = 20
     /// A picture is read by itself at so many times the resolution of its page, and with no more pixels than the page has.
@@ -47,10 +45,12 @@ extension ExistingText {
     func readPictures(with engine: Engine, _ job: PageJob) throws(Failure) -> [PositionedLine] {
         guard hasPictures, let pictureArea, let ink else { return [] }
         let turn: PageMap = toUpright
-        func read(_ box: PageBox, margin: Double, mode: Int, ground: UInt8? = nil) throws(Failure) -> [PositionedLine] {
+        func read(_ box: PageBox, margin: Double, mode: Int, tint: TintedLine? = nil) throws(Failure)
+            -> [PositionedLine]
+        {
             var area: PageBox = box.grown(margin, margin).intersection(rendering.sheet)
             var part: DecodedPage = try ink.withoutText(in: &area)
-            if let ground { Self.invert(part, in: box.mapped(.shift(-area.left, -area.top)), ground: ground) }
+            tint?.isolate(in: part, at: area)
             try part.turn(quarterTurns: uprightTurns)
             area = area.mapped(turn)
             var own: PageJob = job
@@ -61,10 +61,11 @@ extension ExistingText {
         }
         // Layout analysis would pass over scattered labels.
         var lines: [PositionedLine] = try read(pictureArea, margin: Self.margin, mode: Self.sparseTextMode)
-        // It takes a narrow dark bar for one mark.
+        // Its one threshold suits only one pair of colours, and it takes a narrow bar for one mark.
         let legible: [PageBox] = lines.flatMap(\.words).filter(AddedWords.isLikely).map { $0.box.mapped(turn.inverse) }
-        for (box, ground) in try lightLines(besides: legible, ink) {
-            let own: [PositionedLine] = try read(box, margin: box.height / 2, mode: Self.lineMode, ground: ground)
+        for tint in try tintedLines(besides: legible, ink) {
+            let box: PageBox = tint.box
+            let own: [PositionedLine] = try read(box, margin: box.height / 2, mode: Self.lineMode, tint: tint)
             let area: PageBox = box.mapped(turn)
             func worth(_ lines: [PositionedLine]) -> Int {
                 lines.flatMap(\.words).filter { AddedWords.isLikely($0) && $0.box.intersection(area).area > 0 }
@@ -131,61 +132,24 @@ extension ExistingText {
         return WordBackground(of: box) { Self.greys(in: $0.mapped(.shift(-area.left, -area.top)), of: part) }
     }
 
-    /// Around the unread marks that stand in a row on a dark ground, with the level of that ground.
-    private func lightLines(besides read: [PageBox], _ ink: TextInk) throws(Failure) -> [(box: PageBox, ground: UInt8)]
-    {
+    /// The unread marks that stand in a row, and are not black on white.
+    private func tintedLines(besides read: [PageBox], _ ink: TextInk) throws(Failure) -> [TintedLine] {
         let unread: [PageBox] = (rest.marks ?? []).filter { mark in
             AddedWords.hasCharacterHeight(mark, resolution: rendering.resolution)
                 && read.reduce(0) { $0 + $1.intersection(mark).area } < mark.area / 2
         }
-        var found: [(box: PageBox, ground: UInt8)] = []
+        var found: [TintedLine] = []
         for (group, _) in AddedWords.groups(of: unread).sorted(by: { $0.count > $1.count })
-        where found.count < Self.lightText.limit && (rest.imageShare > 0 || group.width > 2 * group.height) {
+        where found.count < Self.tintedLineLimit && (rest.imageShare > 0 || group.width > 2 * group.height) {
             var area: PageBox = group.grown(2, 2).intersection(rendering.sheet)
             let part: DecodedPage = try ink.withoutText(in: &area)
-            if let bar = Self.darkBar(in: Self.greys(in: area.mapped(.shift(-area.left, -area.top)), of: part)) {
-                found.append((bar.box.mapped(.shift(area.left, area.top)), bar.ground))
+            guard var line = TintedLine(in: Self.greys(in: area.mapped(.shift(-area.left, -area.top)), of: part)) else {
+                continue
             }
+            line.box = line.box.mapped(.shift(area.left, area.top))
+            found.append(line)
         }
         return found
-    }
-
-    /// Without the paper around it, because the bar may be a mark itself. Nil unless it has light marks.
-    private static func darkBar(in columns: [[UInt8]]) -> (box: PageBox, ground: UInt8)? {
-        let sample: [UInt8] = stride(from: 0, to: columns.count, by: columns.count / groundColumns + 1)
-            .flatMap { columns[$0] }.sorted()
-        guard let lightest = sample.last else { return nil }
-        let usual: UInt8 = sample[sample.count / 2]
-        guard lightest - usual >= lightText.contrast else { return nil }
-        let threshold: UInt8 = usual + (lightest - usual) / 2
-        func isDark(_ levels: [UInt8], share: Double = 0.5) -> Bool {
-            Double(levels.count { $0 < threshold }) > share * Double(levels.count)
-        }
-        let across: [Int] = columns.indices.filter { isDark(columns[$0]) }
-        guard let left = across.first, let right = across.last else { return nil }
-        let down: [Int] = columns[left].indices.filter { row in
-            isDark(columns[left...right].map { $0[row] }, share: lightText.share)
-        }
-        guard let top = down.first, let bottom = down.last, 2 * (bottom - top) > columns[left].count else { return nil }
-        let levels: [UInt8] = columns[left...right].flatMap { $0[top...bottom] }.sorted()
-        guard isDark(levels), levels[levels.count - 1] > threshold else { return nil }
-        return (
-            PageBox(left: Double(left), top: Double(top), right: Double(right), bottom: Double(bottom)),
-            levels[levels.count / 2]
-        )
-    }
-
-    /// Makes the light marks in a box dark, and all else white.
-    private static func invert(_ part: borrowing DecodedPage, in box: PageBox, ground: UInt8) {
-        var rowByteCount: Int = 0
-        let rows: UnsafeMutablePointer<UInt8> = ocr_image_grey_rows(part.image, &rowByteCount)
-        let (across, down) = (Int(box.left)..<Int(box.right), Int(box.top)..<Int(box.bottom))
-        for y in 0..<part.height {
-            for x in 0..<part.width {
-                let index: Int = y * rowByteCount + (x ^ 3)
-                rows[index] = across.contains(x) && down.contains(y) ? ~(max(rows[index], ground) - ground) : .max
-            }
-        }
     }
 
     /// Around the characters that may stand alone in images. In drawings, such marks are bullets and symbols.
