@@ -133,6 +133,7 @@ class METSTests(DocumentTest):
             (None, (supplement[0], supplement[1] % pointer), 0, unread),
             (None, (second[0], b'"A-0"/><m:mptr/></m:div>'), 0, unread),
             (None, (series[0], series[1].replace(b"<m:div><m:mptr/><m:div/></m:div>", linked)), 0, unread),
+            (None, (series[0], series[1].replace(b"<m:div/>", b"<m:div><m:mptr/><m:div/></m:div><m:div/>")), 0, unread),
             (document, second, 0, None),
             (document, whole, 0, None),
             ((b"text/xml", located % b"x.xml"), second, 0, None),

@@ -70,10 +70,13 @@ struct METSDocument {
         let order: Int?
         let type: String
         var fileIDs: [String] = []
-        /// Whether it points to another METS file.
-        var isExternal: Bool = false
+        /// The METS files that it points to, and those of its children that may lead to the series.
+        var links: [String] = []
+        var innerLinks: [String] = []
         /// Those inside it, each with the files of each of its pages.
         var children: [(order: Int?, pages: [Page])] = []
+
+        var isExternal: Bool { !links.isEmpty }
     }
 
     private struct Page {
@@ -155,20 +158,22 @@ struct METSDocument {
                         pointers.fileIDs.append(id)
                     }
                 case .start("mptr") where !open.isEmpty:
-                    open[open.count - 1].isExternal = true
-                    // The links to a series and its years lead down from the root to the book.
-                    if isInPhysicalMap || !open.allSatisfy(\.isExternal) {
-                        pointers.links.append(try reader.attribute("href") ?? "mptr")
-                    }
+                    open[open.count - 1].links.append(try reader.attribute("href") ?? "mptr")
                 case .end("div"):
                     guard let division = open.popLast(), !maps.isEmpty else { continue }
                     let own: [Page] = Self.pages(of: division, isPhysical: isInPhysicalMap)
                     if isInPhysicalMap { divisionIDs.append(division.fileIDs) }
+                    // The links to a series and its years lead from the root to the book, without a branch.
+                    let isOnPath: Bool = division.isExternal && division.children.count == 1
+                    let path: [String] = division.links + (isOnPath ? division.innerLinks : [])
+                    pointers.links += isOnPath ? [] : division.innerLinks
                     if open.isEmpty {
+                        if isInPhysicalMap { pointers.links += path }
                         maps[maps.count - 1].pages += own
                         wholeBookIDs.formUnion(division.fileIDs)
                     } else {
                         open[open.count - 1].children.append((division.order, own))
+                        open[open.count - 1].innerLinks += path
                     }
                 default: break
                 }
