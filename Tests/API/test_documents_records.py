@@ -134,10 +134,13 @@ class RecordTests(DocumentTest):
                   ("Birthplace", "Bremen"), ("Witness", "Emil Fuchs"), ("Priest", "Georg Hahn"), ("Trade", "Weaver")]
         cases = list(itertools.product(["", ": [print]", " . . . . . ."], [1, 2], [(1, 5), range(8)], [5, 7]))
         cases += [("", 1, filled, 0) for filled in [(0, 2, 4, 5, 6, 7), (3, 4, 5, 6), (0, 1, 2)]]
+        cases += [("", 1, (1, 3, 6), None)]
         for number, (suffix, columns, filled, offset) in enumerate(cases):
             corners = [(20 + 230 * (row % columns), 200 - 22 * (row // columns)) for row in range(8)]
             drawing = "".join(paragraph([fields[row][0] + suffix], *corners[row]) for row in range(8))
-            drawing += "".join(paragraph([fields[n][1]], corners[n][0] + 100, corners[n][1] + offset) for n in filled)
+            for n in filled:
+                x, y = corners[n]
+                drawing += paragraph([fields[n][1]], x + 100, y + (4 + n if offset is None else offset))
             self.write(f"in/{number:02}.pdf", pdf(drawing, size="460 220"))
         for case, row in zip(cases, self.rows("in"), strict=True):
             with self.subTest(case):

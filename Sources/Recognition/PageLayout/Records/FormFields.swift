@@ -26,6 +26,12 @@ package struct FormFields {
             label.isAligned(with: other.label) && value.isAligned(with: other.value)
         }
 
+        /// Whether both values are read just before their labels.
+        func isEarly(like other: Field) -> Bool {
+            [self, other].allSatisfy { $0.value.positions[0] == $0.label.positions[0] - 1 }
+                && sharesColumns(with: other) && label.characters != other.label.characters
+        }
+
         /// Whether the next value follows its own, although both are level with their labels.
         func isListed(before next: Field) -> Bool {
             next.value.positions[0] == value.positions[0] + 1 && value.isAligned(with: next.value)
@@ -75,7 +81,8 @@ package struct FormFields {
         return fields.contains { one in
             one.isApart
                 && fields.contains {
-                    one.isShifted(like: $0) || one.isListed(before: $0) && [one, $0].contains(where: hasBlankField)
+                    one.isShifted(like: $0) || one.isEarly(like: $0)
+                        || one.isListed(before: $0) && [one, $0].contains(where: hasBlankField)
                 }
         }
     }
