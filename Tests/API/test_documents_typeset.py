@@ -516,12 +516,14 @@ class TypesetTests(DocumentTest):
         colours = [(ground, ink) for ground in ("0.4 g", "0.67 g", orange, blue) for ink in ("1 g", "0 g")]
         colours += [("1 g", ink) for ink in ("0.7 g", orange, blue)]
         lines = ["Payment is overdue", "Please call our office"]
-        for number, (ground, ink) in enumerate(colours):
+        # A page that is mostly a picture is read as a scan.
+        cases = [(*own, width) for own in colours for width in (160, 264)]
+        for number, (ground, ink, width) in enumerate(cases):
             text = f"BT /F 22 Tf {ink} 12 44 Td ({lines[0]}) Tj 0 g 0 -32 Td ({lines[1]}) Tj ET"
             banner = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(f"{ground} 0 0 288 72 re f {text}")))
-            drawing = "q 160 0 0 40 12 5 cm /I Do Q BT /F 12 Tf 12 55 Td (The register lists the anchor) Tj ET"
-            self.write(f"in/{number:02}.pdf", pdf(drawing, banner, resources=PICTURE))
-        for case, row in zip(colours, self.rows("in"), strict=True):
+            drawing = f"BT /F 12 Tf 12 85 Td (The register lists the anchor) Tj ET {width} 0 0 {width / 4} 12 5 cm /I Do"
+            self.write(f"in/{number:02}.pdf", pdf(drawing, banner, resources=PICTURE, size="288 105"))
+        for case, row in zip(cases, self.rows("in"), strict=True):
             with self.subTest(case):
                 self.assertEqual(row["text"].split()[5:], " ".join(lines).split())
 

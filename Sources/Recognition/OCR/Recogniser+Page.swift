@@ -215,8 +215,11 @@ extension Recogniser {
         if let existing, existing.hasVisibleText {
             let extracts: Bool = job.profile.existingText != .ignore
             let (words, rest) = existing.placed(on: page, isUncovered: extracts)
+            let lines: [PositionedLine] = try reading.lines()
+            let skipped: [PositionedLine] =
+                extracts ? try existing.readSkippedLines(besides: lines, on: page, with: engine, job) : []
             let overlay = WordOverlay(
-                words, on: try reading.lines(), rest: rest, checkedBy: existing.locatedPictures(pictures, on: page))
+                words, on: lines, rest: rest, checkedBy: existing.locatedPictures(pictures + skipped, on: page))
             let judgesInk: Bool = reading.page.has_ink || existing.isScan && !overlay.omitted.isEmpty
             try reading.replace(overlay.lines, of: page, job, judgesInk: judgesInk, isLayerOnly: !extracts)
             if extracts, survey != nil || !existing.isScan, engine.seeksColumns(job.profile) {

@@ -45,41 +45,25 @@ extension ExistingText {
     func readPictures(with engine: Engine, _ job: PageJob) throws(Failure) -> [PositionedLine] {
         guard hasPictures, let pictureArea, let ink else { return [] }
         let turn: PageMap = toUpright
-        func read(_ box: PageBox, margin: Double, mode: Int, tint: TintedLine? = nil) throws(Failure)
-            -> [PositionedLine]
-        {
-            var area: PageBox = box.grown(margin, margin).intersection(rendering.sheet)
-            var part: DecodedPage = try ink.withoutText(in: &area)
-            tint?.isolate(in: part, at: area)
-            try part.turn(quarterTurns: uprightTurns)
-            area = area.mapped(turn)
-            var own: PageJob = job
-            if engine.mode(of: job.profile) == Profile.standard.pageSegmentationMode {
-                own.profile.pageSegmentationMode = mode
-            }
-            return try Self.read(part, to: .shift(area.left, area.top), with: engine, own)
-        }
         // Layout analysis would pass over scattered labels.
-        var lines: [PositionedLine] = try read(pictureArea, margin: Self.margin, mode: Self.sparseTextMode)
+        var lines: [PositionedLine] = try read(
+            pictureArea, of: ink, margin: Self.margin, mode: Self.sparseTextMode, with: engine, job)
         // Its one threshold suits only one pair of colours, and it takes a narrow bar for one mark.
-        let legible: [PageBox] = lines.flatMap(\.words).filter(AddedWords.isLikely).map { $0.box.mapped(turn.inverse) }
-        for tint in try tintedLines(besides: legible, ink) {
-            let box: PageBox = tint.box
-            let own: [PositionedLine] = try read(box, margin: box.height / 2, mode: Self.lineMode, tint: tint)
-            let area: PageBox = box.mapped(turn)
-            func worth(_ lines: [PositionedLine]) -> Int {
-                lines.flatMap(\.words).filter { AddedWords.isLikely($0) && $0.box.intersection(area).area > 0 }
-                    .reduce(0) { $0 + $1.text.count }
-            }
-            guard worth(own) >= worth(lines) else { continue }
-            for index in lines.indices {
-                lines[index].words.removeAll { $0.box.intersection(area).area > 0 }
-            }
+        let plausible: [PageBox] = AddedWords.plausible(among: lines.map(\.words)).joined().map(\.box)
+        func isLegible(_ word: PositionedWord) -> Bool { AddedWords.isLikely(word) || plausible.contains(word.box) }
+        let legible: [PageBox] = lines.flatMap(\.words).filter(isLegible).map(\.box)
+        let unread: [PageBox] = (rest.marks ?? []).filter { Self.isUnread($0.mapped(turn), besides: legible) }
+        for (box, own) in try readTintedLines(among: unread, of: ink, with: engine, job) {
+            func isInside(_ word: PositionedWord) -> Bool { word.box.intersection(box.mapped(turn)).area > 0 }
+            let earlier: [PositionedWord] = lines.flatMap(\.words).filter(isInside)
+            func worth(_ words: [PositionedWord]) -> Int { words.filter(isLegible).reduce(0) { $0 + $1.text.count } }
+            guard earlier.isEmpty || worth(own.flatMap(\.words).filter(isInside)) > worth(earlier) else { continue }
+            for index in lines.indices { lines[index].words.removeAll(where: isInside) }
             lines = lines.filter { !$0.words.isEmpty } + own
         }
         // Even that mode passes over one or two characters that stand alone.
         try addShortWords(to: &lines, turn: turn, ink) { area throws(Failure) in
-            try read(area, margin: 0, mode: Self.lineMode)
+            try read(area, of: ink, margin: 0, mode: Self.lineMode, with: engine, job)
         }
         let refuted: [PageBox] = try AddedWords.refuted(among: lines.map(\.words)) { box throws(Failure) in
             try background(of: box.mapped(turn.inverse), ink)
@@ -92,6 +76,42 @@ extension ExistingText {
             }
         }
         return lines
+    }
+
+    /// Reads the coloured lines that recognition has passed over on a page that images cover, such as a slide.
+    ///
+    /// - Parameter reading: of `page`.
+    /// - Throws: as `Engine.read`.
+    func readSkippedLines(
+        besides reading: [PositionedLine], on page: borrowing DecodedPage, with engine: Engine, _ job: PageJob
+    ) throws(Failure) -> [PositionedLine] {
+        guard isScan, !hasKeptWords, let ink, let marks = ink.otherMarks() else { return [] }
+        let (toPage, boxes) = (
+            mapping(to: page), reading.flatMap(\.words).filter { !$0.text.allSatisfy(\.isWhitespace) }.map(\.box)
+        )
+        let unread: [PageBox] = marks.filter { Self.isUnread(toPage($0), besides: boxes) }
+        return try readTintedLines(among: unread, of: ink, with: engine, job).flatMap(\.lines)
+    }
+
+    private static func isUnread(_ mark: PageBox, besides words: [PageBox]) -> Bool {
+        words.reduce(0) { $0 + $1.intersection(mark).area } < mark.area / 2
+    }
+
+    /// - Parameter mode: of page segmentation, unless the job has its own.
+    private func read(
+        _ box: PageBox, of ink: TextInk, margin: Double, mode: Int, tint: TintedLine? = nil, with engine: Engine,
+        _ job: PageJob
+    ) throws(Failure) -> [PositionedLine] {
+        var area: PageBox = box.grown(margin, margin).intersection(rendering.sheet)
+        var part: DecodedPage = try ink.withoutText(in: &area)
+        tint?.isolate(in: part, at: area)
+        try part.turn(quarterTurns: uprightTurns)
+        area = area.mapped(toUpright)
+        var own: PageJob = job
+        if engine.mode(of: job.profile) == Profile.standard.pageSegmentationMode {
+            own.profile.pageSegmentationMode = mode
+        }
+        return try Self.read(part, to: .shift(area.left, area.top), with: engine, own)
     }
 
     /// Reads the small groups of marks that have no reading, or stand on a plain ground and have no plausible one.
@@ -132,22 +152,23 @@ extension ExistingText {
         return WordBackground(of: box) { Self.greys(in: $0.mapped(.shift(-area.left, -area.top)), of: part) }
     }
 
-    /// The unread marks that stand in a row, and are not black on white.
-    private func tintedLines(besides read: [PageBox], _ ink: TextInk) throws(Failure) -> [TintedLine] {
-        let unread: [PageBox] = (rest.marks ?? []).filter { mark in
-            AddedWords.hasCharacterHeight(mark, resolution: rendering.resolution)
-                && read.reduce(0) { $0 + $1.intersection(mark).area } < mark.area / 2
-        }
-        var found: [TintedLine] = []
-        for (group, _) in AddedWords.groups(of: unread).sorted(by: { $0.count > $1.count })
+    /// Reads each row of some marks by itself, unless it is black on white.
+    private func readTintedLines(among marks: [PageBox], of ink: TextInk, with engine: Engine, _ job: PageJob)
+        throws(Failure) -> [(box: PageBox, lines: [PositionedLine])]
+    {
+        let letters: [PageBox] = marks.filter { AddedWords.hasCharacterHeight($0, resolution: rendering.resolution) }
+        var found: [(box: PageBox, lines: [PositionedLine])] = []
+        for (group, _) in AddedWords.groups(of: letters).sorted(by: { $0.count > $1.count })
         where found.count < Self.tintedLineLimit && (rest.imageShare > 0 || group.width > 2 * group.height) {
             var area: PageBox = group.grown(2, 2).intersection(rendering.sheet)
             let part: DecodedPage = try ink.withoutText(in: &area)
-            guard var line = TintedLine(in: Self.greys(in: area.mapped(.shift(-area.left, -area.top)), of: part)) else {
+            guard var tint = TintedLine(in: Self.greys(in: area.mapped(.shift(-area.left, -area.top)), of: part)) else {
                 continue
             }
-            line.box = line.box.mapped(.shift(area.left, area.top))
-            found.append(line)
+            tint.box = tint.box.mapped(.shift(area.left, area.top))
+            let lines: [PositionedLine] = try read(
+                tint.box, of: ink, margin: tint.box.height / 2, mode: Self.lineMode, tint: tint, with: engine, job)
+            found.append((tint.box, lines))
         }
         return found
     }
