@@ -40,12 +40,14 @@ extension PageReading {
     }
 
     /// Reads a PDF's own words row by row, also where boxes and rules have kept layout analysis from finding the rows.
+    /// A page with a table keeps its cells.
     ///
     /// - Throws: `outOfMemory`.
     func arrangeInRows(text: ExistingText, of decoded: borrowing DecodedPage, number: Int, profile: Profile)
         throws(Failure)
     {
         let read: [PositionedLine] = try lines()
+        guard read.allSatisfy({ $0.table == nil }) else { return }
         let lines: [LayoutLine] = read.layout(in: nil, tilt: TiltedText(text, on: decoded))
         let rows: [LinePart] = LinePart.rows(lines, isRightToLeft: read.areRightToLeft)
         hasAmbiguousLayout = FormFields(rows, of: lines, isRightToLeft: read.areRightToLeft).areMispaired
