@@ -527,6 +527,29 @@ class TypesetTests(DocumentTest):
             with self.subTest(case):
                 self.assertEqual(row["text"].split()[5:], " ".join(lines).split())
 
+    def test_a_highlighted_word_of_a_picture_stays_in_its_line(self) -> None:
+        lines = [("Payment is", "overdue", "since March"), ("Invoice for Jones", "Pending", ""), ("Order", "Paid", "")]
+        shown = ""
+        for row, (before, word, after) in enumerate(lines):
+            x, y = 8 + 6.5 * len(before), 54 - 22 * row
+            shown += f"0.86 0.2 0.27 rg {x} {y - 5} {7 * len(word) + 4} 18 re f 0 g BT /F 12 Tf 8 {y} Td ({before}) Tj "
+            shown += f"1 g {x - 5} 0 Td ({word}) Tj 0 g {7 * len(word) + 5} 0 Td ({after}) Tj ET "
+        banner = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(shown)))
+        drawing = "BT /F 12 Tf 12 150 Td (The register lists the anchor) Tj ET 288 0 0 72 0 5 cm /I Do"
+        [row] = self.rows(self.write("in.pdf", pdf(drawing, banner, resources=PICTURE, size="288 170")))
+        self.assertEqual(row["text"].split()[5:], " ".join(map(" ".join, lines)).split())
+
+    def test_the_overflow_of_a_field_is_not_mixed_into_other_text(self) -> None:
+        value = b"BT /F 12 Tf 20 TL 4 5 Td (Leave the parcel) Tj (with number nine) ' ET"
+        field = b"<</Type/Annot/Subtype/Widget/FT/Tx/T(a)/F 4/Rect[60 45 260 63]/AP<</N 6 0 R>>>>"
+        fonts = "/Resources<</Font<</F<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>>>>>"
+        look = stream(f"/Subtype/Form/BBox[0 0 200 18]{fonts}", value)
+        drawing = "BT /F 12 Tf 12 30 Td (Name: Anna Miller) Tj ET"
+        form = pdf(drawing, field, look, page="/Annots[5 0 R]", catalog="/AcroForm<</Fields[5 0 R]>>")
+        [row] = self.rows(self.write("in.pdf", form))
+        self.assertEqual(row["text"].split(), "Leave the parcel Name: Anna Miller".split())
+        self.assertIn("clipped", row["remark"])
+
     def test_the_ticked_boxes_and_lists_of_a_form_are_counted(self) -> None:
         boxes = "".join(f"<</Subtype/Widget/FT/Btn/Rect[0 0 9 9]/AS/{state}>>" for state in ("Yes", "Off", "2"))
         boxes += "".join(f"<</Subtype/Widget/FT/Ch/Rect[0 0 9 9]/Ff {flags}>>" for flags in (0, 1 << 17))

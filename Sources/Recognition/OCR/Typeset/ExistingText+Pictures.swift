@@ -15,6 +15,8 @@ extension ExistingText {
     private static let margin: Double = 40
     /// Pixels beside a rule that are not read, because `TextInk` widens an area by up to three.
     private static let ruleMargin: Double = 4
+    /// In its heights, between a tinted word and the line that it is part of.
+    private static let badgeGap: Double = 2
     /// The most tinted lines of a page that are read by themselves.
     private static let tintedLineLimit: Int = 40
     /// Pixels of the rendering. Lower words are not read reliably at its resolution.
@@ -49,17 +51,17 @@ extension ExistingText {
         var lines: [PositionedLine] = try read(
             pictureArea, of: ink, margin: Self.margin, mode: Self.sparseTextMode, with: engine, job)
         // Its one threshold suits only one pair of colours, and it takes a narrow bar for one mark.
-        let plausible: [PageBox] = AddedWords.plausible(among: lines.map(\.words)).joined().map(\.box)
-        func isLegible(_ word: PositionedWord) -> Bool { AddedWords.isLikely(word) || plausible.contains(word.box) }
-        let legible: [PageBox] = lines.flatMap(\.words).filter(isLegible).map(\.box)
+        let legible: [PageBox] = lines.flatMap(\.words).filter(AddedWords.isLikely).map(\.box)
         let unread: [PageBox] = (rest.marks ?? []).filter { Self.isUnread($0.mapped(turn), besides: legible) }
         for (box, own) in try readTintedLines(among: unread, of: ink, with: engine, job) {
             func isInside(_ word: PositionedWord) -> Bool { word.box.intersection(box.mapped(turn)).area > 0 }
             let earlier: [PositionedWord] = lines.flatMap(\.words).filter(isInside)
-            func worth(_ words: [PositionedWord]) -> Int { words.filter(isLegible).reduce(0) { $0 + $1.text.count } }
+            func worth(_ words: [PositionedWord]) -> Int {
+                words.filter(AddedWords.isLikely).reduce(0) { $0 + $1.text.count }
+            }
             guard earlier.isEmpty || worth(own.flatMap(\.words).filter(isInside)) > worth(earlier) else { continue }
             for index in lines.indices { lines[index].words.removeAll(where: isInside) }
-            lines = lines.filter { !$0.words.isEmpty } + own
+            lines = Self.merged(own, into: lines.filter { !$0.words.isEmpty })
         }
         // Even that mode passes over one or two characters that stand alone.
         try addShortWords(to: &lines, turn: turn, ink) { area throws(Failure) in
@@ -91,6 +93,25 @@ extension ExistingText {
         )
         let unread: [PageBox] = marks.filter { Self.isUnread(toPage($0), besides: boxes) }
         return try readTintedLines(among: unread, of: ink, with: engine, job).flatMap(\.lines)
+    }
+
+    /// A highlighted word or a badge joins the line that it interrupts or continues.
+    private static func merged(_ added: [PositionedLine], into given: [PositionedLine]) -> [PositionedLine] {
+        var lines: [PositionedLine] = given
+        for line in added {
+            let near: PageBox = line.box.grown(badgeGap * line.box.height, -line.box.height / 3)
+            let host: Int? = lines.firstIndex { own in
+                own.quarterTurns == line.quarterTurns && own.words.contains { $0.box.intersection(near).area > 0 }
+                    && !(own.words + line.words).contains(where: \.isRightToLeft)
+            }
+            guard let host else {
+                lines.append(line)
+                continue
+            }
+            lines[host].words = (lines[host].words + line.words).sorted { $0.box.left < $1.box.left }
+            lines[host].box = lines[host].box.union(line.box)
+        }
+        return lines
     }
 
     private static func isUnread(_ mark: PageBox, besides words: [PageBox]) -> Bool {

@@ -154,7 +154,8 @@ extension PDFDocument {
         }
     }
 
-    /// Keeps the whole value of each form field that is too small for it, unless something covers a part of it.
+    /// Keeps the whole value of each form field that is too small for it, unless something covers a part of it,
+    /// or its further lines would be read as those of other text.
     private func completeFields(_ pieces: inout [TypesetWord], ofPage number: Int, _ rendering: Rendering) {
         let runs: [pdf_run] = runs(ofPage: number)
         let values: [Int] = pieces.indices.filter { index in
@@ -178,7 +179,18 @@ extension PDFDocument {
                     !$0.isSeen && $0.scalar.isAlphanumeric && word.core(of: $0).intersection(inside).area > 0
                 }
             }
-            for index in value where !isCovered { pieces[index].keepObscured() }
+            let outside: [PageBox] = value.map { given[$0].pageBox }.filter {
+                $0.middle.y < field.top || $0.middle.y > field.bottom
+            }
+            let isInTheWay: Bool = outside.contains { box in
+                given.indices.contains { other in
+                    box.grown(box.height, 0).intersection(given[other].pageBox).area > 0 && !value.contains(other)
+                        && given[other].glyphs.contains(where: \.isSeen)
+                }
+            }
+            for index in value where !isCovered && (!isInTheWay || shown.contains(index)) {
+                pieces[index].keepObscured()
+            }
         }
     }
 
