@@ -540,15 +540,24 @@ class TypesetTests(DocumentTest):
         self.assertEqual(row["text"].split()[5:], " ".join(map(" ".join, lines)).split())
 
     def test_the_overflow_of_a_field_is_not_mixed_into_other_text(self) -> None:
-        value = b"BT /F 12 Tf 20 TL 4 5 Td (Leave the parcel) Tj (with number nine) ' ET"
-        field = b"<</Type/Annot/Subtype/Widget/FT/Tx/T(a)/F 4/Rect[60 45 260 63]/AP<</N 6 0 R>>>>"
+        field = b"<</Type/Annot/Subtype/Widget/FT/Tx/T(a)/F 4/Rect[60 45 158 63]/AP<</N 6 0 R>>>>"
         fonts = "/Resources<</Font<</F<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>>>>>"
-        look = stream(f"/Subtype/Form/BBox[0 0 200 18]{fonts}", value)
-        drawing = "BT /F 12 Tf 12 30 Td (Name: Anna Miller) Tj ET"
-        form = pdf(drawing, field, look, page="/Annots[5 0 R]", catalog="/AcroForm<</Fields[5 0 R]>>")
-        [row] = self.rows(self.write("in.pdf", form))
-        self.assertEqual(row["text"].split(), "Leave the parcel Name: Anna Miller".split())
-        self.assertIn("clipped", row["remark"])
+        for start, position in ("0 -20 Td", "12 30"), ("100 0 Td", "170 50"):
+            value = f"BT /F 12 Tf 4 5 Td (Leave the parcel) Tj {start} (with number nine) Tj ET".encode()
+            look = stream(f"/Subtype/Form/BBox[0 0 98 18]{fonts}", value)
+            drawing = f"BT /F 12 Tf {position} Td (Name: Anna Miller) Tj ET"
+            form = pdf(drawing, field, look, page="/Annots[5 0 R]", catalog="/AcroForm<</Fields[5 0 R]>>")
+            [row] = self.rows(self.write("in.pdf", form))
+            self.assertEqual(row["text"].split(), "Leave the parcel Name: Anna Miller".split())
+            self.assertIn("clipped", row["remark"])
+
+    def test_text_that_was_whited_out_and_retyped_is_left_out(self) -> None:
+        heights = range(128, 141)
+        for y in heights:
+            line = f"BT /F 11 Tf 20 {y} Td (Date of issue: {{}}) Tj ET ".format
+            drawing = line("12 March 2021") + f"1 g 15 {y - 4} 200 14 re f 0 g " + line("15 March 2023")
+            self.write(f"in/{y}.pdf", pdf(drawing, size="400 200"))
+        self.assertEqual([row["text"].strip() for row in self.rows("in")], ["Date of issue: 15 March 2023"] * len(heights))
 
     def test_the_ticked_boxes_and_lists_of_a_form_are_counted(self) -> None:
         boxes = "".join(f"<</Subtype/Widget/FT/Btn/Rect[0 0 9 9]/AS/{state}>>" for state in ("Yes", "Off", "2"))

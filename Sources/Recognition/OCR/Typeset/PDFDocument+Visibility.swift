@@ -22,8 +22,9 @@ extension PDFDocument {
     private static let layerLimit: Int = 8
     /// Of a font's size, by which a word must overlap another to lend it ink.
     static let leastOverlap: Double = 0.06
-    /// Of the resolution, for renderings in colour.
-    private static let colourScale: Double = 0.5
+    /// Of the resolution, for renderings in colour. With a round share, round coordinates would lie on the edges of pixels,
+    /// where the rounding error of a moved run shifts the text after it.
+    private static let colourScale: Double = 0.5 + .pi / 10_000
     /// A stamp or a watermark is at least so many times as large as the words that it crosses.
     private static let stampSize: Double = 1.5
     /// From so many times their size, it is not aimed at any of them.
@@ -67,7 +68,7 @@ extension PDFDocument {
         try measureUnderStamps(&pieces, ofPage: number, rendering, limits: limits)
         try measureUnderLines(&pieces, ofPage: number, rendering, limits: limits)
         let crossedCount: Int = Self.crossedCount(in: pieces)
-        completeFields(&pieces, ofPage: number, rendering)
+        let cutFieldCount: Int = completeFields(&pieces, ofPage: number, rendering)
         var hidden: [TypesetWord] = TypesetWord.assembled(pieces.filter { $0.seenParts.isEmpty })
         for index in hidden.indices { hidden[index].trust = .hidden }
         var visible: [TypesetWord] = TypesetWord.assembled(pieces.flatMap(\.seenParts))
@@ -79,6 +80,7 @@ extension PDFDocument {
         }
         let counts: [(what: String, count: Int)] = [
             ("words of which a part was left out as covered or clipped", partialCount),
+            ("form fields whose clipped text was left out, because it meets other text", cutFieldCount),
             ("numbers whose sign does not show, and may be wrong", Self.unseenSignCount(in: pieces)),
             ("words kept although other text or a line crosses them", crossedCount),
             ("words that differ from the PDF's /ActualText, which was ignored", actual.ignoredCount),
@@ -155,8 +157,10 @@ extension PDFDocument {
     }
 
     /// Keeps the whole value of each form field that is too small for it, unless something covers a part of it,
-    /// or its further lines would be read as those of other text.
-    private func completeFields(_ pieces: inout [TypesetWord], ofPage number: Int, _ rendering: Rendering) {
+    /// or the rest would be mixed with other text.
+    ///
+    /// - Returns: the number of fields of the latter kind.
+    private func completeFields(_ pieces: inout [TypesetWord], ofPage number: Int, _ rendering: Rendering) -> Int {
         let runs: [pdf_run] = runs(ofPage: number)
         let values: [Int] = pieces.indices.filter { index in
             pieces[index].slant == nil
@@ -165,7 +169,8 @@ extension PDFDocument {
                 }
         }
         let given: [TypesetWord] = pieces
-        guard values.contains(where: { given[$0].hasUnseenGlyphs }) else { return }
+        guard values.contains(where: { given[$0].hasUnseenGlyphs }) else { return 0 }
+        var cutCount: Int = 0
         for field in areas(PDF_AREA_FIELD, ofPage: number, rendering) {
             let shown: [Int] = values.filter { index in
                 let seen: [TypesetWord.Glyph] = given[index].glyphs.filter(\.isSeen)
@@ -179,19 +184,19 @@ extension PDFDocument {
                     !$0.isSeen && $0.scalar.isAlphanumeric && word.core(of: $0).intersection(inside).area > 0
                 }
             }
-            let outside: [PageBox] = value.map { given[$0].pageBox }.filter {
-                $0.middle.y < field.top || $0.middle.y > field.bottom
-            }
-            let isInTheWay: Bool = outside.contains { box in
+            let overflow: [PageBox] = value.flatMap { given[$0].glyphs }.filter {
+                !$0.isSeen && $0.scalar.isAlphanumeric
+            }.map(\.box)
+            let isInTheWay: Bool = overflow.contains { box in
                 given.indices.contains { other in
                     box.grown(box.height, 0).intersection(given[other].pageBox).area > 0 && !value.contains(other)
                         && given[other].glyphs.contains(where: \.isSeen)
                 }
             }
-            for index in value where !isCovered && (!isInTheWay || shown.contains(index)) {
-                pieces[index].keepObscured()
-            }
+            if isInTheWay { cutCount += 1 }
+            for index in value where !isCovered && !isInTheWay { pieces[index].keepObscured() }
         }
+        return cutCount
     }
 
     /// Renders a part of a page without its text.
