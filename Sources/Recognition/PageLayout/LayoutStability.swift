@@ -13,7 +13,7 @@ private enum Rules {
     static let fewRows: Int = 5
     static let clearShare: Double = 0.9
     /// So many numbers in a row are a column, which belongs to the texts if this share of them stands beside one.
-    static let values: (count: Int, share: Double) = (4, 0.8)
+    static let values: (count: Int, share: Double) = (3, 0.8)
 }
 
 extension PageInk {
@@ -70,6 +70,10 @@ extension [LayoutLine] {
         func isValue(_ phrase: Phrase) -> Bool {
             phrase.characters.count(where: \.isNumber) > phrase.characters.count(where: \.isLetter)
         }
+        // A value may be centred beside two lines.
+        func isBesideText(_ value: Phrase) -> Bool {
+            phrases.contains { abs($0.baseline - value.baseline) < value.height && !isValue($0) }
+        }
         let columns: [[Phrase]] = phrases.runs { run, next in
             let last: Phrase = run[run.count - 1]
             return isValue(next) && isValue(last) && last.box.intersection(next.box).width > 0
@@ -83,8 +87,7 @@ extension [LayoutLine] {
             let steps: [Double] = values.neighbours.map { $0.remainder(dividingBy: $1 - $0) == 0 ? abs($1 - $0) : .nan }
             return column.count >= Rules.values.count
                 && !steps.contains { step in steps.share { $0 == step } >= Rules.values.share }
-                && column.share { value in phrases.contains { $0.isLevel(with: value) && !isValue($0) } }
-                    >= Rules.values.share
+                && column.share(where: isBesideText) >= Rules.values.share
         }
     }
 
