@@ -157,6 +157,16 @@ class RecordTests(DocumentTest):
         [read] = self.rows(self.write("in.pdf", pdf(drawing, size="400 260")))
         self.assertTrue("Salary 900.00" in read["text"] or "ambiguous" in read.get("remark", ""), read["text"])
 
+    def test_prices_beside_two_lines_stay_in_their_rows_or_are_listed_for_review(self) -> None:
+        lines = ["Tomato soup with", "bread and butter", "Roast chicken with", "new potatoes", "Apple pie with", "cream"]
+        cells = [(20, 178, "Application for a parking permit"), (20, 150, "Item"), (290, 150, "Price")]
+        cells += [(20, 134 - 16 * row, line) for row, line in enumerate(lines)]
+        cells += [(290, 126, "4.50"), (290, 94, "12.00"), (290, 62, "5.25")]
+        drawing = "".join(f"BT /F 11 Tf {x} {y} Td ({text}) Tj ET " for x, y, text in cells)
+        [read] = self.rows(self.write("in.pdf", pdf(drawing, size="360 200")))
+        is_paired = read["text"].index("4.50") < read["text"].index("Roast")
+        self.assertTrue(is_paired or "ambiguous" in read.get("remark", ""), read["text"])
+
     def test_one_block_is_read_row_by_row_despite_the_boxes_of_a_form(self) -> None:
         fields = [("Surname", "Brandt"), ("Given name", "Adam"), ("Father", "Karl Brandt"), ("Mother", "Anna Roth")]
         drawing = "".join(paragraph([label], 20, 120 - 22 * row) for row, (label, _) in enumerate(fields))
