@@ -134,13 +134,14 @@ class RecordTests(DocumentTest):
                   ("Birthplace", "Bremen"), ("Witness", "Emil Fuchs"), ("Priest", "Georg Hahn"), ("Trade", "Weaver")]
         cases = list(itertools.product(["", ": [print]", " . . . . . ."], [1, 2], [(1, 5), range(8)], [5, 7]))
         cases += [("", 1, filled, 0) for filled in [(0, 2, 4, 5, 6, 7), (3, 4, 5, 6), (0, 1, 2)]]
-        cases += [("", 1, (1, 3, 6), None)]
+        cases += [("", 1, (1, 3, 6), -1)]
         for number, (suffix, columns, filled, offset) in enumerate(cases):
             corners = [(20 + 230 * (row % columns), 200 - 22 * (row // columns)) for row in range(8)]
             drawing = "".join(paragraph([fields[row][0] + suffix], *corners[row]) for row in range(8))
             for n in filled:
                 x, y = corners[n]
-                drawing += paragraph([fields[n][1]], x + 100, y + (4 + n if offset is None else offset))
+                # A negative offset stands for one that grows down the page.
+                drawing += paragraph([fields[n][1]], x + 100, y + (4 + n if offset < 0 else offset))
             self.write(f"in/{number:02}.pdf", pdf(drawing, size="460 220"))
         for case, row in zip(cases, self.rows("in"), strict=True):
             with self.subTest(case):
@@ -158,9 +159,9 @@ class RecordTests(DocumentTest):
         self.assertTrue("Salary 900.00" in read["text"] or "ambiguous" in read.get("remark", ""), read["text"])
 
     def test_prices_beside_two_lines_stay_in_their_rows_or_are_listed_for_review(self) -> None:
-        lines = ["Tomato soup with", "bread and butter", "Roast chicken with", "new potatoes", "Apple pie with", "cream"]
+        lines = ["Tomato soup with", "bread and butter", "Roast chicken with", "new potatoes", "Apple pie with"]
         cells = [(20, 178, "Application for a parking permit"), (20, 150, "Item"), (290, 150, "Price")]
-        cells += [(20, 134 - 16 * row, line) for row, line in enumerate(lines)]
+        cells += [(20, 134 - 16 * row, line) for row, line in enumerate([*lines, "cream"])]
         cells += [(290, 126, "4.50"), (290, 94, "12.00"), (290, 62, "5.25")]
         drawing = "".join(f"BT /F 11 Tf {x} {y} Td ({text}) Tj ET " for x, y, text in cells)
         [read] = self.rows(self.write("in.pdf", pdf(drawing, size="360 200")))

@@ -521,7 +521,8 @@ class TypesetTests(DocumentTest):
         for number, (ground, ink, width) in enumerate(cases):
             text = f"BT /F 22 Tf {ink} 12 44 Td ({lines[0]}) Tj 0 g 0 -32 Td ({lines[1]}) Tj ET"
             banner = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(f"{ground} 0 0 288 72 re f {text}")))
-            drawing = f"BT /F 12 Tf 12 85 Td (The register lists the anchor) Tj ET {width} 0 0 {width / 4} 12 5 cm /I Do"
+            drawing = "BT /F 12 Tf 12 85 Td (The register lists the anchor) Tj ET "
+            drawing += f"{width} 0 0 {width / 4} 12 5 cm /I Do"
             self.write(f"in/{number:02}.pdf", pdf(drawing, banner, resources=PICTURE, size="288 105"))
         for case, row in zip(cases, self.rows("in"), strict=True):
             with self.subTest(case):
@@ -548,7 +549,7 @@ class TypesetTests(DocumentTest):
             drawing = f"BT /F 12 Tf {position} Td (Name: Anna Miller) Tj ET"
             form = pdf(drawing, field, look, page="/Annots[5 0 R]", catalog="/AcroForm<</Fields[5 0 R]>>")
             [row] = self.rows(self.write("in.pdf", form))
-            self.assertEqual(row["text"].split(), "Leave the parcel Name: Anna Miller".split())
+            self.assertEqual(" ".join(row["text"].split()), "Leave the parcel Name: Anna Miller")
             self.assertIn("clipped", row["remark"])
 
     def test_text_that_was_whited_out_and_retyped_is_left_out(self) -> None:
@@ -557,7 +558,8 @@ class TypesetTests(DocumentTest):
             line = f"BT /F 11 Tf 20 {y} Td (Date of issue: {{}}) Tj ET ".format
             drawing = line("12 March 2021") + f"1 g 15 {y - 4} 200 14 re f 0 g " + line("15 March 2023")
             self.write(f"in/{y}.pdf", pdf(drawing, size="400 200"))
-        self.assertEqual([row["text"].strip() for row in self.rows("in")], ["Date of issue: 15 March 2023"] * len(heights))
+        texts = [row["text"].strip() for row in self.rows("in")]
+        self.assertEqual(texts, ["Date of issue: 15 March 2023"] * len(heights))
 
     def test_the_ticked_boxes_and_lists_of_a_form_are_counted(self) -> None:
         boxes = "".join(f"<</Subtype/Widget/FT/Btn/Rect[0 0 9 9]/AS/{state}>>" for state in ("Yes", "Off", "2"))
