@@ -466,7 +466,7 @@ class TypesetTests(DocumentTest):
         expected = ["The", "anchor", "is", "here", "buried", "at", "Ashford", "4"]
         for name, row in zip(cases, self.rows("in"), strict=True):
             with self.subTest(name):
-                if name == "turned":
+                if name in ("pattern", "small", "turned"):
                     self.assertEqual(row["text"].split(), expected)
                 else:
                     self.assertRegex(row.get("remark") or "", "OCR layer.*: 4;.*covered.*: 1")
