@@ -5,7 +5,6 @@
 #include "graphics_state.h"
 
 #include <qpdf/QPDFAnnotationObjectHelper.hh>
-#include <qpdf/QPDFFormFieldObjectHelper.hh>
 #include <qpdf/QPDFMatrix.hh>
 #include <qpdf/QPDFPageDocumentHelper.hh>
 #include <qpdf/QPDFPageObjectHelper.hh>
@@ -334,14 +333,6 @@ QPDFMatrix place_of(QPDFObjectHandle annotation, QPDFObjectHandle appearance) {
     return {across, 0, 0, up, to.llx - across * from.left, to.lly - up * from.bottom};
 }
 
-// Whether a field shows its value by a tick or a highlight, and not as text.
-bool draws_choice(QPDFObjectHandle widget) {
-    auto state = widget.getKey("/AS");
-    if (state.isName()) return !state.isNameAndEquals("/Off");
-    QPDFFormFieldObjectHelper field(widget);
-    return field.isChoice() && !(field.getFlags() & ff_ch_combo);
-}
-
 void follow_annotations(QPDF &scratch, Findings &findings, QPDFObjectHandle page) {
     auto annotations = page.getKey("/Annots");
     if (!annotations.isArray()) return;
@@ -362,11 +353,10 @@ void follow_annotations(QPDF &scratch, Findings &findings, QPDFObjectHandle page
             state.place = place_of(annotation, appearance);
             Follower(scratch, findings, QPDFObjectHandle::newNull(), state, 0).enter(appearance);
         }
-        if (kind.isNameAndEquals("/Widget") && draws_choice(annotation)) findings.choice_count++;
+        const bool is_field = kind.isNameAndEquals("/Widget");
+        if (is_field && pdf::draws_choice(annotation)) findings.choice_count++;
         // A viewer may draw these from their values, for which no operator stands.
-        if (kind.isNameAndEquals("/Widget") || kind.isNameAndEquals("/FreeText")) {
-            findings.texts.push_back({-1, PDF_TEXT_OPTIONAL, 0, {}});
-        }
+        if (is_field || kind.isNameAndEquals("/FreeText")) findings.texts.push_back({-1, PDF_TEXT_OPTIONAL, 0, {}});
     }
 }
 

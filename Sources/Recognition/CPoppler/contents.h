@@ -157,6 +157,9 @@ bool follow(pdf_contents &contents, int index);
 // Clockwise quarter turns of a page, 0...3.
 int page_turns(QPDFObjectHandle page);
 
+// Whether a field shows its value by a tick or a highlight, and not as text.
+bool draws_choice(QPDFObjectHandle widget);
+
 // What is shown of a page: its crop box within its media box.
 Box shown_box(QPDFObjectHandle page);
 

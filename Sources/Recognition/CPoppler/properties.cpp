@@ -15,6 +15,13 @@ constexpr size_t metadata_byte_limit = 4 << 20;
 
 } // namespace
 
+bool pdf::draws_choice(QPDFObjectHandle widget) {
+    auto state = widget.getKey("/AS");
+    if (state.isName()) return !state.isNameAndEquals("/Off");
+    QPDFFormFieldObjectHelper field(widget);
+    return field.isChoice() && !(field.getFlags() & ff_ch_combo);
+}
+
 int pdf_contents_attachments(pdf_contents *contents, char *names, size_t capacity) {
     std::string list;
     int count = 0;

@@ -13,7 +13,7 @@ struct PreferredLayer {
     /// The boxes of the words that lie on letters or were read elsewhere, unless a reading replaces them.
     let kept: [PageBox]
     /// Of those, the words that the scan's strokes do not fit and that were not read. A scribble may have replaced them.
-    let doubtfulCount: Int
+    let suspectCount: Int
     /// Those readings, and the plausible lines beside the layer, with boxes in shares of the rendering.
     let readings: [[PositionedWord]]
     /// The other readings beside the layer.
@@ -36,7 +36,7 @@ struct PreferredLayer {
         let staying: [TextAudit.Entry] = Self.staying(entries, read: read, replaced: replaced, by: reread)
         kept = staying.compactMap(\.origin)
         let matches: [(own: PageBox, read: PageBox)] = Self.matches(of: staying, in: read)
-        doubtfulCount = staying.count { own in
+        suspectCount = staying.count { own in
             !own.isShown && !TextAudit.key(own.word.placed.text).isEmpty && !matches.contains { $0.own == own.word.box }
         }
         let settled: [PageBox] = matches.map(\.read) + reread.joined().map(\.box)

@@ -232,11 +232,11 @@ extension Recogniser {
             return
         }
         for index in layer.indices { layer[index].trust = .kept }
-        let doubtfulCount: Int = unseen.count {
+        let suspectCount: Int = unseen.count {
             isKept($0) && !$0.isOnLetters && $0.typeset.scalars.contains(where: \.isAlphanumeric)
         }
-        if doubtfulCount > 0, job.preferredLayer == nil {
-            text.remarks.append("words of its kept OCR layer that may be redacted: \(doubtfulCount)")
+        if suspectCount > 0, job.preferredLayer == nil {
+            text.remarks.append("words of its kept OCR layer that may be redacted: \(suspectCount)")
         }
         let toPixels: PageMap = .scale(text.rendering.sheet.width, text.rendering.sheet.height)
         for var line in job.preferredLayer?.readings ?? [] {

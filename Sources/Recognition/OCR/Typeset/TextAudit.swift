@@ -130,7 +130,7 @@ struct TextAudit {
         _ notes: inout PageNotes, ofPage number: Int, omitted: [PositionedWord], merge: LayerMerge?,
         keptLayer: PreferredLayer?
     ) {
-        let doubtfulCount: Int = keptLayer?.doubtfulCount ?? 0
+        let suspectCount: Int = keptLayer?.suspectCount ?? 0
         let uncheckedCount: Int = merge?.uncheckedCount ?? 0
         func count(_ source: Source) -> Int { missing.count { $0.source == source && !$0.isOnLightLetters } }
         let lightCount: Int = missing.count(where: \.isOnLightLetters)
@@ -144,7 +144,7 @@ struct TextAudit {
             ("words of its OCR layer that were not recognised (see --existing-text)", count(.layer)),
             ("words of its OCR layer that were read differently (see --existing-text)", rereadCount),
             ("words taken unchecked from its OCR layer", uncheckedCount),
-            ("words of its kept OCR layer that do not fit the scan, and may be redacted", doubtfulCount),
+            ("words of its kept OCR layer that do not fit the scan, and may be redacted", suspectCount),
             ("readings replaced by a word of its OCR layer", merge?.correctedCount ?? 0),
             ("words left out as light on dark, like the label of a redaction (see --existing-text)", lightCount),
             ("words left out as covered, clipped or too faint", count(.concealed)),
@@ -156,7 +156,7 @@ struct TextAudit {
             count(.visible) + count(.layer) + uncheckedCount + omitted.count(where: AddedWords.isLikely)
         if lostCount >= max(Rules.reviewCount, Int(Rules.reviewShare * Double(readings.count)))
             || suspects.count >= Rules.reviewCount && 2 * length(suspects) > length(readings)
-            || keptLayer != nil && !missing.isEmpty || lightCount + doubtfulCount > 0
+            || keptLayer != nil && !missing.isEmpty || lightCount + suspectCount > 0
         {
             notes.hasUnreadInk = true
         }
