@@ -67,6 +67,8 @@ extension PDFDocument {
         try measureInColour(&pieces, ofPage: number, rendering, limits: limits)
         try measureUnderStamps(&pieces, ofPage: number, rendering, limits: limits)
         try measureUnderLines(&pieces, ofPage: number, rendering, limits: limits)
+        let givenCount: Int = pieces.count
+        pieces = TypesetWord.withCorrections(pieces)
         let crossedCount: Int = Self.crossedCount(in: pieces)
         let cutFieldCount: Int = completeFields(&pieces, ofPage: number, rendering)
         var hidden: [TypesetWord] = TypesetWord.assembled(pieces.filter { $0.seenParts.isEmpty })
@@ -80,6 +82,7 @@ extension PDFDocument {
         }
         let counts: [(what: String, count: Int)] = [
             ("words of which a part was left out as covered or clipped", partialCount),
+            ("parts of words that were covered and typed again", givenCount - pieces.count),
             ("form fields whose clipped text was left out, because it meets other text", cutFieldCount),
             ("numbers whose sign does not show, and may be wrong", Self.unseenSignCount(in: pieces)),
             ("words kept although other text or a line crosses them", crossedCount),
