@@ -528,6 +528,15 @@ class TypesetTests(DocumentTest):
             with self.subTest(case):
                 self.assertEqual(row["text"].split()[5:], " ".join(lines).split())
 
+    def test_a_picture_may_have_many_coloured_lines(self) -> None:
+        cell = "0.7 g BT /F 12 Tf {x} {y} Td (harbour) Tj ET "
+        shown = "".join(cell.format(x=10 + 96 * (n % 5), y=10 + 30 * (n // 5)) for n in range(50))
+        scan = tool("pdftoppm", "-r", "216", "-jpeg", "-", given=pdf(f"0 297 480 13 re f {shown}", size="480 310"))
+        picture = jpeg(scan).replace(b"/Width 800/Height 200", b"/Width 1440/Height 930")
+        drawing = "BT /F 12 Tf 12 700 Td (The register lists the anchor) Tj ET 480 0 0 310 0 5 cm /I Do"
+        [row] = self.rows(self.write("in.pdf", pdf(drawing, picture, resources=PICTURE, size="500 720")))
+        self.assertEqual(row["text"].count("harbour"), 50)
+
     def test_a_highlighted_word_of_a_picture_stays_in_its_line(self) -> None:
         lines = [("Payment is", "overdue", "since March"), ("Invoice for Jones", "Pending", ""), ("Order", "Paid", "")]
         shown = ""
@@ -560,6 +569,17 @@ class TypesetTests(DocumentTest):
             self.write(f"in/{y}.pdf", pdf(drawing, size="400 200"))
         texts = [row["text"].strip() for row in self.rows("in")]
         self.assertEqual(texts, ["Date of issue: 15 March 2023"] * len(heights))
+
+    def test_any_part_of_a_word_can_be_retyped(self) -> None:
+        # The digits of Helvetica are equally wide.
+        old, width = "2021507", 0.556 * 11
+        cases = [(start, new) for new in ("4", "84", "204") for start in range(len(old) - len(new) + 1)]
+        for number, (start, new) in enumerate(cases):
+            x = 20 + start * width
+            drawing = f"BT /F 11 Tf 20 30 Td ({old} paid in full) Tj ET 1 g {x} 27 {len(new) * width} 14 re f 0 g "
+            self.write(f"in/{number:02}.pdf", pdf(f"{drawing} BT /F 11 Tf {x} 30 Td ({new}) Tj ET"))
+        expected = [f"{old[:start]}{new}{old[start + len(new) :]} paid in full" for start, new in cases]
+        self.assertEqual([row["text"].strip() for row in self.rows("in")], expected)
 
     def test_the_ticked_boxes_and_lists_of_a_form_are_counted(self) -> None:
         boxes = "".join(f"<</Subtype/Widget/FT/Btn/Rect[0 0 9 9]/AS/{state}>>" for state in ("Yes", "Off", "2"))

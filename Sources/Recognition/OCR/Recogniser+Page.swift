@@ -43,6 +43,8 @@ private struct ReadText {
     var original: OriginalPage?
     /// The readings of pictures that were left out.
     var omitted: [PositionedWord] = []
+    /// What a limit left unread in its pictures.
+    var remarks: [String] = []
     /// Those of the text layer, where they differ from the reading's.
     var layerLines: [PositionedLine]?
 }
@@ -116,7 +118,9 @@ extension Recogniser {
             read.result.notes.add(
                 remark: "page \(job.number): too complex or damaged to extract all its text, so some may be misread")
         }
-        let remarks: [String] = (extracts ? existing?.remarks ?? [] : []).map { "page \(job.number): \($0)" }
+        let remarks: [String] = ((extracts ? existing?.remarks ?? [] : []) + Set(read.remarks).sorted()).map {
+            "page \(job.number): \($0)"
+        }
         for remark in remarks + (number == 1 ? decoder.document?.unreadParts ?? [] : []) {
             read.result.notes.add(remark: remark)
         }
@@ -207,7 +211,9 @@ extension Recogniser {
         used(engine)
         let original: OriginalPage? = keepsPicture ? OriginalPage(page) : nil
         let checksPictures: Bool = !job.isPlain && job.profile.existingText != .ignore
-        let pictures: [PositionedLine] = checksPictures ? try existing?.readPictures(with: engine, job) ?? [] : []
+        var remarks: [String] = []
+        let pictures: [PositionedLine] =
+            checksPictures ? try existing?.readPictures(with: engine, job, remarks: &remarks) ?? [] : []
         let (reading, enhancement, remark, survey) = try read(&page, with: engine, job, keepsLayout: keepsLayout)
         var origin: PageNotes.TextOrigin?
         var omitted: [PositionedWord] = []
@@ -217,7 +223,8 @@ extension Recogniser {
             let (words, rest) = existing.placed(on: page, isUncovered: extracts)
             let lines: [PositionedLine] = try reading.lines()
             let skipped: [PositionedLine] =
-                extracts ? try existing.readSkippedLines(besides: lines, on: page, with: engine, job) : []
+                extracts
+                ? try existing.readSkippedLines(besides: lines, on: page, with: engine, job, remarks: &remarks) : []
             let overlay = WordOverlay(
                 words, on: lines, rest: rest, checkedBy: existing.locatedPictures(pictures + skipped, on: page))
             let judgesInk: Bool = reading.page.has_ink || existing.isScan && !overlay.omitted.isEmpty
@@ -243,8 +250,7 @@ extension Recogniser {
         }
         return ReadText(
             reading: reading, language: engine.language, result: result, original: origin == nil ? original : nil,
-            omitted: omitted,
-            layerLines: layerLines)
+            omitted: omitted, remarks: remarks, layerLines: layerLines)
     }
 
     private func read(_ page: inout DecodedPage, with engine: Engine, _ job: PageJob, keepsLayout: Bool) throws(Failure)
@@ -277,7 +283,8 @@ extension Recogniser {
         let survey: PageSurvey? =
             job.profile.quality == .plain ? nil : try PageSurvey(page, seeksColumns: engine.seeksColumns(job.profile))
         if survey?.proposesTables == true { return nil }
-        let pictures: [PositionedLine] = try existing.readPictures(with: engine, job)
+        var remarks: [String] = []
+        let pictures: [PositionedLine] = try existing.readPictures(with: engine, job, remarks: &remarks)
         // That reading drops punctuation.
         if AddedWords.isPictureOfText(pictures.flatMap(\.words)) { return nil }
         let (words, rest) = existing.placed(on: page, isUncovered: true)
@@ -303,7 +310,8 @@ extension Recogniser {
             let best = zip(models.map(\.name), scores).max { $0.1 < $1.1 }
             result.findings = PageFindings(language: best.flatMap { $0.1 > 0 ? $0.0 : nil })
         }
-        return ReadText(reading: reading, language: engine.language, result: result, omitted: overlay.omitted)
+        return ReadText(
+            reading: reading, language: engine.language, result: result, omitted: overlay.omitted, remarks: remarks)
     }
 
     /// The placeholder for a page that cannot be read, so that later pages keep their numbers: an empty A4 sheet.

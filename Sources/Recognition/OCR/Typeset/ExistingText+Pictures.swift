@@ -17,7 +17,7 @@ extension ExistingText {
     private static let ruleMargin: Double = 4
     /// In its heights, between a tinted word and the line that it is part of.
     private static let badgeGap: Double = 2
-    /// The most tinted lines of a page that are read by themselves.
+    /// After so many tinted lines without a word, the other marks of a page are not read by themselves.
     private static let tintedLineLimit: Int = 40
     /// Pixels of the rendering. Lower words are not read reliably at its resolution.
     private static let smallHeight: Double = 20
@@ -44,7 +44,8 @@ extension ExistingText {
     /// Reads `pictureArea`, and gives its lines on the page as `uprightTurns` turn it.
     ///
     /// - Throws: as `Engine.read`.
-    func readPictures(with engine: Engine, _ job: PageJob) throws(Failure) -> [PositionedLine] {
+    func readPictures(with engine: Engine, _ job: PageJob, remarks: inout [String]) throws(Failure) -> [PositionedLine]
+    {
         guard hasPictures, let pictureArea, let ink else { return [] }
         let turn: PageMap = toUpright
         // Layout analysis would pass over scattered labels.
@@ -53,7 +54,7 @@ extension ExistingText {
         // Its one threshold suits only one pair of colours, and it takes a narrow bar for one mark.
         let legible: [PageBox] = lines.flatMap(\.words).filter(AddedWords.isLikely).map(\.box)
         let unread: [PageBox] = (rest.marks ?? []).filter { Self.isUnread($0.mapped(turn), besides: legible) }
-        for (box, own) in try readTintedLines(among: unread, of: ink, with: engine, job) {
+        for (box, own) in try readTintedLines(among: unread, of: ink, with: engine, job, remarks: &remarks) {
             func isInside(_ word: PositionedWord) -> Bool { word.box.intersection(box.mapped(turn)).area > 0 }
             let earlier: [PositionedWord] = lines.flatMap(\.words).filter(isInside)
             func worth(_ words: [PositionedWord]) -> Int {
@@ -80,19 +81,21 @@ extension ExistingText {
         return lines
     }
 
-    /// Reads the coloured lines that recognition has passed over on a page that images cover, such as a slide.
+    /// Reads the coloured lines that recognition has passed over on a whole page, unless `readPictures` has read them.
     ///
     /// - Parameter reading: of `page`.
     /// - Throws: as `Engine.read`.
     func readSkippedLines(
-        besides reading: [PositionedLine], on page: borrowing DecodedPage, with engine: Engine, _ job: PageJob
+        besides reading: [PositionedLine], on page: borrowing DecodedPage, with engine: Engine, _ job: PageJob,
+        remarks: inout [String]
     ) throws(Failure) -> [PositionedLine] {
-        guard isScan, !hasKeptWords, let ink, let marks = ink.otherMarks() else { return [] }
+        guard isScan || hasPictures && job.isPlain, !hasKeptWords, let ink, let marks = rest.marks ?? ink.otherMarks()
+        else { return [] }
         let (toPage, boxes) = (
             mapping(to: page), reading.flatMap(\.words).filter { !$0.text.allSatisfy(\.isWhitespace) }.map(\.box)
         )
         let unread: [PageBox] = marks.filter { Self.isUnread(toPage($0), besides: boxes) }
-        return try readTintedLines(among: unread, of: ink, with: engine, job).flatMap(\.lines)
+        return try readTintedLines(among: unread, of: ink, with: engine, job, remarks: &remarks).flatMap(\.lines)
     }
 
     /// A highlighted word or a badge joins the line that it interrupts or continues.
@@ -101,7 +104,8 @@ extension ExistingText {
         for line in added {
             let near: PageBox = line.box.grown(badgeGap * line.box.height, -line.box.height / 3)
             let host: Int? = lines.firstIndex { own in
-                own.quarterTurns == line.quarterTurns && own.words.contains { $0.box.intersection(near).area > 0 }
+                own.quarterTurns == 0 && line.quarterTurns == 0
+                    && own.words.contains { $0.box.intersection(near).area > 0 }
                     && !(own.words + line.words).contains(where: \.isRightToLeft)
             }
             guard let host else {
@@ -174,22 +178,30 @@ extension ExistingText {
     }
 
     /// Reads each row of some marks by itself, unless it is black on white.
-    private func readTintedLines(among marks: [PageBox], of ink: TextInk, with engine: Engine, _ job: PageJob)
+    private func readTintedLines(
+        among marks: [PageBox], of ink: TextInk, with engine: Engine, _ job: PageJob, remarks: inout [String]
+    )
         throws(Failure) -> [(box: PageBox, lines: [PositionedLine])]
     {
         let letters: [PageBox] = marks.filter { AddedWords.hasCharacterHeight($0, resolution: rendering.resolution) }
         var found: [(box: PageBox, lines: [PositionedLine])] = []
+        var emptyCount: Int = 0
         for (group, _) in AddedWords.groups(of: letters).sorted(by: { $0.count > $1.count })
-        where found.count < Self.tintedLineLimit && (rest.imageShare > 0 || group.width > 2 * group.height) {
+        where rest.imageShare > 0 || group.width > 2 * group.height {
             var area: PageBox = group.grown(2, 2).intersection(rendering.sheet)
             let part: DecodedPage = try ink.withoutText(in: &area)
             guard var tint = TintedLine(in: Self.greys(in: area.mapped(.shift(-area.left, -area.top)), of: part)) else {
                 continue
             }
+            guard emptyCount < Self.tintedLineLimit else {
+                remarks.append("its pictures have too many coloured marks, so words among them may be missing")
+                break
+            }
             tint.box = tint.box.mapped(.shift(area.left, area.top))
             let lines: [PositionedLine] = try read(
                 tint.box, of: ink, margin: tint.box.height / 2, mode: Self.lineMode, tint: tint, with: engine, job)
             found.append((tint.box, lines))
+            if !lines.flatMap(\.words).contains(where: AddedWords.isLikely) { emptyCount += 1 }
         }
         return found
     }
