@@ -163,6 +163,8 @@ class BookTests(DocumentTest):
             {"items": [{**canvas, "annotations": [{"id": "more", "type": "AnnotationPage"}]}]},
             {"items": [{**canvas, "accompanyingCanvas": {"items": [other]}}]},
             {"items": [{**canvas, "unknown": {"list": [{"id": "more", "format": "application/pdf"}]}}]},
+            {"items": [canvas], "structures": [{"items": [{"id": "more", "type": "Manifest", "format": "text/json"}]}]},
+            {"items": [{**canvas, "unknown": {"id": "more", "format": "application/vnd.openxmlformats-document"}}]},
             {"items": [{"items": [{"items": [{"body": {"type": "Choice", "items": ["a.png", "more"]}}]}]}]},
         ]:
             ran = self.ocr("run", "--manifest", self.write("book.json", json.dumps(manifest).encode()))

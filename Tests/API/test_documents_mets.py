@@ -107,6 +107,7 @@ class METSTests(DocumentTest):
     def test_whatever_may_have_pages_is_read_or_reported(self) -> None:
         for name in "anchor", "barrel":
             self.write(f"{name}.png", image(name))
+        self.write("x.doc", b"A letter to the editor" * 10)
         book = mets({"A": ["anchor.png"]})
         pointer, located = b'<m:fptr FILEID="X"/>', b'<m:FLocat xlink:href="%s"/>'
         second = (b'"A-0"/></m:div>', b'"A-0"/>' + pointer + b"</m:div>")
@@ -128,7 +129,11 @@ class METSTests(DocumentTest):
             (document, further(pointer + b"<m:div/>"), 1, "those files separately"),
             (None, further(b"<m:mptr/><m:div><m:div/></m:div>"), 1, "those files separately"),
             ((b"text/plain", located % b"barrel.png"), further(pointer), 0, "barrel"),
-            ((b"application/vnd.openxmlformats-officedocument", located % b"x.docx"), further(pointer), 0, unread),
+            ((b"application/vnd.openxmlformats-document", located % b"x.docx"), further(pointer), 1, "separately"),
+            ((b"application/vnd.openxmlformats-document", located % b"x.docx"), (b"", b""), 0, unread),
+            ((b"application/msword", located % b"x.doc"), (b"", b""), 0, unread),
+            ((b"text/xml", located % b"x.xml"), (supplement[0], supplement[1] % pointer), 0, unread),
+            ((b"image/png", located % b"barrel.png"), (b'ID="X"', b'ID="A-0"'), 0, "files have the ID"),
             (None, whole, 0, unread),
             (None, (supplement[0], supplement[1] % pointer), 0, unread),
             (None, (second[0], b'"A-0"/><m:mptr/></m:div>'), 0, unread),
@@ -145,7 +150,8 @@ class METSTests(DocumentTest):
                 ran = self.ocr("run", "m.xml", status=status)
                 self.assertIn(message or "anchor", ran.stdout + ran.stderr)
                 self.assertEqual("warning" in ran.stderr, message is not None, ran.stderr)
-                self.assertEqual("archives are not read: 1" in ran.stderr, file == document, ran.stderr)
+                is_document = file is not None and file[0].endswith((b"pdf", b"document"))
+                self.assertEqual("archives are not read: 1" in ran.stderr, is_document, ran.stderr)
 
     def test_a_division_inside_a_page_is_read_or_reported(self) -> None:
         self.write("page.png", blank(1000, 1400))

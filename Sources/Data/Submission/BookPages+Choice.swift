@@ -264,7 +264,14 @@ extension BookPages {
             let sampled: String = "of \(evidence.sizes.count + evidence.failures.count) sampled images of \(subject)"
             if evidence.sizes.isEmpty {
                 let isOtherFile: Bool = !groups[group].isDeclaredImage && evidence.failures.contains(.notAnImage)
-                guard isTaken || !isOtherFile else { continue }
+                if isOtherFile, !isTaken {
+                    if loose[group] != nil {
+                        warnings.append(
+                            "\(subject) is not read, because its files are no images and belong to no page; "
+                                + "submit them separately if they have further pages")
+                    }
+                    continue
+                }
                 warnings.append(
                     "\(subject) cannot be \(evidence.isUnreachable ? "reached" : "measured") (\(evidence.reason)), "
                         + (isTaken ? "and is taken unmeasured" : "so another is taken (--file-group)"))
@@ -295,6 +302,9 @@ extension BookPages {
     /// Reports what the structure map does not account for.
     private func structureWarnings(about selection: [SelectedPage]) -> [String] {
         var warnings: [String] = unreadWarning.map { [$0] } ?? []
+        if let repeatedID {
+            warnings.append("pages may be repeated or out of order: several files have the ID '\(repeatedID)'")
+        }
         if linkCount > 0 {
             warnings.append(
                 "divisions that fail because they link to a PDF, an archive or a METS file instead of an image: "

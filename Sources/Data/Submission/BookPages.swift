@@ -59,6 +59,8 @@ package struct BookPages: Sendable {
     var linkCount: Int = 0
     /// The identifiers of what may have pages, but is no image or has no location, and fails no page.
     var unreadParts: [String] = []
+    /// An ID that several images of a METS file have, so that pointers to it are ambiguous.
+    var repeatedID: String?
     /// The images of each physical division at any depth. Only those of one division are known to show the same.
     var divisions: [[(group: Int, image: Image)]] = []
     /// Of the PDFs and archives that a METS file lists. None is read.

@@ -39,13 +39,15 @@ struct IIIFManifest {
         var isImageOrDocument: Bool {
             let format: String = text("format")?.lowercased() ?? ""
             return text("type")?.lowercased().hasSuffix("image") == true || format.hasPrefix("image/")
-                || format.contains("pdf")
+                || MediaType.isDocument(format)
         }
 
         /// Whether it is a transcription or a comment, so that there is nothing to recognise.
         var isText: Bool {
-            ["value", "chars", "bodyValue"].contains { !self[$0].isEmpty }
-                || METSDocument.textTypes.contains { text("format")?.lowercased().contains($0) == true }
+            let type: String = text("type")?.lowercased() ?? ""
+            return ["value", "chars", "bodyValue"].contains { !self[$0].isEmpty }
+                || MediaType.isText(text("format")?.lowercased() ?? "")
+                    && (type.isEmpty || type.contains("text") || type.contains("dataset"))
         }
 
         /// Its ID, without the fragment that selects an area.

@@ -52,7 +52,7 @@ struct METSDocument {
         var isImage: Bool? {
             if mediaType.hasPrefix("image/") { return true }
             let isNamedImage: Bool = locations.contains { ImageFormat.hasExtension($0) }
-            if METSDocument.otherTypes.contains(where: mediaType.contains) {
+            if isLinked || MediaType.isText(mediaType) || MediaType.isRecording(mediaType) {
                 return isNamedImage && !isLinked ? nil : false
             }
             return isNamedImage ? true : METSDocument.otherExtensions.contains(fileExtension) ? false : nil
@@ -62,7 +62,7 @@ struct METSDocument {
         var mayHavePages: Bool { isImage != false || isLinked }
 
         /// Whether it is declared as a document, which may have any number of pages.
-        var isLinked: Bool { mediaType.contains("pdf") || mediaType.contains("zip") }
+        var isLinked: Bool { MediaType.isDocument(mediaType) }
     }
 
     /// A `div` of a structure map.
@@ -97,10 +97,6 @@ struct METSDocument {
     /// Words of this length count only by themselves, and not as in "minutes".
     private static let abbreviationLength: Int = 3
     private static let usualRank: Int = 2
-    /// Files of these kinds are not worth a request.
-    private static let otherTypes: [String] = textTypes + ["audio/", "video/", "pdf", "zip"]
-    /// Parts of the media types of transcriptions and metadata.
-    static let textTypes: [String] = ["text/", "xml", "json"]
     private static let otherExtensions: Set<String> = [".xml", ".txt", ".html", ".hocr", ".json"]
     private static let depthLimit: Int = 256
 
@@ -242,6 +238,7 @@ struct METSDocument {
         (book.linkCount, book.declaredPages) = (linkCount, Set(divisions.indices.filter { divisions[$0].isDeclared }))
         book.unreadParts = unreadParts(of: divisions, byID)
         book.divisions = divisionIDs.map { $0.compactMap { byID[$0].flatMap { images[$0] } } }
+        book.repeatedID = all.first { !files[$0].id.isEmpty && byID[files[$0].id] != $0 }.map { files[$0].id }
         book.documentCount = files.count(where: \.isLinked)
         return book
     }
@@ -258,8 +255,8 @@ struct METSDocument {
             !failed.contains($0.id) && ($0.isLinked ? !copies.contains($0.id) : $0.mayHavePages && $0.locations.isEmpty)
         }
         let placed: Set<String> = copies.union(failed).union(images.keys).union(unread.map(\.id))
-        // A physical division without an image has no copy, whatever type its files declare.
-        let alone: [String] = maps.filter { $0.type.contains("physical") }.flatMap(\.pages)
+        // A division without an image has no copy, whatever type its files declare.
+        let alone: [String] = maps.flatMap(\.pages)
             .filter { $0.fileIDs.allSatisfy { known.contains($0) && !placed.contains($0) } }.flatMap(\.fileIDs)
         return unread.map(\.id) + alone + pointers.fileIDs.filter { !known.contains($0) && !failed.contains($0) }
             + (pointers.links.count > failing.count(where: \.isExternal) ? pointers.links : [])
