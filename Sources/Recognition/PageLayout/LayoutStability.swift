@@ -13,7 +13,7 @@ private enum Rules {
     static let fewRows: Int = 5
     static let clearShare: Double = 0.9
     /// So many numbers in a row are a column, which belongs to the texts if this share of them stands beside one.
-    static let values: (count: Int, share: Double) = (3, 0.8)
+    static let values: (count: Int, share: Double) = (2, 0.8)
 }
 
 extension PageInk {
