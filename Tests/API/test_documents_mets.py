@@ -134,6 +134,7 @@ class METSTests(DocumentTest):
             ((b"application/msword", located % b"x.doc"), (b"", b""), 0, unread),
             ((b"text/xml", located % b"x.xml"), (supplement[0], supplement[1] % pointer), 0, unread),
             ((b"image/png", located % b"barrel.png"), (b'ID="X"', b'ID="A-0"'), 0, "files have the ID"),
+            ((b"application/mets+xml", located % b"x.xml"), (b"", b""), 0, unread),
             (None, whole, 0, unread),
             (None, (supplement[0], supplement[1] % pointer), 0, unread),
             (None, (second[0], b'"A-0"/><m:mptr/></m:div>'), 0, unread),
@@ -162,6 +163,14 @@ class METSTests(DocumentTest):
             self.write("insert.tif", blank(side, side, "TIFF"))
             self.assertRegex(self.submit("--dry-run").stderr, f"warning: .*not read: 1, such as .*{skipped}")
 
+    def test_the_images_of_a_sequence_are_no_copies(self) -> None:
+        self.write("page.png", blank(1000, 1400))
+        self.write("insert.tif", blank(700, 700, "TIFF"))
+        pointers = b'<m:fptr FILEID="A-0"/><m:fptr FILEID="B-0"/>'
+        areas = b"<m:fptr><m:seq>%s</m:seq></m:fptr>" % pointers.replace(b"fptr", b"area")
+        self.write("m.xml", mets({"A": ["page.png"], "B": ["insert.tif"]}).replace(pointers, areas))
+        self.assertRegex(self.submit("--dry-run").stderr, "warning: .*not read: 1, such as .*insert.tif")
+
     def test_a_thumbnail_without_a_page_is_reported(self) -> None:
         self.write("page.png", blank(1000, 1400))
         for name in "1.png", "2.png":
@@ -172,13 +181,13 @@ class METSTests(DocumentTest):
         self.assertIn("pages may be missing: the file group THUMBS", self.submit("--dry-run").stderr)
 
     def test_the_order_comes_from_a_physical_map_of_any_spelling(self) -> None:
-        for name in "harbour", "garden":
+        for name in "harbour", "garden", "anchor":
             self.write(f"{name}.png", image(name))
-        book = mets({"A": ["harbour.png", "garden.png"]})
+        book = mets({"A": ["harbour.png", "garden.png", "anchor.png"]})
         book = book.replace(b'"PHYSICAL"', b'"LOGICAL"/><m:structMap TYPE="physical_map"')
-        self.write("m.xml", book.replace(b'TYPE="page"', b'ORDER=" 2"', 1).replace(b'TYPE="page"', b'ORDER=" 1"'))
+        self.write("m.xml", book.replace(b'TYPE="page"', b'ORDER=" 2"', 1).replace(b'TYPE="page"', b'ORDER=" 1"', 1))
         self.ocr("run", "m.xml", "--join", "m.xml", "--to", "out")
-        self.assertRegex(next((self.folder / "out").rglob("*.txt")).read_text(), "(?s)garden.*harbour")
+        self.assertRegex(next((self.folder / "out").rglob("*.txt")).read_text(), "(?s)garden.*harbour.*anchor")
 
     def test_every_format_is_measured_here_and_on_a_server(self) -> None:
         pyramid = io.BytesIO()

@@ -312,8 +312,12 @@ extension BookPages {
         }
         let taken: [Image] = selection.flatMap { $0?.images ?? [] }
         let sources: Set<SourceReference> = Set(taken.map(\.source))
-        let skipped: [Image] = divisions.filter { own in !own.contains { sources.contains($0.image.source) } }
+        let skipped: [Image] =
+            divisions.filter { own in !own.contains { sources.contains($0.image.source) } }
             .compactMap { own in own.first { order.contains($0.group) }?.image }
+            + sequences.filter { $0.contains { sources.contains($0.source) } }.joined().filter {
+                !sources.contains($0.source)
+            }
         if let first = skipped.first {
             warnings.append(
                 "divisions that count as copies or details of another, and are not read: \(skipped.count), such as "

@@ -63,6 +63,8 @@ package struct BookPages: Sendable {
     var repeatedID: String?
     /// The images of each physical division at any depth. Only those of one division are known to show the same.
     var divisions: [[(group: Int, image: Image)]] = []
+    /// Images that follow each other within a division.
+    var sequences: [[Image]] = []
     /// Of the PDFs and archives that a METS file lists. None is read.
     var documentCount: Int = 0
     /// The `pages` that the structure map calls a page. Any other may be a leaf with two sides.

@@ -110,6 +110,8 @@ struct METSDocument {
 
     /// The files that each physical division points to itself.
     private var divisionIDs: [[String]] = []
+    /// The files of each `seq`, which follow each other instead of being copies.
+    private var sequenceIDs: [[String]] = []
 
     private var isInPhysicalMap: Bool { maps.last?.type.contains("physical") == true }
 
@@ -118,6 +120,7 @@ struct METSDocument {
         var reader = XMLReader(LegacyText.xml(document))
         var (openGroups, open) = ([FileGroup()], [Division]())
         var groupCount: Int = 0
+        var isInSequence: Bool = false
         do throws(XMLReader.Malformed) {
             while open.count <= Self.depthLimit, openGroups.count <= Self.depthLimit, let event = try reader.next() {
                 switch event {
@@ -152,7 +155,12 @@ struct METSDocument {
                     if !open.isEmpty, let id = try reader.attribute("FILEID") {
                         open[open.count - 1].fileIDs.append(id)
                         pointers.fileIDs.append(id)
+                        if isInSequence { sequenceIDs[sequenceIDs.count - 1].append(id) }
                     }
+                case .start("seq"):
+                    isInSequence = true
+                    sequenceIDs.append([])
+                case .end("seq"): isInSequence = false
                 case .start("mptr") where !open.isEmpty:
                     open[open.count - 1].links.append(try reader.attribute("href") ?? "mptr")
                 case .end("div"):
@@ -238,12 +246,13 @@ struct METSDocument {
         (book.linkCount, book.declaredPages) = (linkCount, Set(divisions.indices.filter { divisions[$0].isDeclared }))
         book.unreadParts = unreadParts(of: divisions, byID)
         book.divisions = divisionIDs.map { $0.compactMap { byID[$0].flatMap { images[$0] } } }
+        book.sequences = sequenceIDs.map { $0.compactMap { byID[$0].flatMap { images[$0]?.image } } }
         book.repeatedID = all.first { !files[$0].id.isEmpty && byID[files[$0].id] != $0 }.map { files[$0].id }
         book.documentCount = files.count(where: \.isLinked)
         return book
     }
 
-    /// What may have pages, and is neither an image, a copy of a page or of the whole book, nor a page that fails.
+    /// What is neither an image, a copy of a page or of the whole book, nor a page that fails.
     private func unreadParts(of pages: [Page], _ images: [String: Int]) -> [String] {
         let known: Set<String> = Set(files.map(\.id))
         let (read, failing): ([Page], [Page]) = (
@@ -252,13 +261,9 @@ struct METSDocument {
         )
         let (copies, failed) = (wholeBookIDs.union(read.flatMap(\.fileIDs)), Set(failing.flatMap(\.fileIDs)))
         let unread: [File] = files.filter {
-            !failed.contains($0.id) && ($0.isLinked ? !copies.contains($0.id) : $0.mayHavePages && $0.locations.isEmpty)
+            !failed.contains($0.id) && ($0.isImage == false ? !copies.contains($0.id) : $0.locations.isEmpty)
         }
-        let placed: Set<String> = copies.union(failed).union(images.keys).union(unread.map(\.id))
-        // A division without an image has no copy, whatever type its files declare.
-        let alone: [String] = maps.flatMap(\.pages)
-            .filter { $0.fileIDs.allSatisfy { known.contains($0) && !placed.contains($0) } }.flatMap(\.fileIDs)
-        return unread.map(\.id) + alone + pointers.fileIDs.filter { !known.contains($0) && !failed.contains($0) }
+        return unread.map(\.id) + pointers.fileIDs.filter { !known.contains($0) && !failed.contains($0) }
             + (pointers.links.count > failing.count(where: \.isExternal) ? pointers.links : [])
     }
 
@@ -394,12 +399,15 @@ struct METSDocument {
         )
     }
 
-    /// `ORDER` counts among siblings, and what lies inside a page belongs to it, unless it is a page itself.
+    /// `ORDER` counts among the siblings that have it, and what lies inside a page belongs to it, unless it is a page itself.
     ///
     /// - Parameter isPhysical: in another map, a link around empty divisions leads to the series that the book is part of.
     private static func pages(of division: Division, isPhysical: Bool) -> [Page] {
         var children: [(order: Int?, pages: [Page])] = division.children
-        if children.allSatisfy({ $0.order != nil }) { children.sort { $0.order ?? 0 < $1.order ?? 0 } }
+        let numbered: [Int] = children.indices.filter { children[$0].order != nil }
+        for (index, child) in zip(numbered, numbered.map { children[$0] }.sorted { $0.order ?? 0 < $1.order ?? 0 }) {
+            children[index] = child
+        }
         let inner: [Page] = children.flatMap(\.pages)
         var page = Page(fileIDs: division.fileIDs, type: division.type, isExternal: division.isExternal)
         let isOnlyLink: Bool = isPhysical && page.hasPointer && !inner.contains { $0.hasPointer || $0.isDeclared }
