@@ -310,7 +310,7 @@ private struct TypedPage {
 
     @Test func `prices apart from their rows are noticed, but line numbers are not`() {
         for (values, areDetached) in [
-            ([560, 1_000, 180, 200, 250], true), ([560, 1_000], true), ([1, 2, 3, 4, 5], false),
+            ([560, 1_000, 180, 200, 250], true), ([560, 1_000], true), ([12, 14], true), ([1, 2, 3, 4, 5], false),
         ] {
             let page = TypedPage(values.map { "a small painting|\($0)" }, seed: 1)
             let found = [page, page.across()].map { $0.lines.haveDetachedValues(in: LinePart.whole($0.lines)) }

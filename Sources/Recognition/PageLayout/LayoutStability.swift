@@ -79,14 +79,16 @@ extension [LayoutLine] {
             return isValue(next) && isValue(last) && last.box.intersection(next.box).width > 0
         }
         return columns.contains { column in
-            // Line numbers and the scale of a chart are the multiples of one step.
+            // Line numbers and the scale of a chart are the multiples of one step: whole numbers, or falling ones.
             let values: [Double] = column.map {
                 Double(String($0.characters.filter { $0.isNumber || $0 == "." })) ?? .nan
             }
             .map { (1_000 * $0).rounded() }
             let steps: [Double] = values.neighbours.map { $0.remainder(dividingBy: $1 - $0) == 0 ? abs($1 - $0) : .nan }
-            return column.count >= Rules.values.count
-                && !steps.contains { step in steps.share { $0 == step } >= Rules.values.share }
+            let isScale: Bool =
+                steps.count > 1 && steps.contains { step in steps.share { $0 == step } >= Rules.values.share }
+                && (values[0] > values[1] || column.allSatisfy { $0.characters.dropLast().allSatisfy(\.isNumber) })
+            return column.count >= Rules.values.count && !isScale
                 && column.share(where: isBesideText) >= Rules.values.share
         }
     }
