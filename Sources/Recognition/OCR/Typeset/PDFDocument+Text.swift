@@ -40,6 +40,8 @@ extension PDFDocument {
     private static let markStep: Double = 1e-9
     /// Text that rises by more is slanted.
     private static let levelDegrees: Double = 0.15
+    /// The size at which every other angle is read.
+    private static let curveShare: Double = 0.9
     /// Units by which a mark may move a glyph along its line.
     private static let markSlack: Double = 0.2
 
@@ -108,16 +110,21 @@ extension PDFDocument {
         guard hasSlants else { return words }
         // Shrunk, so that no corner leaves the sheet when it is turned around the middle.
         let share: Double = min(width, height) / (width * width + height * height).squareRoot()
-        let shrink: PageMap = PageMap.scale(share / scale, share / scale).then(
-            .shift(width / scale / 2, height / scale / 2))
-        let moves: [PageMap] = slants.map { slant in
+        var (shrinks, last, isSmaller): ([PageMap], Double?, Bool) = ([], nil, true)
+        for slant in slants {
+            // poppler would join the letters of a curve, which touch when each is levelled, unless their sizes differ.
+            if let slant, slant.degrees != last { (last, isSmaller) = (slant.degrees, !isSmaller) }
+            let factor: Double = (isSmaller ? Self.curveShare : 1) * share / scale
+            shrinks.append(PageMap.scale(factor, factor).then(.shift(width / scale / 2, height / scale / 2)))
+        }
+        let moves: [PageMap] = zip(slants, shrinks).map { slant, shrink in
             slant.map { PageMap.scale(scale, scale).then($0.toPage.inverse).then(shrink) } ?? Self.offSheet
         }
         let own: [Piece] = try moved(moves)
         let levelled: [(run: Int, word: TypesetWord)] = try withRuns(own, ofPage: number, moves, moved: moved)
             .compactMap { piece in
                 guard let run = piece.glyphs.lazy.compactMap(\.run).first, let slant = slants[run] else { return nil }
-                return Self.word(piece, shrink.inverse, slant: slant).map { (run, $0) }
+                return Self.word(piece, shrinks[run].inverse, slant: slant).map { (run, $0) }
             }
         // Lines of different angles may have come to lie among each other.
         let firstRuns = Dictionary(levelled.map { ($0.word.slant?.degrees, $0.run) }, uniquingKeysWith: min)

@@ -108,15 +108,22 @@ extension PDFDocument {
         return Set(overtyped + pieces.indices.filter { pieces[$0].glyphs.contains(where: \.isObscured) }).count
     }
 
-    /// Of the signs without ink before a visible digit. Such a sign may be erased, or only struck through.
+    /// Of the signs without ink that stay with a visible number. Such a sign may be erased, or only struck through.
     private static func unseenSignCount(in pieces: [TypesetWord]) -> Int {
         let glyphs: [TypesetWord.Glyph] = pieces.flatMap(\.glyphs)
+        func isShownDigit(_ glyph: TypesetWord.Glyph?) -> Bool {
+            glyph.map { $0.isSeen && $0.scalar.properties.numericType != nil } ?? false
+        }
         return glyphs.indices.count { index in
-            guard !glyphs[index].isSeen,
-                [.dashPunctuation, .mathSymbol].contains(glyphs[index].scalar.properties.generalCategory),
-                let next = glyphs[(index + 1)...].prefix(3).first(where: \.scalar.isAlphanumeric)
-            else { return false }
-            return next.isSeen && next.scalar.properties.numericType != nil
+            let scalar: Unicode.Scalar = glyphs[index].scalar
+            guard !glyphs[index].isSeen, !scalar.isAlphanumeric, !scalar.properties.isWhitespace else { return false }
+            let before: Bool = isShownDigit(glyphs[..<index].last)
+            let after: Bool = isShownDigit(glyphs[(index + 1)...].prefix(3).first(where: \.scalar.isAlphanumeric))
+            return switch scalar.properties.generalCategory {
+            case .dashPunctuation, .mathSymbol, .currencySymbol, .openPunctuation, .closePunctuation: before || after
+            case .otherPunctuation: before && (after || !".,;:".unicodeScalars.contains(scalar))
+            default: false
+            }
         }
     }
 

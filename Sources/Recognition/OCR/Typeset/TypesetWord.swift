@@ -54,7 +54,7 @@ struct TypesetWord {
     private(set) var isVertical: Bool = false
     private(set) var isCurved: Bool = false
     /// Equal for words that follow each other closely on a line.
-    private(set) var phrase: Int = 0
+    var phrase: Int = 0
     /// It overlaps another word or the edge of its form field, so that its ink cannot be read.
     private(set) var isOverlapped: Bool = false
     /// Its line is printed over another line, as a second stamp may be.
@@ -67,7 +67,7 @@ struct TypesetWord {
     static let initialHeight: Double = 1.8
 
     /// Shares of a word's height.
-    private enum Gap {
+    enum Gap {
         static let glued: ClosedRange<Double> = -0.25...0.125
         /// A letter of another size may be tucked so far under its neighbour.
         static let tucked: Double = -0.65
@@ -80,6 +80,8 @@ struct TypesetWord {
         static let verticalLines: Double = 2.2
         /// By which the gaps between spaced-out letters may differ.
         static let spacedOut: Double = 0.06
+        /// The widest gap between spaced-out words.
+        static let spacedWords: Double = 2
     }
 
     /// Of a font's size. A glyph that advances by less has its ink beyond its box.
@@ -88,10 +90,6 @@ struct TypesetWord {
     private static let curveCosine: Double = 0.8
     /// Pairs of different words that must overlap for one run to be printed over another.
     private static let overprintCount: Int = 3
-    /// Single letters in a row that make a spaced-out line.
-    private static let spacedOutCount: Int = 4
-    /// Letters of such a line that kerning may bring close enough for poppler to join them.
-    private static let kernedCount: Int = 3
     /// A font's size is a guess where it is outside these shares of its boxes' height.
     private static let credibleSizes: ClosedRange<Double> = 0.6...1.2
 
@@ -276,7 +274,8 @@ struct TypesetWord {
         }
     }
 
-    private mutating func append(_ other: TypesetWord) {
+    /// Adds the glyphs of a piece that continues it.
+    mutating func append(_ other: TypesetWord) {
         glyphs += other.glyphs
         (box, hasSpaceAfter) = (box.union(other.box), other.hasSpaceAfter)
     }
@@ -306,7 +305,9 @@ extension TypesetWord {
                 words[words.count - 1].append(piece)
                 continue
             }
-            let isClose: Bool = gap.map { (Gap.glued.lowerBound...Gap.phrase).contains($0) } ?? false
+            let isClose: Bool =
+                gap.map { (Gap.glued.lowerBound...Gap.phrase).contains($0) } ?? words.last?.precedesOnCurve(piece)
+                ?? false
             piece.phrase = (words.last?.phrase ?? 0) + (isClose ? 0 : 1)
             words.append(piece)
         }
@@ -326,7 +327,7 @@ extension TypesetWord {
 
     /// The distance to a word on the same line, in heights of the lower one; nil for a word on another line, and beside a
     /// drop capital.
-    private func gap(to next: TypesetWord) -> Double? {
+    func gap(to next: TypesetWord) -> Double? {
         let (own, other) = (levelBox, next.levelBox)
         let height: Double = min(own.height, other.height)
         let shared: Double = min(own.bottom, other.bottom) - max(own.top, other.top)
@@ -350,10 +351,18 @@ extension TypesetWord {
             || last.scalar == next.glyphs[0].scalar && other.right <= own.right + size / 20
     }
 
+    private func precedesOnCurve(_ next: TypesetWord) -> Bool {
+        guard isCurved || next.isCurved, let own = glyphs.last?.run, let other = next.glyphs[0].run else {
+            return false
+        }
+        return (1...2).contains(other - own) && pageBox.grown(size, size).intersection(next.pageBox).area > 0
+    }
+
     /// Text on a curve has an angle and a run for each letter. Joins those that continue each other, at the first one's angle.
     private static func withCurvesJoined(_ pieces: [TypesetWord]) -> [TypesetWord] {
         let slanted: [(run: Int, index: Int)] = pieces.indices.compactMap { index in
-            pieces[index].slant == nil ? nil : pieces[index].glyphs[0].run.map { ($0, index) }
+            pieces[index].slant == nil && pieces[index].glyphs.count > 1
+                ? nil : pieces[index].glyphs[0].run.map { ($0, index) }
         }.sorted(by: <)
         var joined: [TypesetWord] = pieces
         var firsts: [Int: Int] = [:]
@@ -364,12 +373,12 @@ extension TypesetWord {
             )
             let start = toOwn.point(piece.levelBox.left, piece.levelBox.middle.y)
             let first: Int = firsts[last.index] ?? last.index
-            guard let from = piece.slant, let to = joined[first].slant,
-                from.degrees != pieces[last.index].slant?.degrees,
+            guard piece.slant?.degrees != pieces[last.index].slant?.degrees,
                 toOwn.a > curveCosine, abs(start.x - own.right) < Gap.curved * own.height,
                 abs(start.y - own.middle.y) < Gap.curved * own.height
             else { continue }
-            let toFirst: PageMap = from.toPage.then(to.toPage.inverse)
+            let toFirst: PageMap = (piece.slant?.toPage ?? .identity).then(
+                (joined[first].slant?.toPage ?? .identity).inverse)
             for index in piece.glyphs.indices { piece.glyphs[index].box = piece.glyphs[index].box.mapped(toFirst) }
             piece.box = piece.box.mapped(toFirst)
             joined[first].append(piece)
@@ -472,39 +481,6 @@ extension TypesetWord {
             }
         }
         return pairs
-    }
-
-    /// Joins runs of single letters that have equal gaps, except at wider ones. Letters in the cells of a table have equal
-    /// distances instead, so that their gaps vary with their widths.
-    private static func withSpacedOutJoined(_ words: [TypesetWord]) -> [TypesetWord] {
-        var (joined, rest) = ([TypesetWord](), words[...])
-        while let first = rest.first {
-            let run: ArraySlice<TypesetWord> = rest.prefix {
-                $0.phrase == first.phrase && $0.glyphs.count <= kernedCount && !$0.glyphs[0].scalar.isEastAsian
-            }
-            rest = rest.dropFirst(max(run.count, 1))
-            let gaps: [Double] = zip(run, run.dropFirst()).map { $0.gap(to: $1) ?? 0 }
-            let usual: Double = gaps.quantile(0.5)
-            // Digits and signs also stand alone in tables and formulas, but never so closely.
-            let letters: [TypesetWord] = run.filter {
-                $0.glyphs.count == 1 && ($0.glyphs[0].scalar.properties.isCased || usual < Gap.glued.upperBound)
-            }
-            guard Set(letters.map(\.scalars)).count >= spacedOutCount, 4 * letters.count >= 3 * run.count,
-                usual < (run.allSatisfy { $0.glyphs.count == 1 } ? Gap.phrase / 2 : Gap.space),
-                3 * gaps.count(where: { abs($0 - usual) < Gap.spacedOut }) >= 2 * gaps.count
-            else {
-                joined += run.isEmpty ? [first] : run
-                continue
-            }
-            for (letter, gap) in zip(run, [.infinity] + gaps) {
-                if gap > usual + Gap.glued.upperBound {
-                    joined.append(letter)
-                } else {
-                    joined[joined.count - 1].append(letter)
-                }
-            }
-        }
-        return joined
     }
 
     /// Joins East Asian characters that were placed one below the other. The columns come from right to left.

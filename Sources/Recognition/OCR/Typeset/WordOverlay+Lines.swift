@@ -103,7 +103,8 @@ extension WordOverlay {
             }
             var line = PositionedLine(
                 words: phrase.map { words[$0].placed }, box: phrase.reduce(first.box) { $0.union(words[$1].box) },
-                quarterTurns: first.quarterTurns, mayJoin: !isStamp && !first.isSteep, rank: phrase[0])
+                quarterTurns: words[phrase[phrase.count / 2]].quarterTurns, mayJoin: !isStamp && !first.isSteep,
+                rank: phrase[0])
             line.beginsBlock = !(added.last.map { Self.continues($0, with: line) } ?? false)
             added.append(line)
         }
