@@ -167,7 +167,7 @@ class METSTests(DocumentTest):
         self.write("page.png", blank(1000, 1400))
         self.write("insert.tif", blank(700, 700, "TIFF"))
         pointers = b'<m:fptr FILEID="A-0"/><m:fptr FILEID="B-0"/>'
-        areas = b"<m:fptr><m:seq>%s</m:seq></m:fptr>" % pointers.replace(b"fptr", b"area")
+        areas = b'<m:fptr><m:seq><m:seq><m:area FILEID="A-0"/></m:seq><m:area FILEID="B-0"/></m:seq></m:fptr>'
         self.write("m.xml", mets({"A": ["page.png"], "B": ["insert.tif"]}).replace(pointers, areas))
         self.assertRegex(self.submit("--dry-run").stderr, "warning: .*not read: 1, such as .*insert.tif")
 
@@ -185,8 +185,8 @@ class METSTests(DocumentTest):
             self.write(f"{name}.png", image(name))
         book = mets({"A": ["harbour.png", "garden.png", "anchor.png"]})
         book = book.replace(b'"PHYSICAL"', b'"LOGICAL"/><m:structMap TYPE="physical_map"')
-        self.write("m.xml", book.replace(b'TYPE="page"', b'ORDER=" 2"', 1).replace(b'TYPE="page"', b'ORDER=" 1"', 1))
-        self.ocr("run", "m.xml", "--join", "m.xml", "--to", "out")
+        self.write("m.xml", book.replace(b'TYPE="page"', b'ORDER=" 2"', 1).replace(b'TYPE="page"', b'ORDER="1.0"', 1))
+        self.assertIn("lack an ORDER", self.ocr("run", "m.xml", "--join", "m.xml", "--to", "out").stderr)
         self.assertRegex(next((self.folder / "out").rglob("*.txt")).read_text(), "(?s)garden.*harbour.*anchor")
 
     def test_every_format_is_measured_here_and_on_a_server(self) -> None:

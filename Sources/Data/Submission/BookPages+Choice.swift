@@ -302,9 +302,7 @@ extension BookPages {
     /// Reports what the structure map does not account for.
     private func structureWarnings(about selection: [SelectedPage]) -> [String] {
         var warnings: [String] = unreadWarning.map { [$0] } ?? []
-        if let repeatedID {
-            warnings.append("pages may be repeated or out of order: several files have the ID '\(repeatedID)'")
-        }
+        if let orderProblem { warnings.append("pages may be out of order: \(orderProblem)") }
         if linkCount > 0 {
             warnings.append(
                 "divisions that fail because they link to a PDF, an archive or a METS file instead of an image: "

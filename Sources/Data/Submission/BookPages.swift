@@ -59,8 +59,8 @@ package struct BookPages: Sendable {
     var linkCount: Int = 0
     /// The identifiers of what may have pages, but is no image or has no location, and fails no page.
     var unreadParts: [String] = []
-    /// An ID that several images of a METS file have, so that pointers to it are ambiguous.
-    var repeatedID: String?
+    /// Why the structure map may not tell the order of the pages.
+    var orderProblem: String?
     /// The images of each physical division at any depth. Only those of one division are known to show the same.
     var divisions: [[(group: Int, image: Image)]] = []
     /// Images that follow each other within a division.

@@ -67,16 +67,22 @@ struct METSDocument {
 
     /// A `div` of a structure map.
     private struct Division {
-        let order: Int?
+        let order: Double?
         let type: String
         var fileIDs: [String] = []
         /// The METS files that it points to, and those of its children that may lead to the series.
         var links: [String] = []
         var innerLinks: [String] = []
         /// Those inside it, each with the files of each of its pages.
-        var children: [(order: Int?, pages: [Page])] = []
+        var children: [(order: Double?, pages: [Page])] = []
 
         var isExternal: Bool { !links.isEmpty }
+
+        /// Whether `ORDER` moves its children, although it does not number each differently.
+        var hasUncertainOrder: Bool {
+            let orders: [Double] = children.compactMap(\.order)
+            return orders != orders.sorted() && Set(orders).count < children.count
+        }
     }
 
     private struct Page {
@@ -112,6 +118,7 @@ struct METSDocument {
     private var divisionIDs: [[String]] = []
     /// The files of each `seq`, which follow each other instead of being copies.
     private var sequenceIDs: [[String]] = []
+    private var hasUncertainOrder: Bool = false
 
     private var isInPhysicalMap: Bool { maps.last?.type.contains("physical") == true }
 
@@ -120,7 +127,7 @@ struct METSDocument {
         var reader = XMLReader(LegacyText.xml(document))
         var (openGroups, open) = ([FileGroup()], [Division]())
         var groupCount: Int = 0
-        var isInSequence: Bool = false
+        var sequenceDepth: Int = 0
         do throws(XMLReader.Malformed) {
             while open.count <= Self.depthLimit, openGroups.count <= Self.depthLimit, let event = try reader.next() {
                 switch event {
@@ -149,24 +156,27 @@ struct METSDocument {
                 case .start("div"):
                     open.append(
                         Division(
-                            order: try reader.attribute("ORDER").flatMap { Int($0.trimmed) },
+                            order: try reader.attribute("ORDER").flatMap { Double($0.trimmed) }.flatMap {
+                                $0.isFinite ? $0 : nil
+                            },
                             type: try reader.attribute("TYPE")?.lowercased() ?? ""))
                 case .start("fptr"), .start("area"):
                     if !open.isEmpty, let id = try reader.attribute("FILEID") {
                         open[open.count - 1].fileIDs.append(id)
                         pointers.fileIDs.append(id)
-                        if isInSequence { sequenceIDs[sequenceIDs.count - 1].append(id) }
+                        if sequenceDepth > 0 { sequenceIDs[sequenceIDs.count - 1].append(id) }
                     }
                 case .start("seq"):
-                    isInSequence = true
-                    sequenceIDs.append([])
-                case .end("seq"): isInSequence = false
+                    if sequenceDepth == 0 { sequenceIDs.append([]) }
+                    sequenceDepth += 1
+                case .end("seq"): sequenceDepth -= 1
                 case .start("mptr") where !open.isEmpty:
                     open[open.count - 1].links.append(try reader.attribute("href") ?? "mptr")
                 case .end("div"):
                     guard let division = open.popLast(), !maps.isEmpty else { continue }
                     let own: [Page] = Self.pages(of: division, isPhysical: isInPhysicalMap)
                     if isInPhysicalMap { divisionIDs.append(division.fileIDs) }
+                    if isInPhysicalMap, division.hasUncertainOrder { hasUncertainOrder = true }
                     // The links to a series and its years lead from the root to the book, without a branch.
                     let isOnPath: Bool = division.isExternal && division.children.count == 1
                     let path: [String] = division.links + (isOnPath ? division.innerLinks : [])
@@ -247,7 +257,10 @@ struct METSDocument {
         book.unreadParts = unreadParts(of: divisions, byID)
         book.divisions = divisionIDs.map { $0.compactMap { byID[$0].flatMap { images[$0] } } }
         book.sequences = sequenceIDs.map { $0.compactMap { byID[$0].flatMap { images[$0]?.image } } }
-        book.repeatedID = all.first { !files[$0].id.isEmpty && byID[files[$0].id] != $0 }.map { files[$0].id }
+        let repeated: Int? = all.first { !files[$0].id.isEmpty && byID[files[$0].id] != $0 }
+        book.orderProblem =
+            repeated.map { "several files have the ID '\(files[$0].id)'" }
+            ?? (hasUncertainOrder ? "some divisions lack an ORDER, or share one" : nil)
         book.documentCount = files.count(where: \.isLinked)
         return book
     }
@@ -403,7 +416,7 @@ struct METSDocument {
     ///
     /// - Parameter isPhysical: in another map, a link around empty divisions leads to the series that the book is part of.
     private static func pages(of division: Division, isPhysical: Bool) -> [Page] {
-        var children: [(order: Int?, pages: [Page])] = division.children
+        var children: [(order: Double?, pages: [Page])] = division.children
         let numbered: [Int] = children.indices.filter { children[$0].order != nil }
         for (index, child) in zip(numbered, numbered.map { children[$0] }.sorted { $0.order ?? 0 < $1.order ?? 0 }) {
             children[index] = child
