@@ -316,5 +316,9 @@ private struct TypedPage {
             let found = [page, page.across()].map { $0.lines.haveDetachedValues(in: LinePart.whole($0.lines)) }
             #expect(found == [areDetached, false])
         }
+        for values in [["$20", "$15", "$10"], ["12€", "14€", "16€"], ["2 pm", "4 pm"]] {
+            let page = TypedPage(values.map { "a small painting|\($0)" }, seed: 1)
+            #expect(page.lines.haveDetachedValues(in: LinePart.whole(page.lines)), "\(values)")
+        }
     }
 }

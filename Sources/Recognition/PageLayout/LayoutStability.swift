@@ -14,6 +14,8 @@ private enum Rules {
     static let clearShare: Double = 0.9
     /// So many numbers in a row are a column, which belongs to the texts if this share of them stands beside one.
     static let values: (count: Int, share: Double) = (2, 0.8)
+    /// Letters that a number may have beside it, as in "2 pm".
+    static let unitLength: Int = 3
 }
 
 extension PageInk {
@@ -68,7 +70,10 @@ extension [LayoutLine] {
             Phrase(Swift.Array(self[$0.line].words[$0.words]), position: 0, isRightToLeft: false)
         }
         func isValue(_ phrase: Phrase) -> Bool {
-            phrase.characters.count(where: \.isNumber) > phrase.characters.count(where: \.isLetter)
+            let (digits, letters) = (
+                phrase.characters.count(where: \.isNumber), phrase.characters.count(where: \.isLetter)
+            )
+            return digits > letters || digits > 0 && letters <= Rules.unitLength
         }
         // A value may be centred beside two lines.
         func isBesideText(_ value: Phrase) -> Bool {
@@ -87,6 +92,7 @@ extension [LayoutLine] {
             let steps: [Double] = values.neighbours.map { $0.remainder(dividingBy: $1 - $0) == 0 ? abs($1 - $0) : .nan }
             let isScale: Bool =
                 steps.count > 1 && steps.contains { step in steps.share { $0 == step } >= Rules.values.share }
+                && column.flatMap(\.characters).allSatisfy { !$0.isCurrencySymbol && !$0.isLetter }
                 && (values[0] > values[1] || column.allSatisfy { $0.characters.dropLast().allSatisfy(\.isNumber) })
             return column.count >= Rules.values.count && !isScale
                 && column.share(where: isBesideText) >= Rules.values.share
