@@ -581,23 +581,25 @@ class TypesetTests(DocumentTest):
                 matrix = f"{cosine:f} {-sine:f} {sine:f} {cosine:f} {x:f} {y:f}"
                 drawing += f"BT /F 14 Tf {matrix} Tm -4.2 0 Td ({letter}) Tj ET "
             self.write(f"in/{radius}.pdf", pdf(drawing, font="Courier", size="288 144"))
-        self.assertEqual([" ".join(row["text"].split()) for row in self.rows("in")], [text] * len(radii))
+        found = [(" ".join(row["text"].split()), "on a curve" in row.get("remark", "")) for row in self.rows("in")]
+        self.assertEqual(found, [(text, True)] * len(radii))
 
     def test_a_spaced_out_heading_may_be_kerned(self) -> None:
-        text, spacings = "ANNUAL TAX PAYMENT OVERVIEW", (0.05, 0.1, 0.15, 0.2, 0.3)
-        kerning = {"UA": 80, "TA": 110, "AX": -20, "PA": 100, "AY": 110, "OV": 70, "RV": 90}
-        letters = " ".join(f"({letter}){kerning.get(text[index : index + 2], 0)}" for index, letter in enumerate(text))
-        for spacing in spacings:
+        texts = ["ANNUAL TAX PAYMENT OVERVIEW", "TAX YEAR", "SAVE THE DATE", "PRIVATE WAY"]
+        kerning = {"UA": 80, "TA": 110, "AX": -20, "PA": 100, "AY": 110, "OV": 70, "RV": 90, "AV": 70, "AT": 90}
+        cases = [(text, spacing) for text in texts for spacing in (0.05, 0.1, 0.15, 0.2)]
+        for number, (text, spacing) in enumerate(cases):
+            letters = " ".join(f"({letter}){kerning.get(text[at : at + 2], 0)}" for at, letter in enumerate(text))
             drawing = f"BT /F 14 Tf {14 * spacing:f} Tc 12 40 Td [{letters}] TJ ET"
-            self.write(f"in/{spacing}.pdf", pdf(drawing, font="Times-Roman", size="420 72"))
-        self.assertEqual([row["text"].strip() for row in self.rows("in")], [text] * len(spacings))
+            self.write(f"in/{number:02}.pdf", pdf(drawing, font="Times-Roman", size="420 72"))
+        self.assertEqual([row["text"].strip() for row in self.rows("in")], [text for text, _ in cases])
 
-    def test_a_covered_sign_of_a_number_gets_a_remark(self) -> None:
-        numbers = ["12.50", "12$50", "12%", "12/50", "12]"]
+    def test_a_covered_sign_gets_a_remark(self) -> None:
+        numbers = ["12.50", "12$50", "12%", "12/50", "12]", "AB+", "US-5"]
         for index, number in enumerate(numbers):
             drawing = f"BT /F 20 Tf 20 30 Td ({number} in all) Tj ET 1 g 44 22 12 28 re f"
             self.write(f"in/{index}.pdf", pdf(drawing, font="Courier"))
-        self.assertEqual(["sign does not show" in row.get("remark", "") for row in self.rows("in")], [True] * 5)
+        self.assertEqual(["sign does not show" in row.get("remark", "") for row in self.rows("in")], [True] * 7)
 
     def test_any_part_of_a_word_can_be_retyped(self) -> None:
         # The digits of Helvetica are equally wide.

@@ -29,6 +29,8 @@ extension PDFDocument {
     private static let stampSize: Double = 1.5
     /// From so many times their size, it is not aimed at any of them.
     private static let watermarkSize: Double = 4
+    /// Single letters at so many angles stand on a curve.
+    private static let curveAngles: Int = 3
 
     /// Nil where the page has no painted text.
     ///
@@ -84,7 +86,8 @@ extension PDFDocument {
             ("words of which a part was left out as covered or clipped", partialCount),
             ("parts of words that were covered and typed again", givenCount - pieces.count),
             ("form fields whose clipped text was left out, because it meets other text", cutFieldCount),
-            ("numbers whose sign does not show, and may be wrong", Self.unseenSignCount(in: pieces)),
+            ("words whose sign does not show, and may be wrong", Self.unseenSignCount(in: pieces)),
+            ("words on a curve, which may be divided or out of order", Self.curvedCount(in: visible)),
             ("words kept although other text or a line crosses them", crossedCount),
             ("words that differ from the PDF's /ActualText, which was ignored", actual.ignoredCount),
             ("words that differ from the PDF's /ActualText, which was used", actual.usedCount),
@@ -108,23 +111,31 @@ extension PDFDocument {
         return Set(overtyped + pieces.indices.filter { pieces[$0].glyphs.contains(where: \.isObscured) }).count
     }
 
-    /// Of the signs without ink that stay with a visible number. Such a sign may be erased, or only struck through.
+    /// Of the signs without ink that stay in a visible word, or stand before a visible number. Such a sign may be erased,
+    /// or only struck through.
     private static func unseenSignCount(in pieces: [TypesetWord]) -> Int {
+        func isUnseenSign(_ glyph: TypesetWord.Glyph) -> Bool {
+            !glyph.isSeen && [.dashPunctuation, .mathSymbol].contains(glyph.scalar.properties.generalCategory)
+        }
         let glyphs: [TypesetWord.Glyph] = pieces.flatMap(\.glyphs)
-        func isShownDigit(_ glyph: TypesetWord.Glyph?) -> Bool {
-            glyph.map { $0.isSeen && $0.scalar.properties.numericType != nil } ?? false
+        let leading: [PageBox] = glyphs.indices.filter { index in
+            guard isUnseenSign(glyphs[index]),
+                let next = glyphs[(index + 1)...].prefix(3).first(where: \.scalar.isAlphanumeric)
+            else { return false }
+            return next.isSeen && next.scalar.properties.numericType != nil
+        }.map { glyphs[$0].box }
+        let kept: [PageBox] = pieces.filter(\.hasUnseenGlyphs).flatMap { piece in
+            piece.seenParts.flatMap(\.glyphs).filter { glyph in
+                glyph.scalar.isSign && piece.glyphs.contains { !$0.isSeen && $0.box == glyph.box }
+            }.map(\.box)
         }
-        return glyphs.indices.count { index in
-            let scalar: Unicode.Scalar = glyphs[index].scalar
-            guard !glyphs[index].isSeen, !scalar.isAlphanumeric, !scalar.properties.isWhitespace else { return false }
-            let before: Bool = isShownDigit(glyphs[..<index].last)
-            let after: Bool = isShownDigit(glyphs[(index + 1)...].prefix(3).first(where: \.scalar.isAlphanumeric))
-            return switch scalar.properties.generalCategory {
-            case .dashPunctuation, .mathSymbol, .currencySymbol, .openPunctuation, .closePunctuation: before || after
-            case .otherPunctuation: before && (after || !".,;:".unicodeScalars.contains(scalar))
-            default: false
-            }
-        }
+        return kept.count + leading.count { !kept.contains($0) }
+    }
+
+    /// Of the words that are drawn letter by letter along a curve, whether those have been joined or not.
+    private static func curvedCount(in words: [TypesetWord]) -> Int {
+        let letters: [Double] = words.filter { $0.glyphs.count == 1 }.compactMap(\.slant?.degrees)
+        return words.count(where: \.isCurved) + (Set(letters).count >= curveAngles ? letters.count : 0)
     }
 
     /// Measures the words that lack glyphs where much larger text crosses them again, without that text.

@@ -7,8 +7,10 @@ extension TypesetWord {
     private static let spacedOutCount: Int = 4
     /// Letters of such a line that kerning may bring close enough for poppler to join them.
     private static let kernedCount: Int = 3
-    /// A space is so many times as wide as a gap between kerned letters.
-    private static let kernedFactor: Double = 3
+    /// In ems: a capital's usual width, a gap that is too narrow for a space, and the widths that a font gives its space.
+    private static let capitalWidth: Double = 0.69
+    private static let narrowGap: Double = 0.2
+    private static let spaceWidths: ClosedRange<Double> = 0.1...0.45
 
     /// Joins the letters of spaced-out words. Those of a heading may be so far apart that each word is a phrase.
     static func withSpacedOutJoined(_ words: [TypesetWord]) -> [TypesetWord] {
@@ -16,8 +18,7 @@ extension TypesetWord {
             word.glyphs.count <= kernedCount && !word.glyphs[0].scalar.isEastAsian
         }
         func continues(_ run: [TypesetWord], _ next: TypesetWord) -> Bool {
-            isShort(run[0]) && isShort(next)
-                && run[run.count - 1].gap(to: next).map((Gap.glued.lowerBound...Gap.spacedWords).contains) == true
+            isShort(run[0]) && isShort(next) && run[run.count - 1].sharesLine(with: next)
         }
         var lines: [[TypesetWord]] = []
         var spaced: [(index: Int, pieces: [TypesetWord])] = []
@@ -36,22 +37,38 @@ extension TypesetWord {
                     line.runs { $0[0].phrase == $1.phrase }.flatMap { spacedOutWords($0, areKerned: false) ?? $0 })
             }
         }
-        return withKernedJoined(Array(lines.joined()))
+        return lines.joined().runs { run, next in
+            [run[0], next].allSatisfy {
+                $0.scalars.allSatisfy { !$0.properties.isAlphabetic || $0.properties.isUppercase }
+            }
+                && run[0].glyphs[0].font == next.glyphs[0].font && run[run.count - 1].sharesLine(with: next)
+        }.flatMap { kernedCapitals($0) ?? $0 }
     }
 
-    /// Where poppler has joined most of a spaced-out line, it still divides a pair that kerning moves apart.
-    private static func withKernedJoined(_ words: [TypesetWord]) -> [TypesetWord] {
-        let gaps: [Double?] = zip(words, words.dropFirst()).map { $0.phrase == $1.phrase ? $0.gap(to: $1) : nil }
-        return words.indices.reduce(into: []) { joined, index in
-            guard index > 0, let gap = gaps[index - 1], (0..<Gap.glued.upperBound).contains(gap),
-                let last = words[index - 1].glyphs.last, case let next = words[index].glyphs[0], last.font == next.font,
-                last.scalar.properties.isUppercase, next.scalar.properties.isUppercase,
-                words[(index - 1)...index].contains(where: { $0.glyphs.count < kernedCount }),
-                let space = [index - 2, index].filter(gaps.indices.contains).compactMap({ gaps[$0] }).min(),
-                space > max(Gap.space, kernedFactor * gap)
-            else { return joined.append(words[index]) }
-            joined[joined.count - 1].append(words[index])
-        }
+    private func sharesLine(with next: TypesetWord) -> Bool {
+        gap(to: next).map((Gap.glued.lowerBound...Gap.spacedWords).contains) == true
+    }
+
+    /// Joins the capitals that poppler divides where their kerning differs, although it has joined others of their line.
+    /// Spaced-out words are apart by a space and twice the gap between their letters.
+    private static func kernedCapitals(_ run: [TypesetWord]) -> [TypesetWord]? {
+        // Some fonts state a height that is far from their size.
+        let em: Double =
+            run.flatMap(\.glyphs).filter(\.scalar.properties.isCased)
+            .map { $0.box.levelled(quarterTurns: run[0].quarterTurns).width }.quantile(0.5) / capitalWidth
+        let gaps: [Double] = zip(run, run.dropFirst()).map { ($1.levelBox.left - $0.levelBox.right) / em }
+        guard em > 0, let least = gaps.min(), least >= 0 else { return nil }
+        let narrow: [Int] = gaps.indices.filter { gaps[$0] <= least + Gap.glued.upperBound }
+        let usual: Double = narrow.map { gaps[$0] }.quantile(0.5)
+        let pairs: [ArraySlice<TypesetWord>] = narrow.map { run[$0...($0 + 1)] }
+        let singleCount: Int = run.count { $0.glyphs.count == 1 && $0.glyphs[0].scalar.properties.isCased }
+        let wide: Double? = gaps.filter { $0 > least + Gap.glued.upperBound }.min()
+        guard pairs.allSatisfy({ $0.contains { $0.glyphs.count < kernedCount } }),
+            pairs.contains(where: { $0.allSatisfy(\.glyphs[0].scalar.properties.isCased) }),
+            wide.map({ spaceWidths.contains($0 - 2 * usual) }) ?? (usual < narrowGap && singleCount > 0),
+            usual < narrowGap || usual < Gap.phrase / 2 && singleCount > 1 && narrow.count >= kernedCount
+        else { return nil }
+        return joined(run, gaps: gaps, upTo: least + Gap.glued.upperBound)
     }
 
     /// Joins letters that have equal gaps, except at wider ones. Letters in the cells of a table have equal distances
@@ -77,15 +94,19 @@ extension TypesetWord {
         guard isSpacedOut, Set(letters.map(\.scalars)).count >= spacedOutCount,
             3 * gaps.count(where: { abs($0 - usual) < Gap.spacedOut }) >= 2 * gaps.count
         else { return nil }
-        var joined: [TypesetWord] = []
-        for (var letter, gap) in zip(run, [.infinity] + gaps) {
-            if gap > usual + Gap.glued.upperBound {
-                if gap < Gap.phrase + 2 * usual { letter.phrase = joined[joined.count - 1].phrase }
-                joined.append(letter)
+        return joined(run, gaps: gaps, upTo: usual + Gap.glued.upperBound)
+    }
+
+    private static func joined(_ run: [TypesetWord], gaps: [Double], upTo widest: Double) -> [TypesetWord] {
+        var words: [TypesetWord] = []
+        for (var piece, gap) in zip(run, [.infinity] + gaps) {
+            if gap > widest {
+                if gap < Gap.phrase + widest { piece.phrase = words[words.count - 1].phrase }
+                words.append(piece)
             } else {
-                joined[joined.count - 1].append(letter)
+                words[words.count - 1].append(piece)
             }
         }
-        return joined
+        return words
     }
 }

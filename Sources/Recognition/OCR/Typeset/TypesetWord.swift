@@ -524,6 +524,9 @@ extension TypesetWord {
 }
 
 extension Unicode.Scalar {
+    /// Whether it is punctuation or a symbol.
+    var isSign: Bool { Character(self).isPunctuation || Character(self).isSymbol }
+
     /// Of Chinese, Japanese or Korean, their punctuation included.
     var isEastAsian: Bool {
         (0x2E80...0xD7FF).contains(value) || (0xF900...0xFAFF).contains(value) || (0xFE10...0xFE4F).contains(value)
