@@ -186,8 +186,24 @@ class METSTests(DocumentTest):
         book = mets({"A": ["harbour.png", "garden.png", "anchor.png"]})
         book = book.replace(b'"PHYSICAL"', b'"LOGICAL"/><m:structMap TYPE="physical_map"')
         self.write("m.xml", book.replace(b'TYPE="page"', b'ORDER=" 2"', 1).replace(b'TYPE="page"', b'ORDER="1.0"', 1))
-        self.assertIn("lack an ORDER", self.ocr("run", "m.xml", "--join", "m.xml", "--to", "out").stderr)
+        self.assertIn("their ORDER", self.ocr("run", "m.xml", "--join", "m.xml", "--to", "out").stderr)
         self.assertRegex(next((self.folder / "out").rglob("*.txt")).read_text(), "(?s)garden.*harbour.*anchor")
+
+    def test_an_order_that_is_not_followed_gets_a_warning(self) -> None:
+        for name in "abc":
+            self.write(f"{name}.png", blank(1000, 1400))
+        book = mets({"A": ["a.png", "b.png", "c.png"]}).partition(b"<m:structMap")[0].decode()
+        page = '<m:div ORDER="{}"><m:fptr FILEID="A-{}"/></m:div>'.format
+        area = '<m:area ORDER="{}" FILEID="A-{}"/>'.format
+        for pages, is_warned in [
+            (page(1, 0) + page(2, 1) + page(1, 2), True),
+            (f"<m:div>{page(1, 0)}{page(3, 2)}</m:div>{page(2, 1)}", True),
+            (f"<m:div><m:fptr><m:seq>{area(2, 1)}{area(1, 0)}</m:seq></m:fptr></m:div>{page(3, 2)}", True),
+            (f"<m:div>{page(1, 0)}{page(2, 1)}</m:div><m:div>{page(1, 2)}</m:div>", False),
+            (page(3, 2) + page(1, 0) + page(2, 1), False),
+        ]:
+            self.write("m.xml", f"{book}<m:structMap><m:div>{pages}</m:div></m:structMap></m:mets>".encode())
+            self.assertEqual("their ORDER" in self.submit("--dry-run").stderr, is_warned, pages)
 
     def test_every_format_is_measured_here_and_on_a_server(self) -> None:
         pyramid = io.BytesIO()

@@ -89,10 +89,26 @@ struct METSDocument {
         var fileIDs: [String]
         let type: String
         let isExternal: Bool
+        let order: Double?
 
         /// Without this in its type, a division is a page only if others of its type have images.
         var isDeclared: Bool { type == "page" || type.hasSuffix("_page") }
         var hasPointer: Bool { isExternal || !fileIDs.isEmpty }
+    }
+
+    /// A `structMap`.
+    private struct Map {
+        let type: String
+        var pages: [Page] = []
+        /// The files that each division points to itself.
+        var divisionIDs: [[String]] = []
+        var hasUncertainOrder: Bool = false
+
+        /// Whether its pages may be out of order, also because `ORDER` counts across their parents.
+        var mayBeDisordered: Bool {
+            let orders: [Double] = pages.compactMap(\.order)
+            return hasUncertainOrder || Set(orders).count == orders.count && orders != orders.sorted()
+        }
     }
 
     /// Words in the names of file groups, from the best images to the worst. They only break ties.
@@ -108,26 +124,29 @@ struct METSDocument {
 
     private let name: String
     private var files: [File] = []
-    private var maps: [(type: String, pages: [Page])] = []
+    private var maps: [Map] = []
     /// The files of the outermost divisions, which stand for the whole book.
     private var wholeBookIDs: Set<String> = []
     /// Every `FILEID`, and each link to another METS file that may have pages of this book.
     private var pointers: (fileIDs: [String], links: [String]) = ([], [])
 
-    /// The files that each physical division points to itself.
-    private var divisionIDs: [[String]] = []
     /// The files of each `seq`, which follow each other instead of being copies.
     private var sequenceIDs: [[String]] = []
-    private var hasUncertainOrder: Bool = false
 
     private var isInPhysicalMap: Bool { maps.last?.type.contains("physical") == true }
+
+    /// Without a map that is called so, the first one has the pages.
+    private var physicalMaps: [Map] {
+        let named: [Map] = maps.filter { $0.type.contains("physical") }
+        return named.isEmpty ? Array(maps.prefix(1)) : named
+    }
 
     init(_ document: [UInt8], name: String) throws(SubmissionError) {
         self.name = name
         var reader = XMLReader(LegacyText.xml(document))
         var (openGroups, open) = ([FileGroup()], [Division]())
         var groupCount: Int = 0
-        var sequenceDepth: Int = 0
+        var (sequenceDepth, lastOrder): (Int, Double) = (0, -.infinity)
         do throws(XMLReader.Malformed) {
             while open.count <= Self.depthLimit, openGroups.count <= Self.depthLimit, let event = try reader.next() {
                 switch event {
@@ -152,22 +171,25 @@ struct METSDocument {
                     let (link, reference) = (try reader.attribute("href"), try reader.attribute("LOCREF"))
                     let location: [UInt8] = Self.source(link ?? reference ?? "")
                     if !location.isEmpty { files[files.count - 1].locations.append(location) }
-                case .start("structMap"): maps.append((try reader.attribute("TYPE")?.lowercased() ?? "", []))
+                case .start("structMap"): maps.append(Map(type: try reader.attribute("TYPE")?.lowercased() ?? ""))
                 case .start("div"):
                     open.append(
                         Division(
-                            order: try reader.attribute("ORDER").flatMap { Double($0.trimmed) }.flatMap {
-                                $0.isFinite ? $0 : nil
-                            },
+                            order: try Self.order(reader),
                             type: try reader.attribute("TYPE")?.lowercased() ?? ""))
                 case .start("fptr"), .start("area"):
                     if !open.isEmpty, let id = try reader.attribute("FILEID") {
                         open[open.count - 1].fileIDs.append(id)
                         pointers.fileIDs.append(id)
                         if sequenceDepth > 0 { sequenceIDs[sequenceIDs.count - 1].append(id) }
+                        if sequenceDepth > 0, !maps.isEmpty, let order = try Self.order(reader) {
+                            if order < lastOrder { maps[maps.count - 1].hasUncertainOrder = true }
+                            lastOrder = order
+                        }
                     }
                 case .start("seq"):
                     if sequenceDepth == 0 { sequenceIDs.append([]) }
+                    lastOrder = -.infinity
                     sequenceDepth += 1
                 case .end("seq"): sequenceDepth -= 1
                 case .start("mptr") where !open.isEmpty:
@@ -175,8 +197,8 @@ struct METSDocument {
                 case .end("div"):
                     guard let division = open.popLast(), !maps.isEmpty else { continue }
                     let own: [Page] = Self.pages(of: division, isPhysical: isInPhysicalMap)
-                    if isInPhysicalMap { divisionIDs.append(division.fileIDs) }
-                    if isInPhysicalMap, division.hasUncertainOrder { hasUncertainOrder = true }
+                    maps[maps.count - 1].divisionIDs.append(division.fileIDs)
+                    if division.hasUncertainOrder { maps[maps.count - 1].hasUncertainOrder = true }
                     // The links to a series and its years lead from the root to the book, without a branch.
                     let isOnPath: Bool = division.isExternal && division.children.count == 1
                     let path: [String] = division.links + (isOnPath ? division.innerLinks : [])
@@ -255,12 +277,13 @@ struct METSDocument {
         var book = BookPages(name: name, groups: groups, pages: named, loose: loose, unwanted: unwanted)
         (book.linkCount, book.declaredPages) = (linkCount, Set(divisions.indices.filter { divisions[$0].isDeclared }))
         book.unreadParts = unreadParts(of: divisions, byID)
-        book.divisions = divisionIDs.map { $0.compactMap { byID[$0].flatMap { images[$0] } } }
+        book.divisions = physicalMaps.flatMap(\.divisionIDs).map { $0.compactMap { byID[$0].flatMap { images[$0] } } }
         book.sequences = sequenceIDs.map { $0.compactMap { byID[$0].flatMap { images[$0]?.image } } }
         let repeated: Int? = all.first { !files[$0].id.isEmpty && byID[files[$0].id] != $0 }
         book.orderProblem =
             repeated.map { "several files have the ID '\(files[$0].id)'" }
-            ?? (hasUncertainOrder ? "some divisions lack an ORDER, or share one" : nil)
+            ?? (physicalMaps.contains(where: \.mayBeDisordered)
+                ? "their ORDER is incomplete, repeated or not that of siblings" : nil)
         book.documentCount = files.count(where: \.isLinked)
         return book
     }
@@ -422,7 +445,8 @@ struct METSDocument {
             children[index] = child
         }
         let inner: [Page] = children.flatMap(\.pages)
-        var page = Page(fileIDs: division.fileIDs, type: division.type, isExternal: division.isExternal)
+        var page = Page(
+            fileIDs: division.fileIDs, type: division.type, isExternal: division.isExternal, order: division.order)
         let isOnlyLink: Bool = isPhysical && page.hasPointer && !inner.contains { $0.hasPointer || $0.isDeclared }
         guard inner.isEmpty || page.isDeclared || isOnlyLink else { return inner }
         if inner.contains(where: \.isDeclared) {
@@ -432,6 +456,10 @@ struct METSDocument {
         var seen: Set<String> = []
         page.fileIDs = (page.fileIDs + inner.flatMap(\.fileIDs)).filter { seen.insert($0).inserted }
         return [page]
+    }
+
+    private static func order(_ reader: XMLReader) throws(XMLReader.Malformed) -> Double? {
+        try reader.attribute("ORDER").flatMap { Double($0.trimmed) }.flatMap { $0.isFinite ? $0 : nil }
     }
 
     /// The value of an attribute, unless it is blank.
