@@ -594,6 +594,14 @@ class TypesetTests(DocumentTest):
             self.write(f"in/{number:02}.pdf", pdf(drawing, font="Times-Roman", size="420 72"))
         self.assertEqual([row["text"].strip() for row in self.rows("in")], [text for text, _ in cases])
 
+    def test_narrow_spaces_between_capitals_stay(self) -> None:
+        texts = ["EXHIBIT A", "I AM A", "HOW TO BUY A HOME", "PLAN B OR PLAN C", "Class meets M W 10 30"]
+        for number, text in enumerate(texts):
+            self.write(f"in/{number}.pdf", pdf(f"BT /F 14 Tf -1.2 Tw 12 40 Td ({text}) Tj ET", font="Times-Roman"))
+            undrawn = f"BT /F 14 Tf 12 40 Td [({text.replace(' ', ')-170(')})] TJ ET"
+            self.write(f"in/undrawn-{number}.pdf", pdf(undrawn, font="Times-Roman"))
+        self.assertEqual([row["text"].strip() for row in self.rows("in")], 2 * texts)
+
     def test_a_covered_sign_gets_a_remark(self) -> None:
         numbers = ["12.50", "12$50", "12%", "12/50", "12]", "AB+", "US-5"]
         for index, number in enumerate(numbers):

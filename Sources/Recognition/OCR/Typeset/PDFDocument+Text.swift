@@ -42,6 +42,8 @@ extension PDFDocument {
     private static let levelDegrees: Double = 0.15
     /// The size at which every other angle is read.
     private static let curveShare: Double = 0.9
+    /// Of its width. poppler takes the letters of a narrower copy for duplicates.
+    private static let narrowShare: Double = 0.3
     /// Units by which a mark may move a glyph along its line.
     private static let markSlack: Double = 0.2
 
@@ -130,6 +132,26 @@ extension PDFDocument {
         let firstRuns = Dictionary(levelled.map { ($0.word.slant?.degrees, $0.run) }, uniquingKeysWith: min)
         return words
             + levelled.map(\.word).sorted { firstRuns[$0.slant?.degrees] ?? 0 < firstRuns[$1.slant?.degrees] ?? 0 }
+    }
+
+    /// The painted, level words of a page, divided only at drawn spaces and at gaps that are wider than most spaces.
+    /// poppler does not tell the two apart, so it gets a copy that is too narrow for other gaps to count.
+    ///
+    /// - Parameter sizeShare: of the true size of the font, the one that poppler assumes.
+    /// - Throws: `undecodable`, `outOfMemory`.
+    func unspacedWords(ofPage number: Int, _ rendering: Rendering, sizeShare: Double, limits: RecognitionLimits)
+        throws(Failure)
+        -> [TypesetWord]
+    {
+        let scale: Double = rendering.unitResolution / 72
+        let share: Double = Self.narrowShare * sizeShare
+        let moves: [PageMap] = runs(ofPage: number).map {
+            TextKinds.painted.rawValue & $0.kind != 0 && abs($0.degrees) <= Self.levelDegrees
+                ? .scale(share, 1) : Self.offSheet
+        }
+        return try withExcerpt(ofPage: number, without: [.icon, .graphics], moving: moves, limits: limits) {
+            $0.pieces(ofPage: 1)
+        }.compactMap { Self.word($0, .scale(scale / share, scale), slant: nil) }
     }
 
     /// Nil for a run that poppler reads as it stands.

@@ -58,6 +58,9 @@ extension PDFDocument {
         }
         let actual = ActualText(pieces, drawn: drawn)
         pieces = drawn.isEmpty ? actual.pieces : TypesetWord.joinedAfterMarks(actual.pieces, drawn: drawn)
+        pieces = try TypesetWord.joiningUnspaced(pieces) { share throws(Failure) in
+            try unspacedWords(ofPage: number, rendering, sizeShare: share, limits: limits)
+        }
         var sorter = GlyphSorter(models: [])
         for index in pieces.indices {
             pieces[index].noteInk(hasInk)

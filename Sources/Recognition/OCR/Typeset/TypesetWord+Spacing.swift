@@ -1,5 +1,6 @@
 // Words whose letters are spaced out, which poppler divides.
 
+import ClusterModel
 import PageLayout
 
 extension TypesetWord {
@@ -7,106 +8,144 @@ extension TypesetWord {
     private static let spacedOutCount: Int = 4
     /// Letters of such a line that kerning may bring close enough for poppler to join them.
     private static let kernedCount: Int = 3
-    /// In ems: a capital's usual width, a gap that is too narrow for a space, and the widths that a font gives its space.
-    private static let capitalWidth: Double = 0.69
-    private static let narrowGap: Double = 0.2
-    private static let spaceWidths: ClosedRange<Double> = 0.1...0.45
+    /// In ems: the usual widths of a capital and of another letter.
+    private static let letterWidths: (capital: Double, small: Double) = (0.69, 0.5)
+    /// In ems: a narrower gap divides the unspaced words only if it is a drawn space.
+    private static let unspacedGap: Double = 0.33
 
-    /// Joins the letters of spaced-out words. Those of a heading may be so far apart that each word is a phrase.
-    static func withSpacedOutJoined(_ words: [TypesetWord]) -> [TypesetWord] {
-        func isShort(_ word: TypesetWord) -> Bool {
-            word.glyphs.count <= kernedCount && !word.glyphs[0].scalar.isEastAsian
-        }
-        func continues(_ run: [TypesetWord], _ next: TypesetWord) -> Bool {
-            isShort(run[0]) && isShort(next) && run[run.count - 1].sharesLine(with: next)
-        }
-        var lines: [[TypesetWord]] = []
-        var spaced: [(index: Int, pieces: [TypesetWord])] = []
-        for line in words.runs(while: continues) {
-            // poppler may put the end of such a heading into a later column.
-            if let start = spaced.last(where: { continues($0.pieces, line[0]) }),
-                let whole = spacedOutWords(start.pieces + line, areKerned: true)
-            {
-                lines[start.index] = whole
-                spaced.append((start.index, start.pieces + line))
-            } else if let whole = spacedOutWords(line, areKerned: true) {
-                spaced.append((lines.count, line))
-                lines.append(whole)
-            } else {
-                lines.append(
-                    line.runs { $0[0].phrase == $1.phrase }.flatMap { spacedOutWords($0, areKerned: false) ?? $0 })
-            }
-        }
-        return lines.joined().runs { run, next in
-            [run[0], next].allSatisfy {
-                $0.scalars.allSatisfy { !$0.properties.isAlphabetic || $0.properties.isUppercase }
-            }
-                && run[0].glyphs[0].font == next.glyphs[0].font && run[run.count - 1].sharesLine(with: next)
-        }.flatMap { kernedCapitals($0) ?? $0 }
+    /// Pieces of one line between which no space is drawn.
+    private struct Chain {
+        let indices: [Int]
+        let box: PageBox
+        /// In pixels: the widest gap within it, and the distance to the nearest other piece of its line.
+        let gap: Double
+        let space: Double?
     }
 
-    private func sharesLine(with next: TypesetWord) -> Bool {
-        gap(to: next).map((Gap.glued.lowerBound...Gap.spacedWords).contains) == true
-    }
-
-    /// Joins the capitals that poppler divides where their kerning differs, although it has joined others of their line.
-    /// Spaced-out words are apart by a space and twice the gap between their letters.
-    private static func kernedCapitals(_ run: [TypesetWord]) -> [TypesetWord]? {
-        // Some fonts state a height that is far from their size.
-        let em: Double =
-            run.flatMap(\.glyphs).filter(\.scalar.properties.isCased)
-            .map { $0.box.levelled(quarterTurns: run[0].quarterTurns).width }.quantile(0.5) / capitalWidth
-        let gaps: [Double] = zip(run, run.dropFirst()).map { ($1.levelBox.left - $0.levelBox.right) / em }
-        guard em > 0, let least = gaps.min(), least >= 0 else { return nil }
-        let narrow: [Int] = gaps.indices.filter { gaps[$0] <= least + Gap.glued.upperBound }
-        let usual: Double = narrow.map { gaps[$0] }.quantile(0.5)
-        let pairs: [ArraySlice<TypesetWord>] = narrow.map { run[$0...($0 + 1)] }
-        let singleCount: Int = run.count { $0.glyphs.count == 1 && $0.glyphs[0].scalar.properties.isCased }
-        let wide: Double? = gaps.filter { $0 > least + Gap.glued.upperBound }.min()
-        guard pairs.allSatisfy({ $0.contains { $0.glyphs.count < kernedCount } }),
-            pairs.contains(where: { $0.allSatisfy(\.glyphs[0].scalar.properties.isCased) }),
-            wide.map({ spaceWidths.contains($0 - 2 * usual) }) ?? (usual < narrowGap && singleCount > 0),
-            usual < narrowGap || usual < Gap.phrase / 2 && singleCount > 1 && narrow.count >= kernedCount
-        else { return nil }
-        return joined(run, gaps: gaps, upTo: least + Gap.glued.upperBound)
-    }
-
-    /// Joins letters that have equal gaps, except at wider ones. Letters in the cells of a table have equal distances
-    /// instead, so that their gaps vary with their widths.
+    /// Joins the pieces between which no space is drawn, unless the page also draws none between its words.
     ///
-    /// - Parameter areKerned: whether many pieces may have several letters. Their gaps must then be too narrow for spaces,
-    ///   by themselves or beside the wider ones.
-    private static func spacedOutWords(_ run: [TypesetWord], areKerned: Bool) -> [TypesetWord]? {
-        guard run.count >= spacedOutCount else { return nil }
-        let gaps: [Double] = zip(run, run.dropFirst()).map { $0.gap(to: $1) ?? 0 }
-        let usual: Double = gaps.quantile(0.5)
-        // Digits and signs also stand alone in tables and formulas, but never so closely.
-        let letters: [TypesetWord] = run.filter {
-            $0.glyphs.count == 1 && ($0.glyphs[0].scalar.properties.isCased || usual < Gap.glued.upperBound)
-        }
-        let isSpacedOut: Bool =
-            areKerned
-            ? 3 * letters.count >= run.count
-                && 4 * run.count(where: \.glyphs[0].scalar.properties.isCased) >= 3 * run.count
-                && usual < (gaps.contains { $0 > 2 * usual } ? Gap.phrase / 2 : Gap.glued.upperBound)
-            : 4 * letters.count >= 3 * run.count
-                && usual < (run.allSatisfy { $0.glyphs.count == 1 } ? Gap.phrase / 2 : Gap.space)
-        guard isSpacedOut, Set(letters.map(\.scalars)).count >= spacedOutCount,
-            3 * gaps.count(where: { abs($0 - usual) < Gap.spacedOut }) >= 2 * gaps.count
-        else { return nil }
-        return joined(run, gaps: gaps, upTo: usual + Gap.glued.upperBound)
-    }
-
-    private static func joined(_ run: [TypesetWord], gaps: [Double], upTo widest: Double) -> [TypesetWord] {
-        var words: [TypesetWord] = []
-        for (var piece, gap) in zip(run, [.infinity] + gaps) {
-            if gap > widest {
-                if gap < Gap.phrase + widest { piece.phrase = words[words.count - 1].phrase }
-                words.append(piece)
-            } else {
-                words[words.count - 1].append(piece)
+    /// - Parameter unspaced: `PDFDocument.unspacedWords`, told by what share poppler underrates the size of the font.
+    ///   Only a page that may have spaced-out words needs them.
+    static func joiningUnspaced(_ pieces: [TypesetWord], unspaced: (Double) throws(Failure) -> [TypesetWord])
+        throws(Failure) -> [TypesetWord]
+    {
+        let level: [Int] = pieces.indices.filter { pieces[$0].slant == nil && pieces[$0].quarterTurns == 0 }
+        let shares: [Double] = mayBeSpacedOut(among: level.map { pieces[$0] }).map { $0.size / $0.em }
+        guard !shares.isEmpty else { return pieces }
+        let words: [TypesetWord] = try unspaced(min(max(shares.quantile(0.5), 0.5), 1))
+        let chains: [Chain] = chains(of: words, in: pieces, at: level)
+        let omitsSpaces: Bool = chains.contains { chain in
+            zip(chain.indices, chain.indices.dropFirst()).map { (pieces[$0], pieces[$1]) }.contains {
+                min($0.glyphs.count, $1.glyphs.count) > kernedCount && $0.gap(to: $1) ?? 0 > Gap.glued.upperBound
             }
         }
-        return words
+        guard !omitsSpaces else { return pieces }
+        let drawsSpaces: Bool = zip(words, words.dropFirst()).contains {
+            min($0.glyphs.count, $1.glyphs.count) > 2 && $0.gap(to: $1) != nil
+                && (0..<unspacedGap * $0.size).contains($1.box.left - $0.box.right)
+        }
+        let lettered: [Chain] = chains.filter { chain in
+            let own: [TypesetWord] = chain.indices.map { pieces[$0] }
+            return 2 * own.flatMap(\.scalars).count(where: \.properties.isCased) > own.flatMap(\.scalars).count
+                && chain.space.map { $0 > 2 * chain.gap }
+                    ?? (drawsSpaces && own.count >= spacedOutCount && own.allSatisfy { $0.glyphs.count <= kernedCount }
+                        && 2 * own.count(where: \.isLetter) >= own.count)
+        }
+        // Digits also stand alone in tables, so they must be spaced like a word beside them.
+        let accepted: [Chain] = chains.filter { chain in
+            lettered.contains {
+                $0.indices == chain.indices
+                    || $0.box.intersection(chain.box).height > chain.box.height / 2
+                        && abs($0.gap - chain.gap) < $0.gap / 2 && chain.space ?? .infinity > 2 * chain.gap
+            }
+        }
+        var joined: [TypesetWord] = pieces
+        for chain in accepted {
+            for index in chain.indices.dropFirst() { joined[chain.indices[0]].append(pieces[index]) }
+        }
+        let rest: Set<Int> = Set(accepted.flatMap { $0.indices.dropFirst() })
+        return joined.indices.filter { !rest.contains($0) }.map { joined[$0] }
+    }
+
+    /// The pieces of each word that has several, unless it is a formula.
+    private static func chains(of words: [TypesetWord], in pieces: [TypesetWord], at indices: [Int]) -> [Chain] {
+        let bands: [Int: [Int]] = Dictionary(grouping: indices) { pieces[$0].band }
+        return words.compactMap { word in
+            let line: [Int] = (word.band - 1...word.band + 1).flatMap { bands[$0] ?? [] }
+            let own: [Int] = line.filter {
+                word.box.left < pieces[$0].box.middle.x && pieces[$0].box.middle.x < word.box.right
+            }
+            .sorted { pieces[$0].box.left < pieces[$1].box.left }
+            let gaps: [Double] = zip(own, own.dropFirst()).map { pieces[$1].box.left - pieces[$0].box.right }
+            guard let widest = gaps.max(), gaps.allSatisfy({ $0 > 0 }),
+                own.flatMap({ pieces[$0].scalars }) == word.scalars,
+                Set(word.glyphs.map(\.font)).count == 1,
+                !word.scalars.contains(where: { $0.properties.generalCategory == .mathSymbol })
+            else { return nil }
+            let spaces: [Double] = line.filter { !own.contains($0) }.map {
+                -pieces[$0].box.intersection(word.box).width
+            }
+            return Chain(
+                indices: own, box: word.box, gap: widest,
+                space: spaces.filter { $0 < Gap.spacedWords * word.box.height }.min())
+        }
+    }
+
+    /// Equal or adjacent for the words of one line.
+    private var band: Int { Int(min(max(box.bottom / 4, -1e9), 1e9)) }
+
+    private var isLetter: Bool { glyphs.count == 1 && glyphs[0].scalar.properties.isCased }
+
+    /// The size of its font by the width of its letters, since a Type 3 font states none.
+    private var em: Double {
+        glyphs.map {
+            $0.box.width / ($0.scalar.properties.isUppercase ? Self.letterWidths.capital : Self.letterWidths.small)
+        }
+        .quantile(0.5)
+    }
+
+    /// The capitals that stand beside one or two others, and the pieces among single letters.
+    private static func mayBeSpacedOut(among pieces: [TypesetWord]) -> [TypesetWord] {
+        pieces.indices.dropFirst().filter { index in
+            let (last, next): (TypesetWord, TypesetWord) = (pieces[index - 1], pieces[index])
+            guard min(last.glyphs.count, next.glyphs.count) < kernedCount, next.em > 0,
+                last.gap(to: next).map((0..<Gap.phrase / 2).contains) == true
+            else { return false }
+            return [last.glyphs[last.glyphs.count - 1], next.glyphs[0]].allSatisfy(\.scalar.properties.isUppercase)
+                || pieces[(index - 1)...].prefix(kernedCount).count(where: \.isLetter) > 1
+        }.map { pieces[$0] }
+    }
+
+    /// Joins runs of single letters that have equal gaps, except at wider ones. Letters in the cells of a table have equal
+    /// distances instead, so that their gaps vary with their widths.
+    static func withSpacedOutJoined(_ words: [TypesetWord]) -> [TypesetWord] {
+        var (joined, rest) = ([TypesetWord](), words[...])
+        while let first = rest.first {
+            let run: ArraySlice<TypesetWord> = rest.prefix {
+                $0.phrase == first.phrase && $0.glyphs.count <= kernedCount && !$0.glyphs[0].scalar.isEastAsian
+            }
+            rest = rest.dropFirst(max(run.count, 1))
+            let gaps: [Double] = zip(run, run.dropFirst()).map { $0.gap(to: $1) ?? 0 }
+            let usual: Double = gaps.quantile(0.5)
+            // Digits and signs also stand alone in tables and formulas, but never so closely.
+            let letters: [TypesetWord] = run.filter {
+                $0.glyphs.count == 1 && ($0.glyphs[0].scalar.properties.isCased || usual < Gap.glued.upperBound)
+            }
+            guard Set(letters.map(\.scalars)).count >= spacedOutCount, 4 * letters.count >= 3 * run.count,
+                usual < (run.allSatisfy { $0.glyphs.count == 1 } ? Gap.phrase / 2 : Gap.space),
+                3 * gaps.count(where: { abs($0 - usual) < Gap.spacedOut }) >= 2 * gaps.count
+            else {
+                joined += run.isEmpty ? [first] : run
+                continue
+            }
+            for (letter, gap) in zip(run, [.infinity] + gaps) {
+                if gap > usual + Gap.glued.upperBound {
+                    joined.append(letter)
+                } else {
+                    joined[joined.count - 1].append(letter)
+                }
+            }
+        }
+        return joined
     }
 }

@@ -54,7 +54,7 @@ struct TypesetWord {
     private(set) var isVertical: Bool = false
     private(set) var isCurved: Bool = false
     /// Equal for words that follow each other closely on a line.
-    var phrase: Int = 0
+    private(set) var phrase: Int = 0
     /// It overlaps another word or the edge of its form field, so that its ink cannot be read.
     private(set) var isOverlapped: Bool = false
     /// Its line is printed over another line, as a second stamp may be.
@@ -131,6 +131,8 @@ struct TypesetWord {
             // Other scripts have letters that lie below or above the middle.
             case .otherLetter, .control: own.grown(-min(own.width, own.height) / 8, -own.height / 8)
             case .dashPunctuation where own.width > size / 8: own.grown(-own.width / 4, 0)
+            case _ where own.width > size / 8 && glyph.scalar != "_" && glyphs.contains(where: \.scalar.isAlphanumeric):
+                own.grown(-own.width / 8, 0)
             default: own.grown(own.width > size / 8 ? 0 : size / 2, glyph.scalar == "_" ? own.height / 4 : 0)
             }
         let onPage: PageBox = slant == nil && quarterTurns == 0 ? core : core.mapped(levelToPage)
