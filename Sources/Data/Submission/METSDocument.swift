@@ -22,6 +22,8 @@ struct METSDocument {
         /// What identifies the outermost group.
         let family: String
         let mediaType: String
+        /// Its `SEQ`, which orders the files that no structure map has.
+        let sequence: Double?
         var locations: [[UInt8]] = []
 
         /// What selects it in `--file-group`, the most specific first.
@@ -103,12 +105,6 @@ struct METSDocument {
         /// The files that each division points to itself.
         var divisionIDs: [[String]] = []
         var hasUncertainOrder: Bool = false
-
-        /// Whether its pages may be out of order, also because `ORDER` counts across their parents.
-        var mayBeDisordered: Bool {
-            let orders: [Double] = pages.compactMap(\.order)
-            return hasUncertainOrder || Set(orders).count == orders.count && orders != orders.sorted()
-        }
     }
 
     /// Words in the names of file groups, from the best images to the worst. They only break ties.
@@ -135,10 +131,11 @@ struct METSDocument {
 
     private var isInPhysicalMap: Bool { maps.last?.type.contains("physical") == true }
 
-    /// Without a map that is called so, the first one has the pages.
-    private var physicalMaps: [Map] {
-        let named: [Map] = maps.filter { $0.type.contains("physical") }
-        return named.isEmpty ? Array(maps.prefix(1)) : named
+    /// The indices of the maps that are called physical, or else of those that are not called logical, or else the first.
+    private var physicalMaps: [Int] {
+        let named: [Int] = maps.indices.filter { maps[$0].type.contains("physical") }
+        let others: [Int] = maps.indices.filter { !maps[$0].type.hasPrefix("logi") && !maps[$0].pages.isEmpty }
+        return [named, others].first { !$0.isEmpty } ?? Array(maps.indices.prefix(1))
     }
 
     init(_ document: [UInt8], name: String) throws(SubmissionError) {
@@ -166,7 +163,8 @@ struct METSDocument {
                         File(
                             id: try reader.attribute("ID") ?? "", group: group,
                             family: outermost ?? (group.uses.isEmpty ? "#\(group.numbers.first ?? 0)" : ""),
-                            mediaType: try reader.attribute("MIMETYPE")?.trimmed.lowercased() ?? ""))
+                            mediaType: try reader.attribute("MIMETYPE")?.trimmed.lowercased() ?? "",
+                            sequence: try Self.number("SEQ", reader)))
                 case .start("FLocat") where !files.isEmpty:
                     let (link, reference) = (try reader.attribute("href"), try reader.attribute("LOCREF"))
                     let location: [UInt8] = Self.source(link ?? reference ?? "")
@@ -175,14 +173,14 @@ struct METSDocument {
                 case .start("div"):
                     open.append(
                         Division(
-                            order: try Self.order(reader),
+                            order: try Self.number("ORDER", reader),
                             type: try reader.attribute("TYPE")?.lowercased() ?? ""))
                 case .start("fptr"), .start("area"):
                     if !open.isEmpty, let id = try reader.attribute("FILEID") {
                         open[open.count - 1].fileIDs.append(id)
                         pointers.fileIDs.append(id)
                         if sequenceDepth > 0 { sequenceIDs[sequenceIDs.count - 1].append(id) }
-                        if sequenceDepth > 0, !maps.isEmpty, let order = try Self.order(reader) {
+                        if sequenceDepth > 0, !maps.isEmpty, let order = try Self.number("ORDER", reader) {
                             if order < lastOrder { maps[maps.count - 1].hasUncertainOrder = true }
                             lastOrder = order
                         }
@@ -238,8 +236,11 @@ struct METSDocument {
         }
         let versions: [[Int]] = versions(of: all, pagesOfFile)
         var groups: [BookPages.Group] = groups(versions)
+        func rank(of file: File) -> (Int, Int, Double) {
+            (positions[file.id, default: .max], file.group.numbers.last ?? 0, file.sequence ?? .infinity)
+        }
         let members: [(file: Int, group: Int, names: [String])] = versions.indices.flatMap { group in
-            versions[group].sorted { positions[files[$0].id, default: .max] < positions[files[$1].id, default: .max] }
+            versions[group].sorted { rank(of: files[$0]) < rank(of: files[$1]) }
                 .map { ($0, group, ([groups[group].name] + files[$0].names).map { $0.lowercased() }) }
         }
         let preferences: [(name: String, isAdded: Bool)]? = try wanted.map { wanted throws(SubmissionError) in
@@ -277,15 +278,24 @@ struct METSDocument {
         var book = BookPages(name: name, groups: groups, pages: named, loose: loose, unwanted: unwanted)
         (book.linkCount, book.declaredPages) = (linkCount, Set(divisions.indices.filter { divisions[$0].isDeclared }))
         book.unreadParts = unreadParts(of: divisions, byID)
-        book.divisions = physicalMaps.flatMap(\.divisionIDs).map { $0.compactMap { byID[$0].flatMap { images[$0] } } }
+        book.divisions = physicalMaps.flatMap { maps[$0].divisionIDs }.map {
+            $0.compactMap { byID[$0].flatMap { images[$0] } }
+        }
         book.sequences = sequenceIDs.map { $0.compactMap { byID[$0].flatMap { images[$0]?.image } } }
         let repeated: Int? = all.first { !files[$0].id.isEmpty && byID[files[$0].id] != $0 }
         book.orderProblem =
             repeated.map { "several files have the ID '\(files[$0].id)'" }
-            ?? (physicalMaps.contains(where: \.mayBeDisordered)
+            ?? (mayBeDisordered(divisions)
                 ? "their ORDER is incomplete, repeated or not that of siblings" : nil)
         book.documentCount = files.count(where: \.isLinked)
         return book
+    }
+
+    /// Whether `ORDER` contradicts the order of the pages. It may begin again in each chapter or volume.
+    private func mayBeDisordered(_ pages: [Page]) -> Bool {
+        let orders: [Double] = pages.compactMap(\.order)
+        return physicalMaps.contains { maps[$0].hasUncertainOrder }
+            || zip(orders, orders.dropFirst()).contains { $1 < $0 && $1 != orders[0] }
     }
 
     /// What is neither an image, a copy of a page or of the whole book, nor a page that fails.
@@ -405,7 +415,7 @@ struct METSDocument {
         func images(_ page: Page) -> [File] { page.fileIDs.compactMap { byID[$0] }.map { files[$0] } }
         func hasContent(_ page: Page) -> Bool { page.isExternal || !page.fileIDs.allSatisfy(otherIDs.contains) }
         let main: Int =
-            maps.firstIndex { $0.type == "physical" } ?? maps.firstIndex { $0.type.contains("physical") } ?? 0
+            maps.firstIndex { $0.type == "physical" } ?? physicalMaps.first ?? 0
         var pages: [Page] = maps.isEmpty ? [] : maps[main].pages
         var seen: Set<String> = Set(pages.flatMap(\.fileIDs))
         let families: Set<String> = Set(pages.flatMap(images).map(\.family))
@@ -458,8 +468,8 @@ struct METSDocument {
         return [page]
     }
 
-    private static func order(_ reader: XMLReader) throws(XMLReader.Malformed) -> Double? {
-        try reader.attribute("ORDER").flatMap { Double($0.trimmed) }.flatMap { $0.isFinite ? $0 : nil }
+    private static func number(_ attribute: String, _ reader: XMLReader) throws(XMLReader.Malformed) -> Double? {
+        try reader.attribute(attribute).flatMap { Double($0.trimmed) }.flatMap { $0.isFinite ? $0 : nil }
     }
 
     /// The value of an attribute, unless it is blank.
