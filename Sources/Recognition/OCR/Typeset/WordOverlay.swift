@@ -238,9 +238,15 @@ struct WordOverlay {
     private mutating func verifySuspectWords(_ readings: [(read: PositionedWord, matches: [Int])]) {
         var leads: [Int: Float] = [:]
         var lengths: [Int: Int] = [:]
+        var readingsOfWord: [Int: String] = [:]
         for (read, matches) in readings {
+            for index in matches { readingsOfWord[index, default: ""] += read.text }
+        }
+        for (read, matches) in readings {
+            // Recognition often divides the same letters into other words.
+            let own: String = matches.map { words[$0] }.sorted { $0.box.left < $1.box.left }.map(\.placed.text).joined()
             for index in matches where words[index].trust == .suspect || words[index].trust == .refuted {
-                if words[index].placed.text == read.text {
+                if [read.text, readingsOfWord[index]].contains(words[index].placed.text) || own == read.text {
                     (words[index].trust, words[index].placed.confidence) = (.sound, 100)
                 } else if read.box.height <= Self.leading * words[index].box.height,
                     !Self.isRowOfBoxes(read, for: words[index])
