@@ -602,6 +602,14 @@ class TypesetTests(DocumentTest):
             self.write(f"in/undrawn-{number}.pdf", pdf(undrawn, font="Times-Roman"))
         self.assertEqual([row["text"].strip() for row in self.rows("in")], 2 * texts)
 
+    def test_initials_and_cells_are_no_spaced_out_letters(self) -> None:
+        rows = ["J R Smith|42", "A Lee|7", "Thompson M|63", "M S|York"]
+        for number, row in enumerate(rows):
+            drawn = row.replace(" ", ")-280(").replace("|", ")-1200(")
+            self.write(f"in/{number}.pdf", pdf(f"BT /F 14 Tf 12 40 Td [({drawn})] TJ 0 -20 Td (US A) Tj ET"))
+        found = [row["text"].split()[:-2] for row in self.rows("in")]
+        self.assertEqual(found, [row.replace("|", " ").split() for row in rows])
+
     def test_a_covered_sign_gets_a_remark(self) -> None:
         numbers = ["12.50", "12$50", "12%", "12/50", "12]", "AB+", "US-5"]
         for index, number in enumerate(numbers):

@@ -12,6 +12,9 @@ extension TypesetWord {
     private static let letterWidths: (capital: Double, small: Double) = (0.69, 0.5)
     /// In ems: a narrower gap divides the unspaced words only if it is a drawn space.
     private static let unspacedGap: Double = 0.33
+    /// In ems: the widest gap in a word of few pieces, and the widths that fonts give their space.
+    private static let kernedGap: Double = 0.24
+    private static let spaceWidths: ClosedRange<Double> = 0.1...0.45
 
     /// Pieces of one line between which no space is drawn.
     private struct Chain {
@@ -44,19 +47,14 @@ extension TypesetWord {
             min($0.glyphs.count, $1.glyphs.count) > 2 && $0.gap(to: $1) != nil
                 && (0..<unspacedGap * $0.size).contains($1.box.left - $0.box.right)
         }
-        let lettered: [Chain] = chains.filter { chain in
-            let own: [TypesetWord] = chain.indices.map { pieces[$0] }
-            return 2 * own.flatMap(\.scalars).count(where: \.properties.isCased) > own.flatMap(\.scalars).count
-                && chain.space.map { $0 > 2 * chain.gap }
-                    ?? (drawsSpaces && own.count >= spacedOutCount && own.allSatisfy { $0.glyphs.count <= kernedCount }
-                        && 2 * own.count(where: \.isLetter) >= own.count)
-        }
-        // Digits also stand alone in tables, so they must be spaced like a word beside them.
-        let accepted: [Chain] = chains.filter { chain in
-            lettered.contains {
+        let short: [Chain] = chains.filter { $0.indices.allSatisfy { pieces[$0].glyphs.count <= kernedCount } }
+        let certain: [Chain] = short.filter { isSpacedOut($0, of: pieces, drawsSpaces: drawsSpaces) }
+        // Digits and pairs of letters also stand in tables, so they must be spaced like a word beside them.
+        let accepted: [Chain] = short.filter { chain in
+            certain.contains {
                 $0.indices == chain.indices
                     || $0.box.intersection(chain.box).height > chain.box.height / 2
-                        && abs($0.gap - chain.gap) < $0.gap / 2 && chain.space ?? .infinity > 2 * chain.gap
+                        && abs($0.gap - chain.gap) < $0.gap / 3 && chain.space.map { $0 > 2 * chain.gap } == true
             }
         }
         var joined: [TypesetWord] = pieces
@@ -65,6 +63,17 @@ extension TypesetWord {
         }
         let rest: Set<Int> = Set(accepted.flatMap { $0.indices.dropFirst() })
         return joined.indices.filter { !rest.contains($0) }.map { joined[$0] }
+    }
+
+    /// Whether a chain is a word by itself. Spaced-out words are apart by a space and twice the gap between their letters.
+    private static func isSpacedOut(_ chain: Chain, of pieces: [TypesetWord], drawsSpaces: Bool) -> Bool {
+        let own: [TypesetWord] = chain.indices.map { pieces[$0] }
+        let (scalars, em): ([Unicode.Scalar], Double) = (own.flatMap(\.scalars), own.map(\.em).quantile(0.5))
+        let isLong: Bool = own.count >= spacedOutCount && own.count(where: \.isLetter) > 1
+        let isKerned: Bool =
+            scalars.count > own.count && scalars.allSatisfy(\.properties.isUppercase) && chain.gap < kernedGap * em
+        guard let space = chain.space else { return isLong && drawsSpaces }
+        return (isLong || isKerned) && spaceWidths.contains((space - 2 * chain.gap) / em)
     }
 
     /// The pieces of each word that has several, unless it is a formula.
