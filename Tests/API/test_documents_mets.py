@@ -189,17 +189,22 @@ class METSTests(DocumentTest):
         self.assertIn("their ORDER", self.ocr("run", "m.xml", "--join", "m.xml", "--to", "out").stderr)
         self.assertRegex(next((self.folder / "out").rglob("*.txt")).read_text(), "(?s)garden.*harbour.*anchor")
 
-    def test_a_logical_map_and_the_file_list_order_pages_only_as_a_last_resort(self) -> None:
+    def test_without_a_physical_map_another_order_gets_a_warning(self) -> None:
         for name in "harbour", "garden":
             self.write(f"{name}.png", image(name))
-        files = mets({"A": ["harbour.png", "garden.png"]}).partition(b"<m:structMap")[0].decode()
-        first, second = (f'<m:div><m:fptr FILEID="A-{number}"/></m:div>' for number in (1, 0))
-        maps = f'<m:structMap TYPE="LOGICAL"><m:div>{second}{first}</m:div></m:structMap>'
-        maps += f"<m:structMap><m:div>{first}{second}</m:div></m:structMap>"
-        for book in files + maps, files.replace('"A-0"', '"A-0" SEQ="2"').replace('"A-1"', '"A-1" SEQ="1"'):
+        files = mets({"A": ["garden.png", "harbour.png"]}).partition(b"<m:structMap")[0].decode()
+        first, second = (f'<m:div><m:fptr FILEID="A-{number}"/></m:div>' for number in (0, 1))
+        paged = (first + second).replace("<m:div>", '<m:div TYPE="page">')
+        structure = '<m:structMap TYPE="{}"><m:div>{}</m:div></m:structMap>'.format
+        for number, book in enumerate([
+            files + structure("LOGICAL", second + first) + structure("", first + second),
+            files + structure("articles", second + first) + structure("LOGICAL", paged),
+            files.replace('"A-0"', '"A-0" SEQ="2"').replace('"A-1"', '"A-1" SEQ="1"'),
+        ]):
             self.write("m.xml", f"{book}</m:mets>".encode())
-            self.ocr("run", "m.xml", "--join", "m.xml", "--to", out := f"out{len(book)}")
-            self.assertRegex(next((self.folder / out).rglob("*.txt")).read_text(), "(?s)garden.*harbour")
+            ran = self.ocr("run", "m.xml", "--join", "m.xml", "--to", f"{number}")
+            self.assertIn("may be out of order", ran.stderr)
+            self.assertRegex(next((self.folder / f"{number}").rglob("*.txt")).read_text(), "(?s)garden.*harbour")
 
     def test_an_order_that_is_not_followed_gets_a_warning(self) -> None:
         for name in "abc":
@@ -207,12 +212,14 @@ class METSTests(DocumentTest):
         book = mets({"A": ["a.png", "b.png", "c.png"]}).partition(b"<m:structMap")[0].decode()
         page = '<m:div ORDER="{}"><m:fptr FILEID="A-{}"/></m:div>'.format
         area = '<m:area ORDER="{}" FILEID="A-{}"/>'.format
+        volume = '</m:div></m:structMap><m:structMap><m:div ORDER="{}">'.format
         for pages, is_warned in [
             (page(1, 0) + page(2, 1) + page(1, 2), True),
             (f"<m:div>{page(1, 0)}{page(3, 2)}</m:div>{page(2, 1)}", True),
             (f"<m:div><m:fptr><m:seq>{area(2, 1)}{area(1, 0)}</m:seq></m:fptr></m:div>{page(3, 2)}", True),
             (f"<m:div>{page(1, 0)}{page(2, 1)}</m:div><m:div>{page(1, 2)}</m:div>", False),
             (f"{page(1, 0)}{page(3, 2)}</m:div></m:structMap><m:structMap><m:div>{page(2, 1)}", True),
+            (page(1, 0) + volume(3) + page(1, 2) + volume(2) + page(1, 1), True),
             (page(3, 2) + page(1, 0) + page(2, 1), False),
         ]:
             self.write("m.xml", f"{book}<m:structMap><m:div>{pages}</m:div></m:structMap></m:mets>".encode())

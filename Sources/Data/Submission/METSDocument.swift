@@ -22,7 +22,7 @@ struct METSDocument {
         /// What identifies the outermost group.
         let family: String
         let mediaType: String
-        /// Its `SEQ`, which orders the files that no structure map has.
+        /// Its `SEQ`.
         let sequence: Double?
         var locations: [[UInt8]] = []
 
@@ -105,6 +105,8 @@ struct METSDocument {
         /// The files that each division points to itself.
         var divisionIDs: [[String]] = []
         var hasUncertainOrder: Bool = false
+        /// That of its outermost division.
+        var order: Double?
     }
 
     /// Words in the names of file groups, from the best images to the worst. They only break ties.
@@ -131,11 +133,14 @@ struct METSDocument {
 
     private var isInPhysicalMap: Bool { maps.last?.type.contains("physical") == true }
 
-    /// The indices of the maps that are called physical, or else of those that are not called logical, or else the first.
+    /// The indices of the maps that are called physical, or else of those that have pages, or are not called logical.
     private var physicalMaps: [Int] {
-        let named: [Int] = maps.indices.filter { maps[$0].type.contains("physical") }
-        let others: [Int] = maps.indices.filter { !maps[$0].type.hasPrefix("logi") && !maps[$0].pages.isEmpty }
-        return [named, others].first { !$0.isEmpty } ?? Array(maps.indices.prefix(1))
+        let filled: [Int] = maps.indices.filter { !maps[$0].pages.isEmpty }
+        return [
+            maps.indices.filter { maps[$0].type.contains("physical") },
+            filled.filter { maps[$0].pages.contains(where: \.isDeclared) },
+            filled.filter { !maps[$0].type.hasPrefix("logi") },
+        ].first { !$0.isEmpty } ?? Array(maps.indices.prefix(1))
     }
 
     init(_ document: [UInt8], name: String) throws(SubmissionError) {
@@ -204,6 +209,7 @@ struct METSDocument {
                     if open.isEmpty {
                         if isInPhysicalMap { pointers.links += path }
                         maps[maps.count - 1].pages += own
+                        maps[maps.count - 1].order = division.order
                         wholeBookIDs.formUnion(division.fileIDs)
                     } else {
                         open[open.count - 1].children.append((division.order, own))
@@ -236,11 +242,8 @@ struct METSDocument {
         }
         let versions: [[Int]] = versions(of: all, pagesOfFile)
         var groups: [BookPages.Group] = groups(versions)
-        func rank(of file: File) -> (Int, Int, Double) {
-            (positions[file.id, default: .max], file.group.numbers.last ?? 0, file.sequence ?? .infinity)
-        }
         let members: [(file: Int, group: Int, names: [String])] = versions.indices.flatMap { group in
-            versions[group].sorted { rank(of: files[$0]) < rank(of: files[$1]) }
+            versions[group].sorted { positions[files[$0].id, default: .max] < positions[files[$1].id, default: .max] }
                 .map { ($0, group, ([groups[group].name] + files[$0].names).map { $0.lowercased() }) }
         }
         let preferences: [(name: String, isAdded: Bool)]? = try wanted.map { wanted throws(SubmissionError) in
@@ -282,20 +285,38 @@ struct METSDocument {
             $0.compactMap { byID[$0].flatMap { images[$0] } }
         }
         book.sequences = sequenceIDs.map { $0.compactMap { byID[$0].flatMap { images[$0]?.image } } }
-        let repeated: Int? = all.first { !files[$0].id.isEmpty && byID[files[$0].id] != $0 }
-        book.orderProblem =
-            repeated.map { "several files have the ID '\(files[$0].id)'" }
-            ?? (mayBeDisordered(divisions)
-                ? "their ORDER is incomplete, repeated or not that of siblings" : nil)
+        book.orderProblem = orderProblem(of: divisions, all, positions)
         book.documentCount = files.count(where: \.isLinked)
         return book
     }
 
-    /// Whether `ORDER` contradicts the order of the pages. It may begin again in each chapter or volume.
-    private func mayBeDisordered(_ pages: [Page]) -> Bool {
-        let orders: [Double] = pages.compactMap(\.order)
-        return physicalMaps.contains { maps[$0].hasUncertainOrder }
-            || zip(orders, orders.dropFirst()).contains { $1 < $0 && $1 != orders[0] }
+    /// What contradicts the order of the pages, if anything does.
+    ///
+    /// - Parameters:
+    ///   - images: the indices of the files that may be images.
+    ///   - positions: of the files in the structure maps, by their IDs.
+    private func orderProblem(of pages: [Page], _ images: [Int], _ positions: [String: Int]) -> String? {
+        let byID: [String: [Int]] = Dictionary(grouping: images) { files[$0].id }
+        if let file = images.first(where: { !files[$0].id.isEmpty && byID[files[$0].id]?.count != 1 }) {
+            return "several files have the ID '\(files[file].id)'"
+        }
+        if physicalMaps.contains(where: { maps[$0].hasUncertainOrder }) || Self.falls(pages.compactMap(\.order))
+            || Self.falls(physicalMaps.compactMap { maps[$0].order })
+        {
+            return "their ORDER is incomplete, repeated or not that of siblings"
+        }
+        // The articles of a logical map may have any order, but only a physical map shows that it is one.
+        let firsts: [[Int]] = maps.map { $0.pages.compactMap { $0.fileIDs.compactMap { positions[$0] }.min() } }
+        if !maps.contains(where: { $0.type.contains("physical") }), firsts.contains(where: { $0 != $0.sorted() }) {
+            return "its structure maps disagree, and none is physical"
+        }
+        let loose: [Double] = images.filter { positions[files[$0].id] == nil }.compactMap { files[$0].sequence }
+        return Self.falls(loose) ? "they follow the list of files, but their SEQ differs" : nil
+    }
+
+    /// Whether some numbers fall, except where they begin again, as in each chapter or volume.
+    private static func falls(_ numbers: [Double]) -> Bool {
+        zip(numbers, numbers.dropFirst()).contains { $1 < $0 && $1 != numbers[0] }
     }
 
     /// What is neither an image, a copy of a page or of the whole book, nor a page that fails.
