@@ -35,6 +35,12 @@ extension TypesetWord {
         let before: Double = first > 0 ? typed.left - level(first - 1).right : .infinity
         let after: Double = last + 1 < glyphs.count ? level(last + 1).left - typed.right : .infinity
         guard (-2 * slack..<slack).contains(min(before, after)) else { return nil }
+        // The next cell of a table stands on the end of a word too, where that is clipped or covered.
+        let digits: [Bool] = [glyphs[first], other.glyphs[0]].map { $0.scalar.properties.numericType != nil }
+        let takesOver: Bool =
+            abs(typed.left - level(first).left) < slack / 2 && digits[0] == digits[1]
+            && other.glyphs[0].scalar.properties.isUppercase == glyphs[first].scalar.properties.isUppercase
+        guard takesOver || max(before, after) < 2 * slack else { return nil }
         // A further correction may fill what stays covered.
         func covered(where isBeside: (Double) -> Bool) -> [Glyph] {
             gap.filter { !glyphs[$0].isSeen && isBeside(level($0).middle.x) }.map { glyphs[$0] }
