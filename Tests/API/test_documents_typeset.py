@@ -603,12 +603,28 @@ class TypesetTests(DocumentTest):
         self.assertEqual([row["text"].strip() for row in self.rows("in")], 2 * texts)
 
     def test_initials_and_cells_are_no_spaced_out_letters(self) -> None:
-        rows = ["J R Smith|42", "A Lee|7", "Thompson M|63", "M S|York"]
+        rows = ["J R Smith|42", "A Lee|7", "Thompson M|63", "M S|York", "Signed J K L M Smith"]
         for number, row in enumerate(rows):
             drawn = row.replace(" ", ")-280(").replace("|", ")-1200(")
             self.write(f"in/{number}.pdf", pdf(f"BT /F 14 Tf 12 40 Td [({drawn})] TJ 0 -20 Td (US A) Tj ET"))
         found = [row["text"].split()[:-2] for row in self.rows("in")]
         self.assertEqual(found, [row.replace("|", " ").split() for row in rows])
+
+    def test_turned_headings_are_in_order_or_listed_for_review(self) -> None:
+        names = ["Births", "Marriages", "Deaths", "Confirmations", "Poor"]
+        drawing = ""
+        for column, name in enumerate(names):
+            x = 90 + 36 * column
+            drawing += f"BT /F 11 Tf 0 1 -1 0 {x + 10} {110 - 2.6 * len(name)} Tm ({name}) Tj ET "
+            drawing += f"{x - 9} 12 36 140 re S "
+            drawing += "".join(f"BT /F 11 Tf {x} {y} Td ({y + 7 * column}) Tj ET " for y in (52, 36, 20))
+        drawing += "".join(f"BT /F 11 Tf 12 {y} Td (Saint Mary) Tj ET " for y in (52, 36, 20))
+        heading = "BT /F 11 Tf 12 165 Td (The register lists the events of every parish) Tj ET "
+        [row] = self.rows(self.write("in.pdf", pdf(heading + drawing, size="288 185")))
+        order = [word for word in row["text"].split() if word in names]
+        self.assertTrue(order == names or "ambiguous layout" in row.get("remark", ""), row)
+        slanted = pdf(heading + drawing.replace("0 1 -1 0", "0.8 0.6 -0.6 0.8"), size="288 185")
+        self.assertIn("slanted lines", self.rows(self.write("slanted.pdf", slanted))[-1].get("remark", ""))
 
     def test_a_covered_sign_gets_a_remark(self) -> None:
         numbers = ["12.50", "12$50", "12%", "12/50", "12]", "AB+", "US-5"]
@@ -627,6 +643,13 @@ class TypesetTests(DocumentTest):
             self.write(f"in/{number:02}.pdf", pdf(f"{drawing} BT /F 11 Tf {x} 30 Td ({new}) Tj ET"))
         expected = [f"{old[:start]}{new}{old[start + len(new) :]} paid in full" for start, new in cases]
         self.assertEqual([row["text"].strip() for row in self.rows("in")], expected)
+
+    def test_the_next_cell_is_no_correction_of_a_clipped_word(self) -> None:
+        cells = ["1752", "Leeds"]
+        for cell in cells:
+            clipped = "q 0 0 68 72 re W n BT /F 10 Tf 20 30 Td (Gouverneurship) Tj ET Q"
+            self.write(f"in/{cell}.pdf", pdf(f"{clipped} BT /F 10 Tf 68.3 30 Td ({cell}) Tj ET", font="Courier"))
+        self.assertEqual([row["text"].split() for row in self.rows("in")], [["Gouverne", cell] for cell in cells])
 
     def test_the_ticked_boxes_and_lists_of_a_form_are_counted(self) -> None:
         boxes = "".join(f"<</Subtype/Widget/FT/Btn/Rect[0 0 9 9]/AS/{state}>>" for state in ("Yes", "Off", "2"))

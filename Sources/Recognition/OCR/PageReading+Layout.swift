@@ -32,6 +32,7 @@ extension PageReading {
         hasAmbiguousLayout =
             mayMixRows || records.isAmbiguous || tilt?.isAmbiguous == true || read.contains(where: \.isOverprinted)
             || drawn.isAmbiguous || levelled.haveDetachedValues(in: drawn.parts)
+            || levelled.haveDisorderedHeadings(in: drawn.parts)
             || FormFields(drawn.parts, of: levelled, isRightToLeft: isRightToLeft).areMispaired
             || followsRegions
                 && survey?.dividedInk?.hasUnstableOrder(ordered, of: lines, isRightToLeft: isRightToLeft) == true

@@ -99,6 +99,19 @@ extension [LayoutLine] {
         }
     }
 
+    /// Whether turned lines that stand side by side, as the headings of columns do, are read in another order.
+    ///
+    /// - Parameter parts: of these lines, in reading order.
+    package func haveDisorderedHeadings(in parts: [LinePart]) -> Bool {
+        let boxes: [PageBox] = parts.filter {
+            !self[$0.line].isLevel && self[$0.line].words[$0.words].contains(where: \.isSubstantial)
+        }
+        .map { Phrase(Swift.Array(self[$0.line].words[$0.words]), position: 0, isRightToLeft: false).box }
+        return boxes.runs { $0[0].intersection($1).height > 0 }.contains { row in
+            Set(row.neighbours.map { $0.middle.x < $1.middle.x }).count > 1
+        }
+    }
+
     /// Whether these have as many legible characters as another reading of the page, and a table if that has one.
     package func loseNothing(of other: [LayoutLine]) -> Bool {
         legibleCount >= other.legibleCount && (contains { $0.table != nil } || other.allSatisfy { $0.table == nil })

@@ -31,6 +31,8 @@ extension PDFDocument {
     private static let watermarkSize: Double = 4
     /// Single letters at so many angles stand on a curve.
     private static let curveAngles: Int = 3
+    /// So many steep lines may be the headings of columns.
+    private static let slantedLines: Int = 3
 
     /// Nil where the page has no painted text.
     ///
@@ -91,6 +93,7 @@ extension PDFDocument {
             ("form fields whose clipped text was left out, because it meets other text", cutFieldCount),
             ("words whose sign does not show, and may be wrong", Self.unseenSignCount(in: pieces)),
             ("words on a curve, which may be divided or out of order", Self.curvedCount(in: visible)),
+            ("slanted lines, which may be out of order", Self.slantedCount(in: visible)),
             ("words kept although other text or a line crosses them", crossedCount),
             ("words that differ from the PDF's /ActualText, which was ignored", actual.ignoredCount),
             ("words that differ from the PDF's /ActualText, which was used", actual.usedCount),
@@ -139,6 +142,16 @@ extension PDFDocument {
     private static func curvedCount(in words: [TypesetWord]) -> Int {
         let letters: [Double] = words.filter { $0.glyphs.count == 1 }.compactMap(\.slant?.degrees)
         return words.count(where: \.isCurved) + (Set(letters).count >= curveAngles ? letters.count : 0)
+    }
+
+    /// Of the lines that are steep beside the others, if they are too many for a stamp.
+    private static func slantedCount(in words: [TypesetWord]) -> Int {
+        let usual: Double = words.map { $0.slant?.degrees ?? 0 }.quantile(0.5)
+        let steep: [TypesetWord] = words.filter {
+            abs(($0.slant?.degrees ?? 0) - usual) > ExistingText.steepDegrees && !$0.isCurved
+        }
+        let count: Int = Set(steep.map(\.phrase)).count
+        return count < slantedLines ? 0 : count
     }
 
     /// Measures the words that lack glyphs where much larger text crosses them again, without that text.

@@ -26,7 +26,7 @@ struct ExistingText {
     fileprivate(set) var origins: [PageBox] = []
 
     /// Recognition misreads words that are slanted by more, and finds lines that cross theirs.
-    fileprivate static let steepDegrees: Double = 4
+    static let steepDegrees: Double = 4
     /// The usual width of a letter, in heights of its line.
     fileprivate static let letterAspect: Double = 0.55
 
