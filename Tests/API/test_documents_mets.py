@@ -189,17 +189,20 @@ class METSTests(DocumentTest):
         self.assertIn("their ORDER", self.ocr("run", "m.xml", "--join", "m.xml", "--to", "out").stderr)
         self.assertRegex(next((self.folder / "out").rglob("*.txt")).read_text(), "(?s)garden.*harbour.*anchor")
 
-    def test_without_a_physical_map_another_order_gets_a_warning(self) -> None:
+    def test_a_second_order_of_the_pages_gets_a_warning(self) -> None:
         for name in "harbour", "garden":
             self.write(f"{name}.png", image(name))
         files = mets({"A": ["garden.png", "harbour.png"]}).partition(b"<m:structMap")[0].decode()
         first, second = (f'<m:div><m:fptr FILEID="A-{number}"/></m:div>' for number in (0, 1))
         paged = (first + second).replace("<m:div>", '<m:div TYPE="page">')
+        numbered = files.replace('"A-0"', '"A-0" SEQ="2"').replace('"A-1"', '"A-1" SEQ="1"')
         structure = '<m:structMap TYPE="{}"><m:div>{}</m:div></m:structMap>'.format
         for number, book in enumerate([
             files + structure("LOGICAL", second + first) + structure("", first + second),
             files + structure("articles", second + first) + structure("LOGICAL", paged),
-            files.replace('"A-0"', '"A-0" SEQ="2"').replace('"A-1"', '"A-1" SEQ="1"'),
+            files + structure("physical", first + second) + structure("physical", second + first),
+            numbered,
+            numbered + structure("physical", first + second),
         ]):
             self.write("m.xml", f"{book}</m:mets>".encode())
             ran = self.ocr("run", "m.xml", "--join", "m.xml", "--to", f"{number}")

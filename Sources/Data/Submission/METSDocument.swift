@@ -306,12 +306,14 @@ struct METSDocument {
             return "their ORDER is incomplete, repeated or not that of siblings"
         }
         // The articles of a logical map may have any order, but only a physical map shows that it is one.
-        let firsts: [[Int]] = maps.map { $0.pages.compactMap { $0.fileIDs.compactMap { positions[$0] }.min() } }
-        if !maps.contains(where: { $0.type.contains("physical") }), firsts.contains(where: { $0 != $0.sorted() }) {
-            return "its structure maps disagree, and none is physical"
+        let rivals: [Map] = maps.contains { $0.type.contains("physical") } ? physicalMaps.map { maps[$0] } : maps
+        let firsts: [[Int]] = rivals.map { $0.pages.compactMap { $0.fileIDs.compactMap { positions[$0] }.min() } }
+        if firsts.contains(where: { $0 != $0.sorted() }) { return "its structure maps disagree" }
+        let taken: [File] = images.map { files[$0] }.sorted {
+            positions[$0.id, default: .max] < positions[$1.id, default: .max]
         }
-        let loose: [Double] = images.filter { positions[files[$0].id] == nil }.compactMap { files[$0].sequence }
-        return Self.falls(loose) ? "they follow the list of files, but their SEQ differs" : nil
+        return Dictionary(grouping: taken, by: \.family).values.contains { Self.falls($0.compactMap(\.sequence)) }
+            ? "the SEQ of their files differs" : nil
     }
 
     /// Whether some numbers fall, except where they begin again, as in each chapter or volume.
