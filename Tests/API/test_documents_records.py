@@ -291,6 +291,24 @@ class RecordTests(DocumentTest):
             with self.subTest(row["source"]):
                 self.assertEqual(row["text"].splitlines(), list(map("\t".join, rows)))
 
+    def test_a_turned_heading_leaves_its_column_in_the_table(self) -> None:
+        rows = [["Leeds", "12", "45", "70"], ["York", "33", "21", "96"], ["Hull", "58", "16", "42"]]
+        rows.append(["Bath", "71", "38", "65"])
+        drawing = "BT /F 12 Tf 12 170 Td (The register lists the events of every parish) Tj ET "
+        drawing += "BT /F 12 Tf 0 1 -1 0 126 94 Tm (Marriages) Tj ET 0.5 w 12 90 176 66 re S "
+        edges = [12, 68, 108, 140, 188]
+        drawing += "".join(f"{x} 18 m {x} 156 l S " for x in edges)
+        for number, row in enumerate([["Town", "Age", "", "Sum"], *rows]):
+            y = 90 - 18 * number
+            drawing += f"12 {y} m 188 {y} l S "
+            drawing += "".join(f"BT /F 12 Tf {x + 7} {y + 5} Td ({c}) Tj ET " for x, c in zip(edges, row, strict=False))
+        page = pdf(drawing, size="288 190")
+        self.write("in/a.pdf", page)
+        self.write("in/b.png", png(page, 300))
+        for found in self.rows("in", "--quality", "better"):
+            self.assertIn("\n".join(map("\t".join, rows)), found["text"])
+            self.assertIn("Marriages", found["text"])
+
     def test_a_debit_and_a_credit_under_one_date_stay_two_rows(self) -> None:
         drawing = " ".join(
             f"BT /F 10 Tf 20 {200 - 32 * y} Td ({y + 3} May 1860) Tj 90 0 Td (Transfer from King) Tj "

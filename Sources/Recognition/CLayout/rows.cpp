@@ -22,6 +22,9 @@ constexpr double least_leader_length = 1.6, leader_tolerance = 0.35;
 // Of a minus sign: its length, and the widest gap to its number, which may be a space.
 constexpr double shortest_sign = 0.25, longest_sign = 1.2, sign_gap = 0.8;
 constexpr size_t least_cross_letters = 5;
+// Of the cells in a column: the least gap between them, the least ratio of a digit's height to its width, and their least number.
+constexpr double cell_gap = 0.3, digit_aspect = 1.25;
+constexpr long least_cells = 2;
 
 bool by_left(const Area &a, const Area &b) { return a.left < b.left; }
 
@@ -169,6 +172,27 @@ double phrase_gap(const std::vector<Phrase> &runs, double size) {
 
 Piece transposed(const Piece &piece, double size) { return {piece.transposed(), piece.box, piece.width() < 0.42 * size}; }
 
+// A turned heading runs on into the short numbers of its column. Transposed, those stand apart and are wider than high.
+Phrase without_cells(const Phrase &line, double size) {
+    std::vector<Phrase> words;
+    for (const Piece &piece : line.pieces) {
+        if (words.empty() || piece.left - words.back().right > cell_gap * size) words.emplace_back();
+        words.back().add(piece);
+    }
+    const auto is_turned = [](const Phrase &word) {
+        return quantile(word.pieces, 0.5, [](const Piece &piece) { return piece.width() / piece.height(); }) < digit_aspect;
+    };
+    auto first = std::find_if(words.begin(), words.end(), is_turned), last = std::find_if(words.rbegin(), words.rend(), is_turned).base();
+    if (first == words.end()) return line;
+    if (first - words.begin() < least_cells) first = words.begin();
+    if (words.end() - last < least_cells) last = words.end();
+    Phrase kept;
+    for (; first != last; ++first) {
+        for (const Piece &piece : first->pieces) kept.add(piece);
+    }
+    return kept;
+}
+
 }  // namespace
 
 void Phrase::add(const Piece &piece) {
@@ -255,8 +279,9 @@ std::vector<Area> ocr::take_cross_lines(std::vector<Piece> &pieces, double size)
             if (is_inside && (last == nullptr || piece.left - last->right > run_gap * run.height())) parts.emplace_back();
             if (is_inside) parts.back().add(piece);
         }
-        for (const Phrase &part : parts) {
-            if (!part.contains(run.middle()) && (part.letter_count() < 2 || !is_tight(part))) continue;
+        for (const Phrase &whole : parts) {
+            if (!whole.contains(run.middle()) && (whole.letter_count() < 2 || !is_tight(whole))) continue;
+            const Phrase part = without_cells(whole, size);
             lines.push_back(Area{part.left - size / 2, part.top - size / 8, part.right + size / 2, part.bottom + size / 8}.transposed());
         }
     }
