@@ -143,7 +143,8 @@ extension TypesetWord {
             // Initials and grades are no farther from a word beside them than from each other.
             let beside: [Double?] = [joined.last?.gap(to: first), rest.first.flatMap { run.last?.gap(to: $0) }]
             let areWords: Bool =
-                usual > Gap.glued.upperBound && beside.contains { abs(($0 ?? .infinity) - usual) < Gap.spacedOut }
+                usual > Gap.glued.upperBound && !run.flatMap(\.scalars).contains(where: \.properties.isLowercase)
+                && beside.contains { abs(($0 ?? .infinity) - usual) < Gap.spacedOut }
             guard !areWords, Set(letters.map(\.scalars)).count >= spacedOutCount, 4 * letters.count >= 3 * run.count,
                 usual < (run.allSatisfy { $0.glyphs.count == 1 } ? Gap.phrase / 2 : Gap.space),
                 3 * gaps.count(where: { abs($0 - usual) < Gap.spacedOut }) >= 2 * gaps.count
