@@ -119,6 +119,7 @@ class METSTests(DocumentTest):
 
         def further(content: bytes) -> tuple[bytes, bytes]:
             return b"</m:div></m:structMap>", b"<m:div>%s</m:div></m:div></m:structMap>" % content
+        sizes = b"".join(b'<m:FLocat USE="%s" xlink:href="barrel.png"/>' % use for use in (b"small", b"large"))
         document, unread = (b"application/pdf", located % b"x.pdf"), "not read, because"
         for number, (file, change, status, message) in enumerate([
             (None, second, 0, unread),
@@ -135,6 +136,7 @@ class METSTests(DocumentTest):
             ((b"text/xml", located % b"x.xml"), (supplement[0], supplement[1] % pointer), 0, unread),
             ((b"image/png", located % b"barrel.png"), (b'ID="X"', b'ID="A-0"'), 0, "files have the ID"),
             ((b"application/mets+xml", located % b"x.xml"), (b"", b""), 0, unread),
+            ((b"image/png", sizes), further(pointer), 0, "differ in USE"),
             (None, whole, 0, unread),
             (None, (supplement[0], supplement[1] % pointer), 0, unread),
             (None, (second[0], b'"A-0"/><m:mptr/></m:div>'), 0, unread),

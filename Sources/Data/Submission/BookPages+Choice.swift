@@ -303,6 +303,11 @@ extension BookPages {
     private func structureWarnings(about selection: [SelectedPage]) -> [String] {
         var warnings: [String] = unreadWarning.map { [$0] } ?? []
         if let orderProblem { warnings.append("pages may be out of order: \(orderProblem)") }
+        if mixedFileCount > 0 {
+            warnings.append(
+                "files whose locations differ in USE: \(mixedFileCount); only the first that exists is measured and read, "
+                    + "so list the largest first")
+        }
         if linkCount > 0 {
             warnings.append(
                 "divisions that fail because they link to a PDF, an archive or a METS file instead of an image: "

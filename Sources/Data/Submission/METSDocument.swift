@@ -25,6 +25,8 @@ struct METSDocument {
         /// Its `SEQ`.
         let sequence: Double?
         var locations: [[UInt8]] = []
+        /// The `USE` of its locations. Where they differ, the locations are no copies of one file.
+        var locationUses: Set<String> = []
 
         /// What selects it in `--file-group`, the most specific first.
         var names: [String] { group.uses.reversed() + group.ids.reversed() }
@@ -174,6 +176,7 @@ struct METSDocument {
                     let (link, reference) = (try reader.attribute("href"), try reader.attribute("LOCREF"))
                     let location: [UInt8] = Self.source(link ?? reference ?? "")
                     if !location.isEmpty { files[files.count - 1].locations.append(location) }
+                    files[files.count - 1].locationUses.formUnion(try Self.labels("USE", reader))
                 case .start("structMap"): maps.append(Map(type: try reader.attribute("TYPE")?.lowercased() ?? ""))
                 case .start("div"):
                     open.append(
@@ -286,6 +289,7 @@ struct METSDocument {
         }
         book.sequences = sequenceIDs.map { $0.compactMap { byID[$0].flatMap { images[$0]?.image } } }
         book.orderProblem = orderProblem(of: divisions, all, positions)
+        book.mixedFileCount = images.keys.count { files[$0].locationUses.count > 1 }
         book.documentCount = files.count(where: \.isLinked)
         return book
     }
