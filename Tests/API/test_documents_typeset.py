@@ -610,10 +610,11 @@ class TypesetTests(DocumentTest):
         found = [row["text"].split()[:-2] for row in self.rows("in")]
         self.assertEqual(found, [row.replace("|", " ").split() for row in rows])
 
-    def test_a_spaced_out_name_in_prose_is_one_word(self) -> None:
-        drawing = "BT /F 12 Tf 12 40 Td (said ) Tj 3.3 Tc (Schmid) Tj 0 Tc (t today) Tj ET"
-        [row] = self.rows(self.write("in.pdf", pdf(drawing)))
-        self.assertIn("Schmidt", row["text"])
+    def test_a_spaced_out_name_in_prose_is_a_word_of_its_own(self) -> None:
+        for spacing in 2.4, 3.3:
+            drawing = f"BT /F 12 Tf 12 40 Td (It was ) Tj {spacing} Tc (Schneider) Tj 0 Tc ( of the parish) Tj ET"
+            self.write(f"in/{spacing}.pdf", pdf(drawing))
+        self.assertEqual([row["text"].strip() for row in self.rows("in")], ["It was Schneider of the parish"] * 2)
 
     def test_turned_headings_are_in_order_or_listed_for_review(self) -> None:
         names = ["Births", "Marriages", "Deaths", "Confirmations", "Poor"]

@@ -125,14 +125,27 @@ extension TypesetWord {
         }.map { pieces[$0] }
     }
 
+    /// The start of some short pieces, up to the words of prose at their end, or nothing if they begin with one. Those are
+    /// about as far from a spaced-out name as its letters are apart.
+    private static func withoutWords(_ run: ArraySlice<TypesetWord>) -> ArraySlice<TypesetWord> {
+        func isWord(_ piece: TypesetWord) -> Bool {
+            piece.glyphs.count > 1 && piece.scalars.contains(where: \.properties.isLowercase)
+        }
+        guard zip(run, run.dropFirst()).map({ $0.gap(to: $1) ?? 0 }).quantile(0.5) > Gap.glued.upperBound else {
+            return run
+        }
+        return run.first.map(isWord) == true ? [] : run.dropLast(run.reversed().prefix(while: isWord).count)
+    }
+
     /// Joins runs of single letters that have equal gaps, except at wider ones. Letters in the cells of a table have equal
     /// distances instead, so that their gaps vary with their widths.
     static func withSpacedOutJoined(_ words: [TypesetWord]) -> [TypesetWord] {
         var (joined, rest) = ([TypesetWord](), words[...])
         while let first = rest.first {
-            let run: ArraySlice<TypesetWord> = rest.prefix {
-                $0.phrase == first.phrase && $0.glyphs.count <= kernedCount && !$0.glyphs[0].scalar.isEastAsian
-            }
+            let run: ArraySlice<TypesetWord> = withoutWords(
+                rest.prefix {
+                    $0.phrase == first.phrase && $0.glyphs.count <= kernedCount && !$0.glyphs[0].scalar.isEastAsian
+                })
             rest = rest.dropFirst(max(run.count, 1))
             let gaps: [Double] = zip(run, run.dropFirst()).map { $0.gap(to: $1) ?? 0 }
             let usual: Double = gaps.quantile(0.5)
