@@ -292,8 +292,8 @@ class RecordTests(DocumentTest):
                 self.assertEqual(row["text"].splitlines(), list(map("\t".join, rows)))
 
     def test_a_turned_heading_leaves_its_column_in_the_table(self) -> None:
-        rows = [["Leeds", "12", "45", "70"], ["York", "33", "21", "96"], ["Hull", "58", "16", "42"]]
-        rows.append(["Bath", "71", "38", "65"])
+        rows = [["Leeds", "12", "45", "70"], ["York", "33", "M", "96"], ["Hull", "58", "M", "42"]]
+        rows.append(["Bath", "71", "M", "65"])
         drawing = "BT /F 12 Tf 12 170 Td (The register lists the events of every parish) Tj ET "
         drawing += "BT /F 12 Tf 0 1 -1 0 126 94 Tm (Marriages) Tj ET 0.5 w 12 90 176 66 re S "
         edges = [12, 68, 108, 140, 188]
@@ -308,6 +308,19 @@ class RecordTests(DocumentTest):
         for found in self.rows("in", "--quality", "better"):
             self.assertIn("\n".join(map("\t".join, rows)), found["text"])
             self.assertIn("Marriages", found["text"])
+
+    def test_single_digits_stay_in_their_cells(self) -> None:
+        rows = [["Parish", "1851", "1861", "1871", "1881"]]
+        cells = {"Adams": "9449", "Baker": "1771", "Clark": "7147", "Davies": "7791", "Evans": "7958", "Green": "7179"}
+        rows += [[name, *digits] for name, digits in cells.items()]
+        drawing = ""
+        for number, row in enumerate(rows):
+            for x, cell in zip((12, 90, 135, 180, 225), row, strict=True):
+                drawing += f"BT /F 11 Tf {x} {130 - 18 * number} Td ({cell}) Tj ET "
+        for font in "Courier", "Helvetica", "Times-Roman":
+            self.write(f"in/{font}.png", png(pdf(drawing, font=font, size="288 160"), 300))
+        for found in self.rows("in", "--quality", "better"):
+            self.assertEqual([line.split("\t") for line in found["text"].strip().splitlines()], rows)
 
     def test_a_debit_and_a_credit_under_one_date_stay_two_rows(self) -> None:
         drawing = " ".join(

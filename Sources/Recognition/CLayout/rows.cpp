@@ -22,8 +22,8 @@ constexpr double least_leader_length = 1.6, leader_tolerance = 0.35;
 // Of a minus sign: its length, and the widest gap to its number, which may be a space.
 constexpr double shortest_sign = 0.25, longest_sign = 1.2, sign_gap = 0.8;
 constexpr size_t least_cross_letters = 5;
-// Of the cells in a column: the least gap between them, the least ratio of a digit's height to its width, and their least number.
-constexpr double cell_gap = 0.3, digit_aspect = 1.25;
+// Of the cells in a column: the least gap between them, their greatest height, and their least number.
+constexpr double cell_gap = 0.3, cell_height = 1.5;
 constexpr long least_cells = 2;
 
 bool by_left(const Area &a, const Area &b) { return a.left < b.left; }
@@ -172,16 +172,14 @@ double phrase_gap(const std::vector<Phrase> &runs, double size) {
 
 Piece transposed(const Piece &piece, double size) { return {piece.transposed(), piece.box, piece.width() < 0.42 * size}; }
 
-// A turned heading runs on into the short numbers of its column. Transposed, those stand apart and are wider than high.
+// A turned heading runs on into the short values of its column. Those stand apart, and each is only one line high.
 Phrase without_cells(const Phrase &line, double size) {
     std::vector<Phrase> words;
     for (const Piece &piece : line.pieces) {
         if (words.empty() || piece.left - words.back().right > cell_gap * size) words.emplace_back();
         words.back().add(piece);
     }
-    const auto is_turned = [](const Phrase &word) {
-        return quantile(word.pieces, 0.5, [](const Piece &piece) { return piece.width() / piece.height(); }) < digit_aspect;
-    };
+    const auto is_turned = [&](const Phrase &word) { return word.width() > cell_height * size; };
     auto first = std::find_if(words.begin(), words.end(), is_turned), last = std::find_if(words.rbegin(), words.rend(), is_turned).base();
     if (first == words.end()) return line;
     if (first - words.begin() < least_cells) first = words.begin();

@@ -73,7 +73,7 @@ std::vector<Line> StripReader::read_apart(Pix *grey, const std::vector<Snippet> 
     page_text(api, mends_fraktur).each_line([&](const Line &line, const Block &) {
         for (Word word : line.words) {
             const auto covers = [&](const Place &place) { return word.box.left <= place.left + place.columns / 2 && word.box.right >= place.left + place.columns / 2; };
-            has_joined = has_joined || std::count_if(places.begin(), places.end(), covers) > 2;
+            has_joined = has_joined || std::count_if(places.begin(), places.end(), covers) > 1;
             size_t index = 0;
             while (index + 1 < places.size() && places[index + 1].left - gap / 2 < word.box.middle().x) index++;
             const Place &place = places[index];
