@@ -119,7 +119,7 @@ class METSTests(DocumentTest):
 
         def further(content: bytes) -> tuple[bytes, bytes]:
             return b"</m:div></m:structMap>", b"<m:div>%s</m:div></m:div></m:structMap>" % content
-        sizes = b"".join(b'<m:FLocat USE="%s" xlink:href="barrel.png"/>' % use for use in (b"small", b"large"))
+        sizes = b"".join(b'<m:FLocat USE="%s" xlink:href="barrel.png"/>' % use for use in (b"", b"large"))
         document, unread = (b"application/pdf", located % b"x.pdf"), "not read, because"
         for number, (file, change, status, message) in enumerate([
             (None, second, 0, unread),
@@ -225,6 +225,7 @@ class METSTests(DocumentTest):
             (f"<m:div>{page(1, 0)}{page(2, 1)}</m:div><m:div>{page(1, 2)}</m:div>", False),
             (f"{page(1, 0)}{page(3, 2)}</m:div></m:structMap><m:structMap><m:div>{page(2, 1)}", True),
             (page(1, 0) + volume(3) + page(1, 2) + volume(2) + page(1, 1), True),
+            (page("p2", 1) + page("p1", 0) + page("p3", 2), True),
             (page(3, 2) + page(1, 0) + page(2, 1), False),
         ]:
             self.write("m.xml", f"{book}<m:structMap><m:div>{pages}</m:div></m:structMap></m:mets>".encode())

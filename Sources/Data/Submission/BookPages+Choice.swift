@@ -305,7 +305,7 @@ extension BookPages {
         if let orderProblem { warnings.append("pages may be out of order: \(orderProblem)") }
         if mixedFileCount > 0 {
             warnings.append(
-                "files whose locations differ in USE: \(mixedFileCount); only the first that exists is measured and read, "
+                "files whose locations differ in USE, role or title: \(mixedFileCount); only the first that exists is measured and read, "
                     + "so list the largest first")
         }
         if linkCount > 0 {

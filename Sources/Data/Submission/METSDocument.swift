@@ -25,7 +25,7 @@ struct METSDocument {
         /// Its `SEQ`.
         let sequence: Double?
         var locations: [[UInt8]] = []
-        /// The `USE` of its locations. Where they differ, the locations are no copies of one file.
+        /// What describes each of its locations. Where that differs, the locations are no copies of one file.
         var locationUses: Set<String> = []
 
         /// What selects it in `--file-group`, the most specific first.
@@ -176,9 +176,15 @@ struct METSDocument {
                     let (link, reference) = (try reader.attribute("href"), try reader.attribute("LOCREF"))
                     let location: [UInt8] = Self.source(link ?? reference ?? "")
                     if !location.isEmpty { files[files.count - 1].locations.append(location) }
-                    files[files.count - 1].locationUses.formUnion(try Self.labels("USE", reader))
+                    let labels: [String] =
+                        try Self.labels("USE", reader) + Self.labels("role", reader) + Self.labels("title", reader)
+                    files[files.count - 1].locationUses.insert(labels.joined(separator: " "))
                 case .start("structMap"): maps.append(Map(type: try reader.attribute("TYPE")?.lowercased() ?? ""))
                 case .start("div"):
+                    if !maps.isEmpty, try Self.number("ORDER", reader) == nil, try !Self.labels("ORDER", reader).isEmpty
+                    {
+                        maps[maps.count - 1].hasUncertainOrder = true
+                    }
                     open.append(
                         Division(
                             order: try Self.number("ORDER", reader),
@@ -307,7 +313,7 @@ struct METSDocument {
         if physicalMaps.contains(where: { maps[$0].hasUncertainOrder }) || Self.falls(pages.compactMap(\.order))
             || Self.falls(physicalMaps.compactMap { maps[$0].order })
         {
-            return "their ORDER is incomplete, repeated or not that of siblings"
+            return "their ORDER is invalid, incomplete, repeated or not that of siblings"
         }
         // The articles of a logical map may have any order, but only a physical map shows that it is one.
         let rivals: [Map] = maps.contains { $0.type.contains("physical") } ? physicalMaps.map { maps[$0] } : maps
