@@ -616,6 +616,24 @@ class TypesetTests(DocumentTest):
             self.write(f"in/{spacing}.pdf", pdf(drawing))
         self.assertEqual([row["text"].strip() for row in self.rows("in")], ["It was Schneider of the parish"] * 2)
 
+    def test_turned_text_in_a_type_3_font_with_flipped_outlines_is_not_reversed(self) -> None:
+        text = "Invoice 4711 total 1250"
+        codes = sorted(set(text.encode()))
+        glyphs = [stream("", b"600 0 d0 BT /C 1000 Tf 1 0 0 -1 0 0 Tm (%c) Tj ET" % code) for code in codes]
+        names = "".join(f"{code}/uni{code:04X} " for code in codes)
+        procedures = "".join(f"/uni{code:04X} {6 + index} 0 R" for index, code in enumerate(codes))
+        font = "<</Type/Font/Subtype/Type3/FontMatrix[.001 0 0 -.001 0 0]/FontBBox[0 200 600 -800]/FirstChar 32"
+        font += f"/LastChar 126/Widths[{'600 ' * 95}]/Encoding<</Differences[{names}]>>/CharProcs<<{procedures}>>"
+        font += "/Resources<</Font<</C<</Type/Font/Subtype/Type1/BaseFont/Courier>>>>>>>>"
+        matrices = ["0 1 -1 0 100 20", "0 -1 1 0 100 220", "-1 0 0 -1 220 100", ".6 .8 -.8 .6 30 30"]
+        for number, matrix in enumerate(matrices):
+            drawing = f"BT /F 12 Tf {matrix} Tm ({text}) Tj ET"
+            page = pdf(drawing, font.encode(), *glyphs, size="240 240")
+            own = b"<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>"
+            self.write(f"in/{number}.pdf", page.replace(own, b" 5 0 R".ljust(len(own))))
+        found = [(row["text"].strip(), row.get("text_origin")) for row in self.rows("in")]
+        self.assertEqual(found, [(text, "extracted")] * len(matrices))
+
     def test_turned_headings_are_in_order_or_listed_for_review(self) -> None:
         names = ["Births", "Marriages", "Deaths", "Confirmations", "Poor"]
         drawing = ""

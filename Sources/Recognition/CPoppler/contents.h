@@ -104,6 +104,8 @@ struct Findings {
     // Anything but text may be seen.
     bool has_graphics = false;
     bool has_lines = false;
+    // A Type 3 font is drawn with a mirrored text matrix, which its own matrix may undo.
+    bool has_flipped_type3 = false;
     // An image that is drawn in a way of its own.
     bool is_special = false;
     // A form or an annotation was beyond the limits.

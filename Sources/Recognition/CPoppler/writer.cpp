@@ -118,6 +118,7 @@ struct pdf_writer {
         use(contents);
         replaced = pdf::without_text(contents, index, removed_text, moves);
         repairs_metrics = (removed_text & PDF_TEXT_GRAPHICS) != 0;
+        unflips_fonts = repairs_metrics && !contents.findings.has_flipped_type3;
         draws_placeholders = (removed_text & PDF_TEXT_NAMED_GLYPHS) != 0;
         omits_values = (removed_text & PDF_TEXT_OPTIONAL) != 0;
         if ((removed_text & PDF_TEXT_ICON) != 0) omitted = contents.findings.icons;
@@ -294,6 +295,14 @@ struct pdf_writer {
             if (repairs_metrics && value.isNumber() && !is_credible(key, std::abs(value.getNumericValue()))) {
                 value = Object::newInteger(key == "/Ascent" ? usual_ascent : -usual_descent);
             }
+            // poppler takes the direction of turned text from this, even where only the outlines of the glyphs are flipped.
+            if (unflips_fonts && key == "/FontMatrix" && value.isMatrix()) {
+                const Object::Matrix matrix = value.getArrayAsMatrix();
+                if (matrix.a > 0 && matrix.d < 0) {
+                    value = value.shallowCopy();
+                    value.setArrayItem(3, Object::newReal(-matrix.d, 12));
+                }
+            }
             if (repairs_metrics && key == "/ToUnicode" && value.isStream()) order_ligatures(value);
             const bool is_value = omits_values
                                   && (((key == "/V" || key == "/DV" || key == "/Opt") && !value.isName())
@@ -355,6 +364,7 @@ struct pdf_writer {
     // The texts of form fields and comments.
     bool omits_values = false;
     bool repairs_metrics = false;
+    bool unflips_fonts = false;
     bool draws_placeholders = false;
 };
 
