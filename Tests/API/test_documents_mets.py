@@ -226,6 +226,7 @@ class METSTests(DocumentTest):
             (f"{page(1, 0)}{page(3, 2)}</m:div></m:structMap><m:structMap><m:div>{page(2, 1)}", True),
             (page(1, 0) + volume(3) + page(1, 2) + volume(2) + page(1, 1), True),
             (page("p2", 1) + page("p1", 0) + page("p3", 2), True),
+            (page("1.8", 0) + page("1.9", 1) + page("1.10", 2), True),
             (page(3, 2) + page(1, 0) + page(2, 1), False),
         ]:
             self.write("m.xml", f"{book}<m:structMap><m:div>{pages}</m:div></m:structMap></m:mets>".encode())

@@ -501,8 +501,11 @@ struct METSDocument {
         return [page]
     }
 
+    /// Nil unless it is a whole number, since 1.10 may come after 1.9.
     private static func number(_ attribute: String, _ reader: XMLReader) throws(XMLReader.Malformed) -> Double? {
-        try reader.attribute(attribute).flatMap { Double($0.trimmed) }.flatMap { $0.isFinite ? $0 : nil }
+        try reader.attribute(attribute).flatMap { Double($0.trimmed) }.flatMap {
+            $0.isFinite && $0 == $0.rounded() ? $0 : nil
+        }
     }
 
     /// The value of an attribute, unless it is blank.
