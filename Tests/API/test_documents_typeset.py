@@ -627,7 +627,8 @@ class TypesetTests(DocumentTest):
         font += "/Resources<</Font<</C<</Type/Font/Subtype/Type1/BaseFont/Courier>>>>>>>>"
         matrices = ["0 1 -1 0 100 20", "0 -1 1 0 100 220", "-1 0 0 -1 220 100", ".6 .8 -.8 .6 30 30"]
         for number, matrix in enumerate(matrices):
-            drawing = f"BT /F 12 Tf {matrix} Tm ({text}) Tj ET"
+            # One mirrored glyph, such as an arrow, says nothing of the font.
+            drawing = f"BT /F 12 Tf {matrix} Tm ({text[:9]}) Tj ({text[9:]}) Tj -1 0 0 1 -50 0 Tm (o) Tj ET"
             page = pdf(drawing, font.encode(), *glyphs, size="240 240")
             own = b"<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>"
             self.write(f"in/{number}.pdf", page.replace(own, b" 5 0 R".ljust(len(own))))

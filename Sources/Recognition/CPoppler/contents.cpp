@@ -238,7 +238,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
         if (actual_text.line && pdf::is_wrapped(*actual_text.line, line)) findings.texts.at(actual_text.first).begins_wrapped_span = true;
         if (actual_text.depth > 0 && actual_text.first == findings.texts.size()) actual_text.line = line;
         const bool is_flipped = line.a * line.d > line.b * line.c, is_mirrored = is_flipped && !state.is_type3;
-        if (is_flipped && state.is_type3) findings.has_flipped_type3 = true;
+        if (state.is_type3) findings.type3_balance += is_flipped ? -1 : 1;
         const double degrees = std::round(std::atan2(line.b, line.a) * 1800 / M_PI) / 10;
         const double numbers[] = {degrees, 1.0 * is_mirrored, 1.0 * kind, 1.0 * state.font, 1.0 * state.text_mode, state.clip.left, state.clip.bottom, state.clip.right, state.clip.top};
         std::string style = std::string(reinterpret_cast<const char *>(numbers), sizeof numbers) + state.colour + state.graphics + state.clip_path;

@@ -104,8 +104,8 @@ struct Findings {
     // Anything but text may be seen.
     bool has_graphics = false;
     bool has_lines = false;
-    // A Type 3 font is drawn with a mirrored text matrix, which its own matrix may undo.
-    bool has_flipped_type3 = false;
+    // The operators that draw a Type 3 font upright, less those with a mirrored text matrix, which the font's may undo.
+    long type3_balance = 0;
     // An image that is drawn in a way of its own.
     bool is_special = false;
     // A form or an annotation was beyond the limits.

@@ -118,7 +118,7 @@ struct pdf_writer {
         use(contents);
         replaced = pdf::without_text(contents, index, removed_text, moves);
         repairs_metrics = (removed_text & PDF_TEXT_GRAPHICS) != 0;
-        unflips_fonts = repairs_metrics && !contents.findings.has_flipped_type3;
+        unflips_fonts = repairs_metrics && contents.findings.type3_balance > 0;
         draws_placeholders = (removed_text & PDF_TEXT_NAMED_GLYPHS) != 0;
         omits_values = (removed_text & PDF_TEXT_OPTIONAL) != 0;
         if ((removed_text & PDF_TEXT_ICON) != 0) omitted = contents.findings.icons;
