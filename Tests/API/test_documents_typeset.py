@@ -629,11 +629,25 @@ class TypesetTests(DocumentTest):
         for number, matrix in enumerate(matrices):
             # One mirrored glyph, such as an arrow, says nothing of the font.
             drawing = f"BT /F 12 Tf {matrix} Tm ({text[:9]}) Tj ({text[9:]}) Tj -1 0 0 1 -50 0 Tm (o) Tj ET"
-            page = pdf(drawing, font.encode(), *glyphs, size="240 240")
+            # Nor does another font, which is drawn with the other convention.
+            drawing += " BT /G 12 Tf 1 0 0 -1 9 9 Tm" + " ( ) Tj" * 5 + " ET"
+            page = pdf(drawing, font.encode(), *glyphs, font.encode(), size="240 240")
             own = b"<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>"
-            self.write(f"in/{number}.pdf", page.replace(own, b" 5 0 R".ljust(len(own))))
+            self.write(f"in/{number}.pdf", page.replace(own, (b" 5 0 R/G %d 0 R" % (6 + len(glyphs))).ljust(len(own))))
         found = [(row["text"].strip(), row.get("text_origin")) for row in self.rows("in")]
         self.assertEqual(found, [(text, "extracted")] * len(matrices))
+
+    def test_a_comment_that_shows_words_is_no_icon(self) -> None:
+        for number, kind in enumerate(["Text", "FileAttachment/FS(a)"]):
+            for width, shown in (140, EXACT), (20, "?"):
+                note = f"<</Subtype/{kind}/Rect[12 8 {12 + width} 28]/F 4/AP<</N 6 0 R>>>>".encode()
+                keys = f"/Subtype/Form/BBox[0 0 {width} 20]"
+                keys += "/Resources<</Font<</F<</Subtype/Type1/BaseFont/Helvetica>>>>>>"
+                drawn = stream(keys, f"BT /F 12 Tf 2 5 Td ({shown}) Tj ET".encode())
+                page = pdf("BT /F 12 Tf 12 50 Td (Approved) Tj ET", note, drawn, page="/Annots[5 0 R]")
+                self.write(f"in/{width}-{number}.pdf", page)
+        found = [" ".join(row["text"].split()) for row in self.rows("in")]
+        self.assertEqual(found, [f"Approved {EXACT}"] * 2 + ["Approved"] * 2)
 
     def test_turned_headings_are_in_order_or_listed_for_review(self) -> None:
         names = ["Births", "Marriages", "Deaths", "Confirmations", "Poor"]

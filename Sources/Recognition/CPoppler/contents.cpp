@@ -11,7 +11,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstdio>
 #include <cstring>
 #include <memory>
 #include <optional>
@@ -37,6 +36,8 @@ constexpr int annotation_limit = 10000;
 constexpr double cover_slack = 1;
 // In units. A wider stroke may be a marker that redacts a line of text.
 constexpr double widest_line = 5;
+// In units. An icon may be drawn as a letter.
+constexpr double widest_icon = 32;
 
 Box box_of(const QPDFMatrix &place, double x0, double y0, double x1, double y1) {
     Box box{1e30, 1e30, -1e30, -1e30};
@@ -187,7 +188,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
             operands.pop_back();
             auto font = resource("/Font");
             state.font = findings.fonts.emplace(font.unparse(), findings.fonts.size()).first->second;
-            state.is_type3 = font.isDictionaryOfType("", "/Type3");
+            state.type3_font = font.isDictionaryOfType("", "/Type3") ? std::optional(font.getObjGen()) : std::nullopt;
         } else if (name == "Tz") {
             state.scaling_sign = number(0) < 0 ? -1 : 1;
         } else if (name == "Tr") {
@@ -237,8 +238,8 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
         line.scale(state.font_size * state.scaling_sign, state.font_size);
         if (actual_text.line && pdf::is_wrapped(*actual_text.line, line)) findings.texts.at(actual_text.first).begins_wrapped_span = true;
         if (actual_text.depth > 0 && actual_text.first == findings.texts.size()) actual_text.line = line;
-        const bool is_flipped = line.a * line.d > line.b * line.c, is_mirrored = is_flipped && !state.is_type3;
-        if (state.is_type3) findings.type3_balance += is_flipped ? -1 : 1;
+        const bool is_flipped = line.a * line.d > line.b * line.c, is_mirrored = is_flipped && !state.type3_font;
+        if (state.type3_font) findings.type3_balances[*state.type3_font] += is_flipped ? -1 : 1;
         const double degrees = std::round(std::atan2(line.b, line.a) * 1800 / M_PI) / 10;
         const double numbers[] = {degrees, 1.0 * is_mirrored, 1.0 * kind, 1.0 * state.font, 1.0 * state.text_mode, state.clip.left, state.clip.bottom, state.clip.right, state.clip.top};
         std::string style = std::string(reinterpret_cast<const char *>(numbers), sizeof numbers) + state.colour + state.graphics + state.clip_path;
@@ -333,6 +334,21 @@ QPDFMatrix place_of(QPDFObjectHandle annotation, QPDFObjectHandle appearance) {
     return {across, 0, 0, up, to.llx - across * from.left, to.lly - up * from.bottom};
 }
 
+// Whether an annotation only marks where a comment or an attachment is, instead of showing words of its own.
+bool is_icon(QPDF &scratch, Findings &findings, QPDFObjectHandle annotation, QPDFObjectHandle appearance, const State &state) {
+    auto kind = annotation.getKey("/Subtype");
+    if (!annotation.isIndirect() || !(kind.isNameAndEquals("/Text") || kind.isNameAndEquals("/FileAttachment") || kind.isNameAndEquals("/Sound"))) return false;
+    const auto box = annotation.getKey("/Rect").getArrayAsRectangle();
+    if (!appearance.isStream() || std::max(std::abs(box.urx - box.llx), std::abs(box.ury - box.lly)) <= widest_icon) return true;
+    Findings own;
+    own.operator_bytes = findings.operator_bytes;
+    own.form_count = findings.form_count;
+    Follower(scratch, own, QPDFObjectHandle::newNull(), state, 0).enter(appearance);
+    findings.operator_bytes = own.operator_bytes;
+    findings.form_count = own.form_count;
+    return own.texts.empty() && !own.is_partial;
+}
+
 void follow_annotations(QPDF &scratch, Findings &findings, QPDFObjectHandle page) {
     auto annotations = page.getKey("/Annots");
     if (!annotations.isArray()) return;
@@ -347,7 +363,7 @@ void follow_annotations(QPDF &scratch, Findings &findings, QPDFObjectHandle page
         if (kind.isNameAndEquals("/Link") || kind.isNameAndEquals("/Popup")) continue;
         findings.has_other = true;
         auto appearance = QPDFAnnotationObjectHelper(annotation).getAppearanceStream("/N");
-        if (annotation.isIndirect() && (kind.isNameAndEquals("/Text") || kind.isNameAndEquals("/FileAttachment") || kind.isNameAndEquals("/Sound"))) {
+        if (is_icon(scratch, findings, annotation, appearance, state)) {
             findings.icons.insert(annotation.getObjGen());
         } else if (appearance.isStream()) {
             state.place = place_of(annotation, appearance);
@@ -554,47 +570,5 @@ bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
         return true;
     } catch (...) {
         return false;
-    }
-}
-
-bool pdf_contents_image(
-    pdf_contents *contents, int page_index, int image_index, double *share, bool *is_doubtful, bool *is_jpeg) {
-    if (page_index < 0 || static_cast<size_t>(page_index) >= contents->pages.size()) return false;
-    try {
-        if (!follow(*contents, page_index) || image_index < 0
-            || static_cast<size_t>(image_index) >= contents->findings.images.size()) {
-            return false;
-        }
-        const Image &image = contents->findings.images[static_cast<size_t>(image_index)];
-        const Box &sheet = contents->findings.sheet;
-        *share = sheet.area() > 0 ? image.box.common(sheet).area() / sheet.area() : 0;
-        *is_doubtful = pdf::is_doubtful(image.object);
-        *is_jpeg = pdf::is_jpeg(image.object);
-        return true;
-    } catch (...) {
-        return false;
-    }
-}
-
-const uint8_t *pdf_contents_picture(
-    pdf_contents *contents, int page_index, int image_index, size_t pixel_limit, size_t *byte_count, char *words,
-    size_t capacity) {
-    *byte_count = 0;
-    if (capacity > 0) words[0] = 0;
-    if (page_index < 0 || static_cast<size_t>(page_index) >= contents->pages.size()) return nullptr;
-    try {
-        if (!follow(*contents, page_index)) return nullptr;
-        const auto &images = contents->findings.images;
-        if (image_index < 0 || static_cast<size_t>(image_index) >= images.size()) return nullptr;
-        const Image &image = images[static_cast<size_t>(image_index)];
-        std::string said;
-        contents->file.clear();
-        contents->file = pdf::picture(image.object, pixel_limit, said);
-        if (capacity > 0) std::snprintf(words, capacity, "%s", said.c_str());
-        if (contents->file.empty()) return nullptr;
-        *byte_count = contents->file.size();
-        return reinterpret_cast<const uint8_t *>(contents->file.data());
-    } catch (...) {
-        return nullptr;
     }
 }

@@ -104,8 +104,8 @@ struct Findings {
     // Anything but text may be seen.
     bool has_graphics = false;
     bool has_lines = false;
-    // The operators that draw a Type 3 font upright, less those with a mirrored text matrix, which the font's may undo.
-    long type3_balance = 0;
+    // The operators that draw each Type 3 font upright, less those with a mirrored text matrix, which the font's may undo.
+    std::map<QPDFObjGen, long> type3_balances;
     // An image that is drawn in a way of its own.
     bool is_special = false;
     // A form or an annotation was beyond the limits.

@@ -5,6 +5,7 @@
 #define C_POPPLER_GRAPHICS_STATE_H
 
 #include <cmath>
+#include <optional>
 
 #include "contents.h"
 
@@ -20,7 +21,7 @@ struct State {
     int font = 0;
     double font_size = 1, scaling_sign = 1, leading = 0, line_width = 1;
     // A Type 3 font often has its glyphs upside down, for a mirrored text matrix.
-    bool is_type3 = false;
+    std::optional<QPDFObjGen> type3_font;
     int drawing = 0;
     // The marked contents that are open around the form.
     size_t mark_count = 0;

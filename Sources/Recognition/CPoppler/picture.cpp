@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdint>
+#include <cstdio>
 #include <cstdlib>
 #include <cstring>
 
@@ -352,4 +353,46 @@ std::string pdf::picture(QPDFObjectHandle image, size_t pixel_limit, std::string
         return colours.count == 1 && colours.palette.empty() ? fax(image, parameters, order, width, height) : "";
     }
     return plain(image, colours, order, width, height, words);
+}
+
+bool pdf_contents_image(
+    pdf_contents *contents, int page_index, int image_index, double *share, bool *is_doubtful, bool *is_jpeg) {
+    if (page_index < 0 || static_cast<size_t>(page_index) >= contents->pages.size()) return false;
+    try {
+        if (!pdf::follow(*contents, page_index) || image_index < 0
+            || static_cast<size_t>(image_index) >= contents->findings.images.size()) {
+            return false;
+        }
+        const pdf::Image &image = contents->findings.images[static_cast<size_t>(image_index)];
+        const pdf::Box &sheet = contents->findings.sheet;
+        *share = sheet.area() > 0 ? image.box.common(sheet).area() / sheet.area() : 0;
+        *is_doubtful = pdf::is_doubtful(image.object);
+        *is_jpeg = pdf::is_jpeg(image.object);
+        return true;
+    } catch (...) {
+        return false;
+    }
+}
+
+const uint8_t *pdf_contents_picture(
+    pdf_contents *contents, int page_index, int image_index, size_t pixel_limit, size_t *byte_count, char *words,
+    size_t capacity) {
+    *byte_count = 0;
+    if (capacity > 0) words[0] = 0;
+    if (page_index < 0 || static_cast<size_t>(page_index) >= contents->pages.size()) return nullptr;
+    try {
+        if (!pdf::follow(*contents, page_index)) return nullptr;
+        const auto &images = contents->findings.images;
+        if (image_index < 0 || static_cast<size_t>(image_index) >= images.size()) return nullptr;
+        const pdf::Image &image = images[static_cast<size_t>(image_index)];
+        std::string said;
+        contents->file.clear();
+        contents->file = pdf::picture(image.object, pixel_limit, said);
+        if (capacity > 0) std::snprintf(words, capacity, "%s", said.c_str());
+        if (contents->file.empty()) return nullptr;
+        *byte_count = contents->file.size();
+        return reinterpret_cast<const uint8_t *>(contents->file.data());
+    } catch (...) {
+        return nullptr;
+    }
 }

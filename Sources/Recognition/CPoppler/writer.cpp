@@ -118,7 +118,7 @@ struct pdf_writer {
         use(contents);
         replaced = pdf::without_text(contents, index, removed_text, moves);
         repairs_metrics = (removed_text & PDF_TEXT_GRAPHICS) != 0;
-        unflips_fonts = repairs_metrics && contents.findings.type3_balance > 0;
+        if (repairs_metrics) type3_balances = contents.findings.type3_balances;
         draws_placeholders = (removed_text & PDF_TEXT_NAMED_GLYPHS) != 0;
         omits_values = (removed_text & PDF_TEXT_OPTIONAL) != 0;
         if ((removed_text & PDF_TEXT_ICON) != 0) omitted = contents.findings.icons;
@@ -296,7 +296,7 @@ struct pdf_writer {
                 value = Object::newInteger(key == "/Ascent" ? usual_ascent : -usual_descent);
             }
             // poppler takes the direction of turned text from this, even where only the outlines of the glyphs are flipped.
-            if (unflips_fonts && key == "/FontMatrix" && value.isMatrix()) {
+            if (key == "/FontMatrix" && value.isMatrix() && type3_balances[dictionary.getObjGen()] > 0) {
                 const Object::Matrix matrix = value.getArrayAsMatrix();
                 if (matrix.a > 0 && matrix.d < 0) {
                     value = value.shallowCopy();
@@ -364,7 +364,7 @@ struct pdf_writer {
     // The texts of form fields and comments.
     bool omits_values = false;
     bool repairs_metrics = false;
-    bool unflips_fonts = false;
+    std::map<QPDFObjGen, long> type3_balances;
     bool draws_placeholders = false;
 };
 
