@@ -330,6 +330,29 @@ class RecordTests(DocumentTest):
         self.assertIn("King\t\t72.50\n\tCheque to Scott\t82.00", row["text"])
         self.assertIn("King 72.50\nCheque to Scott 82.00", self.ocr("run", "in.pdf").stdout)
 
+    def test_a_turned_register_beside_upright_prose_keeps_its_rows(self) -> None:
+        rows = [[f"{y + 3} May 184{y}", f"{groom} Dorn", f"{bride} Berg"]
+                for y, (groom, bride) in enumerate(zip(["Carl", "Gus", "Kai", "Max"], ["Anna", "Eva", "Ida", "Ola"]))]
+        cells = " ".join(f"BT /F 9 Tf {70 * x - 95} {20 - 14 * y} Td ({text}) Tj ET"
+                         for y, row in enumerate(rows) for x, text in enumerate(row))
+        prose = paragraph(["The council approved this statement on Monday and sent a copy"] * 5, 12, 310)
+        for number, matrix in enumerate(["0 1 -1 0", "0 -1 1 0", "-1 0 0 -1"]):
+            self.write(f"in/{number}.pdf", pdf(f"{prose} {matrix} 140 120 cm {cells}", size="288 320"))
+        for options in (), BETTER:
+            lines = [line.split() for line in self.ocr("run", "in", *options).stdout.splitlines() if "May" in line]
+            self.assertEqual(lines, [" ".join(row).split() for row in rows] * 3)
+
+    def test_two_tables_with_their_own_line_spacing_are_not_interleaved(self) -> None:
+        left = [(f"{name} Berg", f"184{y}") for y, name in enumerate(["Anna", "Carl", "Eva", "Gus", "Ida", "Kai"])]
+        right = [(town, f"{17 + 11 * y}") for y, town in enumerate(["Leeds", "York", "Hull", "Bath", "Ely"])]
+        for pitch in 20, 21, 23:
+            drawing = "BT /F 11 Tf 24 145 Td (The council approved this statement on Monday.) Tj ET"
+            for x, top, step, width, table in (24, 120, 17.5, 72, left), (168, 118, pitch, 48, right):
+                drawing += "".join(f" BT /F 12 Tf {x} {top - step * y} Td ({one}) Tj {width} 0 Td ({other}) Tj ET"
+                                   for y, (one, other) in enumerate(table))
+            ran = self.ocr("run", self.write("in.pdf", pdf(drawing, size="288 185")))
+            self.assertEqual(ran.stdout.split()[7:], " ".join(itertools.chain(*left, *right)).split())
+
     def test_rows_with_two_skews_stay_together(self) -> None:
         cells = " ".join(f"BT /F 9 Tf {x} {150 - 14 * y} Td ({text}) Tj ET" for y in range(6)
                          for x, text in ((0, f"{y + 3} May 186{y}"), (72, "Adam Miller"), (144, "Anna Stone")))

@@ -56,8 +56,11 @@ package struct RecordLayout {
             Phrase(Array(lines[$1.line].words[$1.words]), position: $0, isRightToLeft: isRightToLeft)
         }
         search(phrases.filter { line(at: $0.positions[0]).isLevel }, depth: 0)
+        for turns in 1...3 { searchTurned(by: turns, among: phrases, isRightToLeft: isRightToLeft) }
         if lines.haveMarginalTable { isAmbiguous = true }
-        let inverted: [Phrase] = phrases.filter { line(at: $0.positions[0]).quarterTurns == 2 }
+        let inverted: [Phrase] = phrases.filter {
+            line(at: $0.positions[0]).quarterTurns == 2 && pieces[$0.positions[0]].record == nil
+        }
         for card in Cards.inverted(among: inverted) {
             add(card.map { ([$0], LinePart.Record(block: card[0], row: 0)) })
         }
@@ -76,6 +79,22 @@ package struct RecordLayout {
     }
 
     // MARK: Finding records
+
+    /// Searches the phrases of one orientation as if they were level. Those with other text among them are rather the
+    /// headings of tables, or the labels of charts.
+    private mutating func searchTurned(by turns: Int, among phrases: [Phrase], isRightToLeft: Bool) {
+        let own: [Phrase] = phrases.filter { line(at: $0.positions[0]).quarterTurns == turns }
+        guard own.count >= 2 * RecordRows.leastKeys, case let area = own.box,
+            !phrases.contains(where: { line(at: $0.positions[0]).isLevel && $0.box.intersection(area).area > 0 })
+        else { return }
+        let levelled: [Phrase] = own.map { phrase in
+            let words: [LayoutLine.Word] = phrase.words.map {
+                LayoutLine.Word(box: $0.box.levelled(quarterTurns: turns), text: $0.text, confidence: $0.confidence)
+            }
+            return Phrase(words, position: phrase.positions[0], isRightToLeft: isRightToLeft)
+        }
+        search(levelled, depth: 0)
+    }
 
     private mutating func search(_ phrases: [Phrase], depth: Int) {
         guard depth <= Rules.depthLimit else { return }
@@ -110,6 +129,12 @@ package struct RecordLayout {
     /// Adds the records that span all columns of a band, or else returns the parts that may have their own.
     private mutating func examine(_ columns: [PhraseColumn]) -> [[Phrase]] {
         if Self.mayMixTwoLists(columns, areJoined: areReadAcross(columns)) { isAmbiguous = true }
+        if let edge = columns.indices.dropFirst().first(where: { columns[$0].isOutOfStep(with: columns[$0 - 1]) }),
+            areReadAcross([columns[edge - 1], columns[edge]])
+        {
+            isAmbiguous = true
+            return cut(into: [columns[..<edge], columns[edge...]].map { PhraseColumn($0.flatMap(\.phrases)) })
+        }
         guard mayHaveRecords(columns) else { return columns.map(\.phrases) }
         for groups in Self.divisions(of: columns) {
             let division: [PhraseColumn] = groups.map {
@@ -332,7 +357,8 @@ package struct RecordLayout {
         let positions: [Int] = rows.joined().joined().flatMap(\.positions)
         let isInOrder: Bool = Self.areConsecutive(positions)
         guard let block = positions.first, !areInTables(rows.joined().joined()) else { return }
-        let isTable: Bool = findsTables && records.isTable(inColumn: pieces[block].region > 0)
+        let isTable: Bool =
+            findsTables && line(at: block).isLevel && records.isTable(inColumn: pieces[block].region > 0)
         let hasParagraphs: Bool = rows.joined().contains { $0.count > 1 }
         let filled: [Int] = rows[0].indices.filter { column in rows.contains { !$0[column].isEmpty } }
         var joined: [(positions: [Int], record: LinePart.Record)] = []
