@@ -26,13 +26,7 @@ extension PDFDocument {
     /// where the rounding error of a moved run shifts the text after it.
     private static let colourScale: Double = 0.5 + .pi / 10_000
     /// A stamp or a watermark is at least so many times as large as the words that it crosses.
-    private static let stampSize: Double = 1.5
-    /// From so many times their size, it is not aimed at any of them.
-    private static let watermarkSize: Double = 4
-    /// Single letters at so many angles stand on a curve.
-    private static let curveAngles: Int = 3
-    /// So many steep lines may be the headings of columns.
-    private static let slantedLines: Int = 3
+    static let stampSize: Double = 1.5
 
     /// Nil where the page has no painted text.
     ///
@@ -76,82 +70,25 @@ extension PDFDocument {
         try measureUnderLines(&pieces, ofPage: number, rendering, limits: limits)
         let givenCount: Int = pieces.count
         pieces = TypesetWord.withCorrections(pieces)
-        let crossedCount: Int = Self.crossedCount(in: pieces)
+        let crossedCount: Int = pieces.crossedCount
         let cutFieldCount: Int = completeFields(&pieces, ofPage: number, rendering)
         var hidden: [TypesetWord] = TypesetWord.assembled(pieces.filter { $0.seenParts.isEmpty })
         for index in hidden.indices { hidden[index].trust = .hidden }
         var visible: [TypesetWord] = TypesetWord.assembled(pieces.flatMap(\.seenParts))
         for index in visible.indices { visible[index].isOverInk = ink.isOverMarks(visible[index].pageBox) }
-        let partialCount: Int = pieces.count { piece in
-            piece.hasUnseenGlyphs
-                && (1..<max(piece.scalars.count(where: \.isAlphanumeric), 1)).contains(
-                    piece.seenParts.flatMap(\.scalars).count(where: \.isAlphanumeric))
-        }
         let counts: [(what: String, count: Int)] = [
-            ("words of which a part was left out as covered or clipped", partialCount),
+            ("words of which a part was left out as covered or clipped", pieces.partialCount),
             ("parts of words that were covered and typed again", givenCount - pieces.count),
             ("form fields whose clipped text was left out, because it meets other text", cutFieldCount),
-            ("words whose sign does not show, and may be wrong", Self.unseenSignCount(in: pieces)),
-            ("words on a curve, which may be divided or out of order", Self.curvedCount(in: visible)),
-            ("slanted lines, which may be out of order", Self.slantedCount(in: visible)),
+            ("words whose sign does not show, and may be wrong", pieces.unseenSignCount),
+            ("words on a curve, which may be divided or out of order", visible.curvedCount),
+            ("slanted lines, which may be out of order", visible.slantedCount),
             ("words kept although other text or a line crosses them", crossedCount),
             ("words that differ from the PDF's /ActualText, which was ignored", actual.ignoredCount),
             ("words that differ from the PDF's /ActualText, which was used", actual.usedCount),
         ]
         let remarks: [String] = counts.filter { $0.count > 0 }.map { "\($0.what): \($0.count)" }
         return PaintedText(visible: visible, hidden: hidden, ink: ink, remarks: remarks)
-    }
-
-    /// Of the visible words that may be crossed out: they have obscured glyphs, or lie mostly under a repeated letter or
-    /// another word. A watermark that leaves every glyph visible does not count.
-    private static func crossedCount(in pieces: [TypesetWord]) -> Int {
-        let overtyped: [Int] = TypesetWord.overlaps(in: pieces, by: leastOverlap).flatMap { [($0, $1), ($1, $0)] }
-            .filter { pair in
-                let (own, other): (TypesetWord, TypesetWord) = (pieces[pair.0], pieces[pair.1])
-                return own.scalars != other.scalars && other.size < watermarkSize * own.size && other.slant == nil
-                    && (other.size >= stampSize * own.size || own.glyphs.count > 1 && own.overprints(other)
-                        || other.glyphs.count > 1 && Set(other.scalars).count == 1)
-                    && [own, other].allSatisfy { $0.glyphs.contains { $0.isSeen && $0.scalar.isAlphanumeric } }
-                    && 2 * own.pageBox.intersection(other.box.grown(0, -other.box.height / 5)).area > own.pageBox.area
-            }.map(\.0)
-        return Set(overtyped + pieces.indices.filter { pieces[$0].glyphs.contains(where: \.isObscured) }).count
-    }
-
-    /// Of the signs without ink that stay in a visible word, or stand before a visible number. Such a sign may be erased,
-    /// or only struck through.
-    private static func unseenSignCount(in pieces: [TypesetWord]) -> Int {
-        func isUnseenSign(_ glyph: TypesetWord.Glyph) -> Bool {
-            !glyph.isSeen && [.dashPunctuation, .mathSymbol].contains(glyph.scalar.properties.generalCategory)
-        }
-        let glyphs: [TypesetWord.Glyph] = pieces.flatMap(\.glyphs)
-        let leading: [PageBox] = glyphs.indices.filter { index in
-            guard isUnseenSign(glyphs[index]),
-                let next = glyphs[(index + 1)...].prefix(3).first(where: \.scalar.isAlphanumeric)
-            else { return false }
-            return next.isSeen && next.scalar.properties.numericType != nil
-        }.map { glyphs[$0].box }
-        let kept: [PageBox] = pieces.filter(\.hasUnseenGlyphs).flatMap { piece in
-            piece.seenParts.flatMap(\.glyphs).filter { glyph in
-                glyph.scalar.isSign && piece.glyphs.contains { !$0.isSeen && $0.box == glyph.box }
-            }.map(\.box)
-        }
-        return kept.count + leading.count { !kept.contains($0) }
-    }
-
-    /// Of the words that are drawn letter by letter along a curve, whether those have been joined or not.
-    private static func curvedCount(in words: [TypesetWord]) -> Int {
-        let letters: [Double] = words.filter { $0.glyphs.count == 1 }.compactMap(\.slant?.degrees)
-        return words.count(where: \.isCurved) + (Set(letters).count >= curveAngles ? letters.count : 0)
-    }
-
-    /// Of the lines that are steep beside the others, if they are too many for a stamp.
-    private static func slantedCount(in words: [TypesetWord]) -> Int {
-        let usual: Double = words.map { $0.slant?.degrees ?? 0 }.quantile(0.5)
-        let steep: [TypesetWord] = words.filter {
-            abs(($0.slant?.degrees ?? 0) - usual) > ExistingText.steepDegrees && !$0.isCurved
-        }
-        let count: Int = Set(steep.map(\.phrase)).count
-        return count < slantedLines ? 0 : count
     }
 
     /// Measures the words that lack glyphs where much larger text crosses them again, without that text.
