@@ -119,7 +119,7 @@ class METSTests(DocumentTest):
 
         def further(content: bytes) -> tuple[bytes, bytes]:
             return b"</m:div></m:structMap>", b"<m:div>%s</m:div></m:div></m:structMap>" % content
-        sizes = b"".join(b'<m:FLocat USE="%s" xlink:href="barrel.png"/>' % use for use in (b"", b"large"))
+        sizes = located % b"barrel.png" + located % b"anchor.png"
         document, unread = (b"application/pdf", located % b"x.pdf"), "not read, because"
         for number, (file, change, status, message) in enumerate([
             (None, second, 0, unread),
@@ -136,7 +136,8 @@ class METSTests(DocumentTest):
             ((b"text/xml", located % b"x.xml"), (supplement[0], supplement[1] % pointer), 0, unread),
             ((b"image/png", located % b"barrel.png"), (b'ID="X"', b'ID="A-0"'), 0, "files have the ID"),
             ((b"application/mets+xml", located % b"x.xml"), (b"", b""), 0, unread),
-            ((b"image/png", sizes), further(pointer), 0, "differ in USE"),
+            ((b"image/png", sizes), further(pointer), 0, "several locations"),
+            ((b"image/png", located % b"barrel.png"), second, 0, "several images of one file group"),
             (None, whole, 0, unread),
             (None, (supplement[0], supplement[1] % pointer), 0, unread),
             (None, (second[0], b'"A-0"/><m:mptr/></m:div>'), 0, unread),
@@ -164,6 +165,16 @@ class METSTests(DocumentTest):
         for side, skipped in (700, "insert.tif"), (2000, "page.png"):
             self.write("insert.tif", blank(side, side, "TIFF"))
             self.assertRegex(self.submit("--dry-run").stderr, f"warning: .*not read: 1, such as .*{skipped}")
+
+    def test_a_larger_cover_does_not_replace_a_file_of_several_pages(self) -> None:
+        first, second = (Image.open(io.BytesIO(image(name))) for name in ("anchor", "barrel"))
+        first.save(self.folder / "all.tif", save_all=True, append_images=[second])
+        self.write("cover.png", blank(1400, 2000))
+        book = mets({"ARCHIVE": ["all.tif"], "DEFAULT": ["cover.png"]})
+        self.write("m.xml", book.replace(b'"page"', b'"document"'))
+        self.assertEqual(words_in(self.ocr("run", "m.xml").stdout), ["anchor", "barrel"])
+        self.write("m.xml", book)
+        self.assertIn("ARCHIVE is left out as a copy", self.submit("--dry-run").stderr)
 
     def test_the_images_of_a_sequence_are_no_copies(self) -> None:
         self.write("page.png", blank(1000, 1400))

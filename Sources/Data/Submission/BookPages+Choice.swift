@@ -9,7 +9,7 @@ internal import Glibc
 extension BookPages {
     /// What the header of an image says.
     package enum Measurement: Hashable, Sendable {
-        case size(width: Int, height: Int)
+        case size(width: Int, height: Int, hasFurtherImages: Bool = false)
         /// A worker may be able to read it, such as a PDF.
         case unknownSize(reason: String)
         case notAnImage
@@ -143,7 +143,7 @@ extension BookPages {
             evidence.failures = [.unreachable(reason: "\(image.source.withoutSecrets.text) is not available here")]
         }
         for measurement in own.compactMap({ measurements[$0] }) {
-            if case .size(let width, let height) = measurement {
+            if case .size(let width, let height, _) = measurement {
                 evidence.sizes.append((width, height))
             } else {
                 evidence.failures.append(measurement)
@@ -157,6 +157,11 @@ extension BookPages {
     /// The typical side of each group's images.
     func sides(_ measurements: Measurements) -> [Double] {
         groups.indices.map { evidence(of: $0, measurements)?.side ?? 1 }
+    }
+
+    /// Whether a sampled file of a group has more than one image.
+    func mayHaveMultipageFiles(_ group: Int, _ measurements: Measurements) -> Bool {
+        samples(of: group).contains { if case .size(_, _, true) = measurements[$0] { true } else { false } }
     }
 
     /// The groups that may be used, the best first.
@@ -305,7 +310,7 @@ extension BookPages {
         if let orderProblem { warnings.append("pages may be out of order: \(orderProblem)") }
         if mixedFileCount > 0 {
             warnings.append(
-                "files whose locations differ in USE, role or title: \(mixedFileCount); only the first that exists is measured and read, "
+                "files with several locations: \(mixedFileCount); only the first that exists is measured and read, "
                     + "so list the largest first")
         }
         if linkCount > 0 {
@@ -315,6 +320,18 @@ extension BookPages {
         }
         let taken: [Image] = selection.flatMap { $0?.images ?? [] }
         let sources: Set<SourceReference> = Set(taken.map(\.source))
+        let sequenced: Set<SourceReference> = Set(sequences.joined().map(\.source))
+        let crowdedCount: Int = divisions.count { own in
+            let read: [(group: Int, image: Image)] = own.filter {
+                sources.contains($0.image.source) && !sequenced.contains($0.image.source)
+            }
+            return Set(read.map(\.image.source)).count > Set(read.map(\.group)).count
+        }
+        if crowdedCount > 0 {
+            warnings.append(
+                "divisions with several images of one file group: \(crowdedCount); all are read, so copies repeat their text"
+            )
+        }
         let skipped: [Image] =
             divisions.filter { own in !own.contains { sources.contains($0.image.source) } }
             .compactMap { own in own.first { order.contains($0.group) }?.image }

@@ -28,9 +28,14 @@ extension BookPages {
         where group != main && !versions(of: group).joined().allSatisfy({ sources.contains($0.source) }) {
             let others: [Int] = taken.filter { $0 != group }
             let sharing: [Int] = others.filter { !sharedPages(group, $0).isEmpty }
-            let relation: Relation =
+            var relation: Relation =
                 (sharing.isEmpty ? others : sharing).map { self.relation(of: group, to: $0, sides: sides) }.min()
                 ?? .furtherPages
+            // One image is no copy of a file with several pages. But the further images of a page are often its previews.
+            if relation < .surplus, mayHaveMultipageFiles(group, measurements), groups[group].preference == nil {
+                let isOfPages: Bool = declaredPages.contains { pages[$0][group] != nil }
+                relation = isOfPages || mayHaveMultipageFiles(main, measurements) ? .likelyCopies : .furtherPages
+            }
             if relation != .likelyCopies || !taken.contains(group) { found[relation, default: []].append(group) }
             guard relation == .furtherPages else { continue }
             groups[group].isAdded = true

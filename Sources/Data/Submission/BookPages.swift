@@ -65,7 +65,7 @@ package struct BookPages: Sendable {
     var divisions: [[(group: Int, image: Image)]] = []
     /// Images that follow each other within a division.
     var sequences: [[Image]] = []
-    /// Of the files whose locations are described differently, and so perhaps in size.
+    /// Of the files with several locations, which may differ in size.
     var mixedFileCount: Int = 0
     /// Of the PDFs and archives that a METS file lists. None is read.
     var documentCount: Int = 0

@@ -1,130 +1,14 @@
 // The pages of a METS document, from its physical structure, and the versions in which they exist.
-//
-// Libraries put versions in file groups, in nested groups or in the `USE` of each file, and use the same means for volumes and
-// for single pages. A label therefore starts a version only where it separates files of the same page.
 
 internal import ClusterModel
 internal import SystemSupport
 
 struct METSDocument {
-    /// A `fileGrp` and those around it, the outermost first.
-    private struct FileGroup {
-        var uses: [String] = []
-        var ids: [String] = []
-        /// Positions in the document.
-        var numbers: [Int] = []
-    }
-
-    private struct File {
-        let id: String
-        /// The file's own `USE` comes last.
-        let group: FileGroup
-        /// What identifies the outermost group.
-        let family: String
-        let mediaType: String
-        /// Its `SEQ`.
-        let sequence: Double?
-        var locations: [[UInt8]] = []
-        /// What describes each of its locations. Where that differs, the locations are no copies of one file.
-        var locationUses: Set<String> = []
-
-        /// What selects it in `--file-group`, the most specific first.
-        var names: [String] { group.uses.reversed() + group.ids.reversed() }
-
-        var rank: Int { statedRank ?? METSDocument.usualRank }
-
-        /// Nil if its names say nothing of its quality.
-        var statedRank: Int? {
-            names.lazy.compactMap { name in
-                let name: String = name.lowercased()
-                let words: [Substring] = name.split { !$0.isLetter }
-                return METSDocument.uses.lastIndex {
-                    $0.contains {
-                        $0.count > METSDocument.abbreviationLength ? name.contains($0) : words.contains($0[...])
-                    }
-                }
-            }.first
-        }
-
-        var fileExtension: String {
-            let name: ArraySlice<UInt8> = RawPath.name(of: locations.first ?? [])
-            return String(decoding: name.lastIndex(of: RawPath.dot).map { name[$0...] } ?? [], as: UTF8.self)
-                .lowercased()
-        }
-
-        /// Nil if only its content can tell.
-        var isImage: Bool? {
-            if mediaType.hasPrefix("image/") { return true }
-            let isNamedImage: Bool = locations.contains { ImageFormat.hasExtension($0) }
-            if isLinked || MediaType.isText(mediaType) || MediaType.isRecording(mediaType) {
-                return isNamedImage && !isLinked ? nil : false
-            }
-            return isNamedImage ? true : METSDocument.otherExtensions.contains(fileExtension) ? false : nil
-        }
-
-        /// False for transcriptions, metadata and recordings.
-        var mayHavePages: Bool { isImage != false || isLinked }
-
-        /// Whether it is declared as a document, which may have any number of pages.
-        var isLinked: Bool { MediaType.isDocument(mediaType) }
-    }
-
-    /// A `div` of a structure map.
-    private struct Division {
-        let order: Double?
-        let type: String
-        var fileIDs: [String] = []
-        /// The METS files that it points to, and those of its children that may lead to the series.
-        var links: [String] = []
-        var innerLinks: [String] = []
-        /// Those inside it, each with the files of each of its pages.
-        var children: [(order: Double?, pages: [Page])] = []
-
-        var isExternal: Bool { !links.isEmpty }
-
-        /// Whether `ORDER` moves its children, although it does not number each differently.
-        var hasUncertainOrder: Bool {
-            let orders: [Double] = children.compactMap(\.order)
-            return orders != orders.sorted() && Set(orders).count < children.count
-        }
-    }
-
-    private struct Page {
-        var fileIDs: [String]
-        let type: String
-        let isExternal: Bool
-        let order: Double?
-
-        /// Without this in its type, a division is a page only if others of its type have images.
-        var isDeclared: Bool { type == "page" || type.hasSuffix("_page") }
-        var hasPointer: Bool { isExternal || !fileIDs.isEmpty }
-    }
-
-    /// A `structMap`.
-    private struct Map {
-        let type: String
-        var pages: [Page] = []
-        /// The files that each division points to itself.
-        var divisionIDs: [[String]] = []
-        var hasUncertainOrder: Bool = false
-        /// That of its outermost division.
-        var order: Double?
-    }
-
-    /// Words in the names of file groups, from the best images to the worst. They only break ties.
-    private static let uses: [[String]] = [
-        ["master", "original", "archiv", "preservation"], ["max"], ["default"], ["min", "preview"],
-        ["thumb", "teaser"],
-    ]
-    /// Words of this length count only by themselves, and not as in "minutes".
-    private static let abbreviationLength: Int = 3
-    private static let usualRank: Int = 2
-    private static let otherExtensions: Set<String> = [".xml", ".txt", ".html", ".hocr", ".json"]
     private static let depthLimit: Int = 256
 
     private let name: String
-    private var files: [File] = []
-    private var maps: [Map] = []
+    private(set) var files: [File] = []
+    private(set) var maps: [Map] = []
     /// The files of the outermost divisions, which stand for the whole book.
     private var wholeBookIDs: Set<String> = []
     /// Every `FILEID`, and each link to another METS file that may have pages of this book.
@@ -136,7 +20,7 @@ struct METSDocument {
     private var isInPhysicalMap: Bool { maps.last?.type.contains("physical") == true }
 
     /// The indices of the maps that are called physical, or else of those that have pages, or are not called logical.
-    private var physicalMaps: [Int] {
+    var physicalMaps: [Int] {
         let filled: [Int] = maps.indices.filter { !maps[$0].pages.isEmpty }
         return [
             maps.indices.filter { maps[$0].type.contains("physical") },
@@ -150,7 +34,7 @@ struct METSDocument {
         var reader = XMLReader(LegacyText.xml(document))
         var (openGroups, open) = ([FileGroup()], [Division]())
         var groupCount: Int = 0
-        var (sequenceDepth, lastOrder): (Int, Double) = (0, -.infinity)
+        var (sequenceDepth, lastOrder): (Int, Int) = (0, .min)
         do throws(XMLReader.Malformed) {
             while open.count <= Self.depthLimit, openGroups.count <= Self.depthLimit, let event = try reader.next() {
                 switch event {
@@ -176,9 +60,6 @@ struct METSDocument {
                     let (link, reference) = (try reader.attribute("href"), try reader.attribute("LOCREF"))
                     let location: [UInt8] = Self.source(link ?? reference ?? "")
                     if !location.isEmpty { files[files.count - 1].locations.append(location) }
-                    let labels: [String] =
-                        try Self.labels("USE", reader) + Self.labels("role", reader) + Self.labels("title", reader)
-                    files[files.count - 1].locationUses.insert(labels.joined(separator: " "))
                 case .start("structMap"): maps.append(Map(type: try reader.attribute("TYPE")?.lowercased() ?? ""))
                 case .start("div"):
                     if !maps.isEmpty, try Self.number("ORDER", reader) == nil, try !Self.labels("ORDER", reader).isEmpty
@@ -201,7 +82,7 @@ struct METSDocument {
                     }
                 case .start("seq"):
                     if sequenceDepth == 0 { sequenceIDs.append([]) }
-                    lastOrder = -.infinity
+                    lastOrder = .min
                     sequenceDepth += 1
                 case .end("seq"): sequenceDepth -= 1
                 case .start("mptr") where !open.isEmpty:
@@ -295,40 +176,9 @@ struct METSDocument {
         }
         book.sequences = sequenceIDs.map { $0.compactMap { byID[$0].flatMap { images[$0]?.image } } }
         book.orderProblem = orderProblem(of: divisions, all, positions)
-        book.mixedFileCount = images.keys.count { files[$0].locationUses.count > 1 }
+        book.mixedFileCount = images.keys.count { Set(files[$0].locations).count > 1 }
         book.documentCount = files.count(where: \.isLinked)
         return book
-    }
-
-    /// What contradicts the order of the pages, if anything does.
-    ///
-    /// - Parameters:
-    ///   - images: the indices of the files that may be images.
-    ///   - positions: of the files in the structure maps, by their IDs.
-    private func orderProblem(of pages: [Page], _ images: [Int], _ positions: [String: Int]) -> String? {
-        let byID: [String: [Int]] = Dictionary(grouping: images) { files[$0].id }
-        if let file = images.first(where: { !files[$0].id.isEmpty && byID[files[$0].id]?.count != 1 }) {
-            return "several files have the ID '\(files[file].id)'"
-        }
-        if physicalMaps.contains(where: { maps[$0].hasUncertainOrder }) || Self.falls(pages.compactMap(\.order))
-            || Self.falls(physicalMaps.compactMap { maps[$0].order })
-        {
-            return "their ORDER is invalid, incomplete, repeated or not that of siblings"
-        }
-        // The articles of a logical map may have any order, but only a physical map shows that it is one.
-        let rivals: [Map] = maps.contains { $0.type.contains("physical") } ? physicalMaps.map { maps[$0] } : maps
-        let firsts: [[Int]] = rivals.map { $0.pages.compactMap { $0.fileIDs.compactMap { positions[$0] }.min() } }
-        if firsts.contains(where: { $0 != $0.sorted() }) { return "its structure maps disagree" }
-        let taken: [File] = images.map { files[$0] }.sorted {
-            positions[$0.id, default: .max] < positions[$1.id, default: .max]
-        }
-        return Dictionary(grouping: taken, by: \.family).values.contains { Self.falls($0.compactMap(\.sequence)) }
-            ? "the SEQ of their files differs" : nil
-    }
-
-    /// Whether some numbers fall, except where they begin again, as in each chapter or volume.
-    private static func falls(_ numbers: [Double]) -> Bool {
-        zip(numbers, numbers.dropFirst()).contains { $1 < $0 && $1 != numbers[0] }
     }
 
     /// What is neither an image, a copy of a page or of the whole book, nor a page that fails.
@@ -362,83 +212,6 @@ struct METSDocument {
             "the METS file \(name) has no images in a file group '\(wanted)'",
             hint: "its groups: \(groups.filter(\.isDeclaredImage).map(\.name).sorted().joined(separator: ", "))")
     }
-
-    // MARK: Versions
-
-    /// Divides files into the versions of the pages, in the order of the document.
-    private func versions(of all: [Int], _ pagesOfFile: [Int: [Int]]) -> [[Int]] {
-        var versions: [[Int]] = all.isEmpty ? [] : [all]
-        /// `isVersion` gets the parts, and for each page the number of parts that have a file of it.
-        func split(by label: (File) -> String, if isVersion: ([[Int]], [Int]) -> Bool) {
-            versions = versions.flatMap { members -> [[Int]] in
-                let parts: [[Int]] = Array(Dictionary(grouping: members) { label(files[$0]) }.values)
-                guard parts.count > 1 else { return parts }
-                let pages: [Int] = parts.flatMap { Set($0.flatMap { pagesOfFile[$0] ?? [] }) }
-                let counts: [Int: Int] = Dictionary(pages.map { ($0, 1) }, uniquingKeysWith: +)
-                return isVersion(parts, Array(counts.values)) ? parts : [members]
-            }
-        }
-        split(by: { "\($0.rank) \($0.isImage == nil)" }, if: { _, _ in true })
-        split(by: \.family) { parts, counts in
-            counts.contains { $0 > 1 } || parts.contains { $0.allSatisfy { pagesOfFile[$0] == nil } }
-        }
-        for depth in 0..<(all.map { files[$0].group.uses.count }.max() ?? 0) {
-            split(by: { $0.group.uses.dropFirst(depth).first ?? "" }, if: { $1.contains { $0 > 1 } })
-        }
-        split(by: { "\($0.group.numbers)" }, if: { $1.contains { $0 > 1 } })
-        // One page with a JPEG and a PNG may have an insert; all pages with both have copies.
-        split(by: { $0.mediaType + $0.fileExtension }, if: { $1.count > 1 && $1.allSatisfy { $0 > 1 } })
-        return versions.sorted { $0[0] < $1[0] }
-    }
-
-    /// The versions outside the main structure map that are named and numbered like copies of a listed one. Each has its files
-    /// with their listed counterparts, in the order of those.
-    private func unlistedCopies(among versions: [[Int]], _ groups: [BookPages.Group], _ pagesOfFile: [Int: [Int]])
-        -> [(group: Int, pairs: [(file: Int, listed: Int)])]
-    {
-        func numbered(_ group: Int) -> [FileNumbering.Key: [Int]] {
-            let numbering = FileNumbering(of: versions[group].map { files[$0].locations[0] })
-            return Dictionary(grouping: versions[group]) { numbering.key(files[$0].locations[0]) }
-        }
-        let listed: [Int] = versions.indices.filter { versions[$0].contains { pagesOfFile[$0] != nil } }
-        let hasOnlyThumbnails: Bool = listed.allSatisfy { groups[$0].isNamedThumbnail }
-        let pageCount: Int = Set(pagesOfFile.values.joined()).count
-        let complete: [Int] = listed.filter { Set(versions[$0].flatMap { pagesOfFile[$0] ?? [] }).count == pageCount }
-        guard let main = complete.first(where: { groups[$0].statesRank }) else { return [] }
-        let counterparts: [FileNumbering.Key: [Int]] = numbered(main)
-        return versions.indices.compactMap { group in
-            // Two groups of one rank are volumes or sides.
-            guard !listed.contains(group), groups[group].statesRank || hasOnlyThumbnails,
-                groups.count(where: { $0.rank == groups[group].rank }) == 1
-            else { return nil }
-            let pairs: [(file: Int, listed: Int)] = numbered(group).compactMap { key, own in
-                guard let others = counterparts[key], own.count == 1, others.count == 1 else { return nil }
-                return (own[0], others[0])
-            }
-            // Where one has a number that the other lacks, either may be shifted.
-            let isAligned: Bool = pairs.count == versions[group].count && pairs.count == versions[main].count
-            return isAligned ? (group, pairs.sorted { $0.listed < $1.listed }) : nil
-        }
-    }
-
-    private func groups(_ versions: [[Int]]) -> [BookPages.Group] {
-        let names: [[Set<String>]] = versions.map { $0.map { Set(files[$0].names.map { $0.lowercased() }) } }
-        let counts: [String: Int] = Dictionary(names.joined().joined().map { ($0, 1) }, uniquingKeysWith: +)
-        return versions.enumerated().map { number, members in
-            let first: File = files[members[0]]
-            let shared: [String] = first.names.filter { name in
-                !name.contains(where: ",+".contains) && names[number].allSatisfy { $0.contains(name.lowercased()) }
-            }
-            return BookPages.Group(
-                name: shared.first { counts[$0.lowercased()] == members.count }
-                    ?? "\(shared.first ?? "")#\(number + 1)",
-                rank: first.rank, isNamedThumbnail: first.rank == Self.uses.count - 1,
-                isDeclaredImage: first.isImage == true, statesRank: first.statedRank != nil,
-                format: first.mediaType.hasPrefix("image/") ? first.mediaType : first.fileExtension)
-        }
-    }
-
-    // MARK: Pages
 
     /// The pages of all volumes, `BookPages.linkCount`, and the images of maps that may repeat the main one.
     /// A page whose image is lost keeps its position.
@@ -478,34 +251,9 @@ struct METSDocument {
         )
     }
 
-    /// `ORDER` counts among the siblings that have it, and what lies inside a page belongs to it, unless it is a page itself.
-    ///
-    /// - Parameter isPhysical: in another map, a link around empty divisions leads to the series that the book is part of.
-    private static func pages(of division: Division, isPhysical: Bool) -> [Page] {
-        var children: [(order: Double?, pages: [Page])] = division.children
-        let numbered: [Int] = children.indices.filter { children[$0].order != nil }
-        for (index, child) in zip(numbered, numbered.map { children[$0] }.sorted { $0.order ?? 0 < $1.order ?? 0 }) {
-            children[index] = child
-        }
-        let inner: [Page] = children.flatMap(\.pages)
-        var page = Page(
-            fileIDs: division.fileIDs, type: division.type, isExternal: division.isExternal, order: division.order)
-        let isOnlyLink: Bool = isPhysical && page.hasPointer && !inner.contains { $0.hasPointer || $0.isDeclared }
-        guard inner.isEmpty || page.isDeclared || isOnlyLink else { return inner }
-        if inner.contains(where: \.isDeclared) {
-            page.fileIDs.removeAll(where: Set(inner.flatMap(\.fileIDs)).contains)
-            return page.fileIDs.isEmpty ? inner : [page] + inner
-        }
-        var seen: Set<String> = []
-        page.fileIDs = (page.fileIDs + inner.flatMap(\.fileIDs)).filter { seen.insert($0).inserted }
-        return [page]
-    }
-
     /// Nil unless it is a whole number, since 1.10 may come after 1.9.
-    private static func number(_ attribute: String, _ reader: XMLReader) throws(XMLReader.Malformed) -> Double? {
-        try reader.attribute(attribute).flatMap { Double($0.trimmed) }.flatMap {
-            $0.isFinite && $0 == $0.rounded() ? $0 : nil
-        }
+    private static func number(_ attribute: String, _ reader: XMLReader) throws(XMLReader.Malformed) -> Int? {
+        try reader.attribute(attribute).flatMap { Double($0.trimmed) }.flatMap(Int.init(exactly:))
     }
 
     /// The value of an attribute, unless it is blank.

@@ -6,6 +6,8 @@ import ClusterModel
 package struct PixelSize: Hashable, Sendable {
     package let width: Int
     package let height: Int
+    /// Whether another image follows in the file, which may be a page or a reduced copy.
+    package var hasFurtherImages: Bool = false
 
     /// Returns `count` bytes from `offset` on, or fewer at the end of the file.
     package typealias Reader = (_ offset: Int, _ count: Int) async throws -> [UInt8]
@@ -49,16 +51,18 @@ package struct PixelSize: Hashable, Sendable {
             return file.pointer(at: file.isBigTIFF ? 8 : 4)
         }
         var largest = TIFFDirectory(offset: 0, isMissing: true)
+        var hasFurtherImages: Bool = false
         for _ in 0..<directoryLimit {
             guard let offset = next, (1..<(1 << 48)).contains(offset) else { break }
             // The sides are inside the entries, so the directory can stand anywhere behind the file's signature.
             let piece: [UInt8] = head.prefix(4) + (try await read(offset, pieceByteCount))
             guard let (directory, following) = piece.withUnsafeBytes({ TIFFFile($0).directory(at: 4) }) else { break }
             if directory.width > largest.width { largest = directory }
+            hasFurtherImages = following ?? 0 > 0
             next = directory.isReducedOrMask ? directory.subdirectories.first ?? following : nil
         }
         guard !largest.isMissing else { throw Failure(.undecodable, "TIFF: the header is damaged or cut off") }
         try ImageHeader.checkSize(width: largest.width, height: largest.height, limits: limits)
-        return PixelSize(width: largest.width, height: largest.height)
+        return PixelSize(width: largest.width, height: largest.height, hasFurtherImages: hasFurtherImages)
     }
 }

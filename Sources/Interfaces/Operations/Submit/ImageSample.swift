@@ -31,7 +31,9 @@ final class ImageSample {
 
     func measure() async -> BookPages.Measurement {
         do {
-            return try await PixelSize.read(read).map { .size(width: $0.width, height: $0.height) } ?? .notAnImage
+            return try await PixelSize.read(read).map {
+                .size(width: $0.width, height: $0.height, hasFurtherImages: $0.hasFurtherImages)
+            } ?? .notAnImage
         } catch let failure as Failure {
             return failure.code == .unsupportedFormat
                 ? .unknownSize(reason: failure.detail) : .unreachable(reason: failure.detail)
