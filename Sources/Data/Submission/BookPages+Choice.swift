@@ -44,10 +44,20 @@ extension BookPages {
     /// The images to measure.
     package var samples: [SourceReference] {
         var remoteCount: Int = 0
-        return inRounds(samples(of:)).filter {
+        let sized: [SourceReference] = inRounds(samples(of:)).filter {
             if !$0.isPath { remoteCount += 1 }
             return $0.isPath || remoteCount <= Self.remoteSampleLimit
         }
+        guard groups.count > 1 else { return sized }
+        // Any TIFF may have more pages than the image that would replace it.
+        var seen: Set<SourceReference> = Set(sized)
+        let tiffs: [Image] = groups.indices.flatMap { group in
+            versions(of: group).joined().filter {
+                (groups[group].format + String(decoding: $0.location.suffix(4), as: UTF8.self)).lowercased().contains(
+                    "tif")
+            }
+        }
+        return sized + tiffs.filter(\.isReachable).map(\.source).filter { $0.isPath && seen.insert($0).inserted }
     }
 
     /// Images by which to tell which groups a batch has. Empty if there is only one.
@@ -159,9 +169,11 @@ extension BookPages {
         groups.indices.map { evidence(of: $0, measurements)?.side ?? 1 }
     }
 
-    /// Whether a sampled file of a group has more than one image.
+    /// Whether a measured file of a group has more than one image.
     func mayHaveMultipageFiles(_ group: Int, _ measurements: Measurements) -> Bool {
-        samples(of: group).contains { if case .size(_, _, true) = measurements[$0] { true } else { false } }
+        versions(of: group).joined().contains {
+            if case .size(_, _, true) = measurements[$0.source] { true } else { false }
+        }
     }
 
     /// The groups that may be used, the best first.
