@@ -65,6 +65,16 @@ private struct TypedPage {
         rows.flatMap { $0.split { " |".contains($0) }.map(String.init) }
     }
 
+    @Test(arguments: [3, 14, 15, 40])
+    func `upside-down lines are read from the bottom of the page up`(count: Int) {
+        let lines = (0..<count).map { row in
+            let box = PageBox(left: 0, top: 30 * Double(row), right: 400, bottom: 30 * Double(row) + 20)
+            return LayoutLine(words: [LayoutLine.Word(box: box, text: "parish")], quarterTurns: 2)
+        }
+        let layout = RecordLayout(LinePart.whole(lines), of: lines, isRightToLeft: false, findsTables: true)
+        #expect(layout.parts.map(\.line) == (0..<count).reversed())
+    }
+
     @Test(arguments: seeds, [1, 2])
     func `a register becomes a table, also if dates are not repeated`(seed: UInt64, step: Int) {
         let rows = (0..<12).map {

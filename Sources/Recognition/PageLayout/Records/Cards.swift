@@ -62,8 +62,9 @@ struct Cards {
         return nil
     }
 
-    /// The positions of the upside-down lines that lie together, from the bottom of the page up.
-    static func inverted(among phrases: [Phrase]) -> [[Int]] {
+    /// The positions of the upside-down lines that lie together, from the bottom of the page up. A block that is too long
+    /// for a card counts only if it was read backwards.
+    static func inverted(among phrases: [Phrase]) -> [(positions: [Int], isCard: Bool)] {
         var cards: [[Phrase]] = []
         for var phrase in phrases {
             phrase.box = phrase.box.levelled(quarterTurns: 2)
@@ -72,8 +73,10 @@ struct Cards {
             let first: Int = cards.partition { $0.contains { $0.box.intersection(reach).area > 0 } }
             cards[first...] = [cards[first...].joined() + [phrase]]
         }
-        return cards.map(Phrase.rows).filter { Rules.lineCounts.contains($0.count) }.map {
-            $0.joined().flatMap(\.positions)
+        return cards.map(Phrase.rows).compactMap { rows in
+            let isCard: Bool = Rules.lineCounts.contains(rows.count)
+            let isReversed: Bool = rows.neighbours.share { $1[0].positions[0] < $0[0].positions[0] } > 0.5
+            return isCard || isReversed ? (rows.joined().flatMap(\.positions), isCard) : nil
         }
     }
 

@@ -27,8 +27,8 @@ struct PhraseColumn {
         static let cellGap: Double = 1.08
         /// Fewer paragraphs may stand beside each other by chance.
         static let leastEntries: Int = 6
-        /// Of a list whose lines are equally far apart, up to a share of that distance.
-        static let evenness: (leastLines: Int, tolerance: Double) = (4, 0.08)
+        /// In line pitches, by which evenly spaced lines may vary.
+        static let evenness: Double = 0.08
         /// Of values beside their labels: the greatest offset in line pitches, and its variation in heights of a line.
         static let stagger: (offset: Double, variation: Double) = (0.45, 0.15)
     }
@@ -152,16 +152,16 @@ struct PhraseColumn {
     /// Whether both are evenly spaced lists, and neither's spacing is a multiple of the other's, so that they share no rows.
     func isOutOfStep(with other: PhraseColumn) -> Bool {
         guard let own = evenPitch, let others = other.evenPitch else { return false }
-        return abs((max(own, others) / min(own, others)).remainder(dividingBy: 1)) > Rules.evenness.tolerance
+        return abs((max(own, others) / min(own, others)).remainder(dividingBy: 1)) > Rules.evenness
     }
 
     /// Between all its lines; nil for prose, and for few or unevenly spaced lines.
     private var evenPitch: Double? {
-        guard lines.count >= Rules.evenness.leastLines, isSubstantial, !isRunningText else { return nil }
+        guard lines.count >= RecordRows.leastKeys, isSubstantial, !isRunningText else { return nil }
         // A baseline may be that of a line through both columns.
         let pitches: [Double] = lines.neighbours.map { $1.box.middle.y - $0.box.middle.y }
         let usual: Double = pitches.quantile(0.5)
-        return pitches.share { abs($0 - usual) < Rules.evenness.tolerance * usual } >= Rules.most ? usual : nil
+        return pitches.share { abs($0 - usual) < Rules.evenness * usual } >= Rules.most ? usual : nil
     }
 
     /// This column on the baselines of some labels. Nil unless its lines all miss those by one distance, as the values

@@ -61,7 +61,8 @@ package struct RecordLayout {
         let inverted: [Phrase] = phrases.filter {
             line(at: $0.positions[0]).quarterTurns == 2 && pieces[$0.positions[0]].record == nil
         }
-        for card in Cards.inverted(among: inverted) {
+        for (card, isCard) in Cards.inverted(among: inverted) {
+            if !isCard { isAmbiguous = true }
             add(card.map { ([$0], LinePart.Record(block: card[0], row: 0)) })
         }
         if !groups.isEmpty { self.parts = ordered(phrases.map(\.box)) }
