@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 
 from api_nodes import until
 from documents import DocumentTest, archive, image, pdf, pixels, scanned, stream, tool, typeset
@@ -46,6 +47,13 @@ class RemarkTests(DocumentTest):
         book = tool("qpdf", huge, "--pages", ".", self.write("small.pdf", typeset("anchor")), "--", "-")
         (row,) = self.rows(self.write("in.pdf", book), status=1)
         self.assertEqual((row["unread_pages"], "deed.pdf" in row.get("remark", "")), (1, True))
+
+    def test_letters_of_a_form_value_that_its_font_lacks_get_a_remark(self) -> None:
+        for number, value in enumerate(["Győr", "Иван", "Berg & Søn 12.50"]):
+            escaped = "".join(f"\\{byte:03o}" for byte in f"\ufeff{value}".encode("utf-16-be"))
+            self.write(f"in/{number}.pdf", form(escaped))
+        counts = [re.findall(r"form values.*: (\d+)", row.get("remark", "")) for row in self.rows("in")]
+        self.assertEqual(counts, [["1"], ["4"], []])
 
     def test_a_copied_page_shows_the_values_of_its_form(self) -> None:
         source = self.write("in.pdf", form("anchor"))

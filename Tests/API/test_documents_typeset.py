@@ -639,7 +639,7 @@ class TypesetTests(DocumentTest):
 
     def test_a_comment_that_shows_words_is_no_icon(self) -> None:
         for number, kind in enumerate(["Text", "FileAttachment/FS(a)"]):
-            for width, shown in (140, EXACT), (20, "?"):
+            for width, shown in (140, EXACT), (31, "Void"), (20, "?"):
                 note = f"<</Subtype/{kind}/Rect[12 8 {12 + width} 28]/F 4/AP<</N 6 0 R>>>>".encode()
                 keys = f"/Subtype/Form/BBox[0 0 {width} 20]"
                 keys += "/Resources<</Font<</F<</Subtype/Type1/BaseFont/Helvetica>>>>>>"
@@ -647,7 +647,7 @@ class TypesetTests(DocumentTest):
                 page = pdf("BT /F 12 Tf 12 50 Td (Approved) Tj ET", note, drawn, page="/Annots[5 0 R]")
                 self.write(f"in/{width}-{number}.pdf", page)
         found = [" ".join(row["text"].split()) for row in self.rows("in")]
-        self.assertEqual(found, [f"Approved {EXACT}"] * 2 + ["Approved"] * 2)
+        self.assertEqual(found, [f"Approved {EXACT}"] * 2 + ["Approved"] * 2 + ["Approved Void"] * 2)
 
     def test_turned_headings_are_in_order_or_listed_for_review(self) -> None:
         names = ["Births", "Marriages", "Deaths", "Confirmations", "Poor"]

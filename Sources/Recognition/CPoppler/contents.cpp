@@ -38,6 +38,8 @@ constexpr double cover_slack = 1;
 constexpr double widest_line = 5;
 // In units. An icon may be drawn as a letter.
 constexpr double widest_icon = 32;
+// What is more elongated may be a word, also as an image or as outlines.
+constexpr double icon_aspect = 1.5;
 
 Box box_of(const QPDFMatrix &place, double x0, double y0, double x1, double y1) {
     Box box{1e30, 1e30, -1e30, -1e30};
@@ -339,7 +341,10 @@ bool is_icon(QPDF &scratch, Findings &findings, QPDFObjectHandle annotation, QPD
     auto kind = annotation.getKey("/Subtype");
     if (!annotation.isIndirect() || !(kind.isNameAndEquals("/Text") || kind.isNameAndEquals("/FileAttachment") || kind.isNameAndEquals("/Sound"))) return false;
     const auto box = annotation.getKey("/Rect").getArrayAsRectangle();
-    if (!appearance.isStream() || std::max(std::abs(box.urx - box.llx), std::abs(box.ury - box.lly)) <= widest_icon) return true;
+    const double width = std::abs(box.urx - box.llx), height = std::abs(box.ury - box.lly);
+    if (!appearance.isStream()) return true;
+    if (std::max(width, height) <= widest_icon) return width <= icon_aspect * height;
+    if (std::max(width, height) > icon_aspect * std::min(width, height)) return false;
     Findings own;
     own.operator_bytes = findings.operator_bytes;
     own.form_count = findings.form_count;

@@ -212,6 +212,7 @@ struct pdf_contents {
     pdf::Findings findings;
     // The areas that were asked for last.
     std::vector<pdf_box> areas;
+    std::string field_values;
     // The image file that was asked for last.
     std::string file;
     // Whether qpdf had to repair the file's structure.

@@ -136,3 +136,23 @@ size_t pdf_contents_areas(pdf_contents *contents, int index, pdf_area_kind kind,
         return 0;
     }
 }
+
+const char *pdf_contents_field_values(pdf_contents *contents, int index) {
+    try {
+        contents->field_values.clear();
+        auto annotations = contents->pages.at(static_cast<size_t>(index)).getKey("/Annots");
+        if (!annotations.isArray()) return "";
+        for (auto own : annotations.aitems()) {
+            if (!own.isDictionaryOfType("", "/Widget")) continue;
+            auto flags = own.getKey("/F");
+            if (flags.isInteger() && (flags.getIntValue() & (an_hidden | an_no_view)) != 0) continue;
+            QPDFFormFieldObjectHelper field(own);
+            // A choice may be stored as a code for what it shows.
+            const bool is_typed = field.isText() ? (field.getFlags() & ff_tx_password) == 0 : field.isChoice() && (field.getFlags() & ff_ch_edit) != 0;
+            if (is_typed && contents->field_values.size() < metadata_byte_limit) contents->field_values += field.getValueAsString().c_str();
+        }
+        return contents->field_values.c_str();
+    } catch (...) {
+        return "";
+    }
+}

@@ -67,6 +67,22 @@ extension PDFDocument {
         }
     }
 
+    /// Of the letters and digits in the form fields of a page, those that none of its painted words has. poppler skips what
+    /// the font of a field lacks, and an appearance may be outdated.
+    func undrawnValueCount(ofPage number: Int, among words: [TypesetWord]) -> Int {
+        guard let contents, case let values = String(cString: pdf_contents_field_values(contents, Int32(number - 1))),
+            !values.isEmpty
+        else { return 0 }
+        let runs: [pdf_run] = runs(ofPage: number)
+        let drawn: [Unicode.Scalar] = words.flatMap(\.glyphs).filter {
+            $0.run.map { runs[$0].kind == TextKinds.optional.rawValue } ?? true
+        }.map(\.scalar)
+        var counts: [Unicode.Scalar: Int] = [:]
+        for letter in values.foldedLetters { counts[letter, default: 0] += 1 }
+        for letter in String(String.UnicodeScalarView(drawn)).foldedLetters { counts[letter, default: 0] -= 1 }
+        return counts.values.filter { $0 > 0 }.reduce(0, +)
+    }
+
     /// The pieces of the words of some kinds on a page, whether they are seen or not.
     ///
     /// - Parameter omitted: `actualText` gives the glyphs as they are drawn.

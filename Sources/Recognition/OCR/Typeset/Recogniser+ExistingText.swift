@@ -175,9 +175,14 @@ extension Recogniser {
         _ job: PageJob, used: (Engine) -> Void
     ) throws(Failure) {
         text.needsRecognition = true
-        guard let painted = try document.paintedText(ofPage: number, page, text.rendering, limits: job.limits) else {
-            return
+        let painted: PaintedText? = try document.paintedText(ofPage: number, page, text.rendering, limits: job.limits)
+        let undrawnCount: Int = document.undrawnValueCount(
+            ofPage: number, among: painted.map { $0.visible + $0.hidden } ?? [])
+        if undrawnCount > 0 {
+            text.remarks.append(
+                "characters of form values that the page does not draw, and the text lacks: \(undrawnCount)")
         }
+        guard let painted else { return }
         let language: String = sampleLanguage(job, for: painted.visible)
         var check = FontCheck(
             painted.visible, sorter: GlyphSorter(models: NamedModel.all(of: language, in: job.directory)))
