@@ -53,8 +53,8 @@ extension BookPages {
         var seen: Set<SourceReference> = Set(sized)
         let tiffs: [Image] = groups.indices.flatMap { group in
             versions(of: group).joined().filter {
-                (groups[group].format + String(decoding: $0.location.suffix(4), as: UTF8.self)).lowercased().contains(
-                    "tif")
+                let format: String = groups[group].format + String(decoding: $0.location.suffix(4), as: UTF8.self)
+                return !groups[group].isDeclaredImage || format.lowercased().contains("tif")
             }
         }
         return sized + tiffs.filter(\.isReachable).map(\.source).filter { $0.isPath && seen.insert($0).inserted }
