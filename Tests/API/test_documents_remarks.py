@@ -12,10 +12,10 @@ ATTACHMENT = "/Names<</EmbeddedFiles<</Names[(a)<</F(deed.pdf)/EF<</F 6 0 R>>>>]
 HIDDEN = "BT /F 14 Tf 12 40 Td 3 Tr (barrel ) Tj 0 Tr (The anchor is here) Tj ET"
 
 
-def form(value: str) -> bytes:
-    """A PDF with a field that the viewer draws, in the font of its form."""
+def form(value: str, annotation: bytes = b"") -> bytes:
+    """A PDF with a field, or another annotation, that the viewer draws in the font of its form."""
     fonts = "/DA(/Helv 12 Tf 0 g)/DR<</Font<</Helv<</Subtype/Type1/BaseFont/Helvetica>>>>>>"
-    field = f"<</Subtype/Widget/FT/Tx/T(a)/V({value})/Rect[12 20 200 40]/F 4>>".encode()
+    field = annotation or f"<</Subtype/Widget/FT/Tx/T(a)/V({value})/Rect[12 20 200 40]/F 4>>".encode()
     catalog = f"/AcroForm<</NeedAppearances true/Fields[5 0 R]{fonts}>>"
     return pdf("BT /F 12 Tf 12 50 Td (Account) Tj ET", field, page="/Annots[5 0 R]", catalog=catalog)
 
@@ -49,11 +49,17 @@ class RemarkTests(DocumentTest):
         self.assertEqual((row["unread_pages"], "deed.pdf" in row.get("remark", "")), (1, True))
 
     def test_letters_of_a_form_value_that_its_font_lacks_get_a_remark(self) -> None:
-        for number, value in enumerate(["Győr", "Иван", "Berg & Søn 12.50"]):
+        for number, value in enumerate(["Győr", "Иван", "Berg & Søn 12.50", "≤ 5"]):
             escaped = "".join(f"\\{byte:03o}" for byte in f"\ufeff{value}".encode("utf-16-be"))
             self.write(f"in/{number}.pdf", form(escaped))
+        value = "\ufeffWałęsa".encode("utf-16-be").hex()
+        choice = f"/Widget/FT/Ch/Ff 131072/T(a)/V(7)/Opt[[(7)<{value}>]]"
+        for number, keys in enumerate([choice, f"/FreeText/Contents<{value}>"], 4):
+            note = f"<</Subtype{keys}/DA(/Helv 12 Tf 0 g)/Rect[12 20 200 40]/F 4>>".encode()
+            self.write(f"in/{number}.pdf", form("", note))
         counts = [re.findall(r"form values.*: (\d+)", row.get("remark", "")) for row in self.rows("in")]
-        self.assertEqual(counts, [["1"], ["4"], []])
+        self.assertEqual(list(map(bool, counts)), [True, True, False, True, True, True])
+        self.assertEqual(counts[:2], [["1"], ["4"]])
 
     def test_a_copied_page_shows_the_values_of_its_form(self) -> None:
         source = self.write("in.pdf", form("anchor"))

@@ -639,11 +639,11 @@ class TypesetTests(DocumentTest):
 
     def test_a_comment_that_shows_words_is_no_icon(self) -> None:
         for number, kind in enumerate(["Text", "FileAttachment/FS(a)"]):
-            for width, shown in (140, EXACT), (31, "Void"), (20, "?"):
+            for width, shown in (140, EXACT), (29, "Void"), (20, ""):
                 note = f"<</Subtype/{kind}/Rect[12 8 {12 + width} 28]/F 4/AP<</N 6 0 R>>>>".encode()
                 keys = f"/Subtype/Form/BBox[0 0 {width} 20]"
                 keys += "/Resources<</Font<</F<</Subtype/Type1/BaseFont/Helvetica>>>>>>"
-                drawn = stream(keys, f"BT /F 12 Tf 2 5 Td ({shown}) Tj ET".encode())
+                drawn = stream(keys, (f"BT /F 12 Tf 2 5 Td ({shown}) Tj ET" if shown else "2 2 16 16 re S").encode())
                 page = pdf("BT /F 12 Tf 12 50 Td (Approved) Tj ET", note, drawn, page="/Annots[5 0 R]")
                 self.write(f"in/{width}-{number}.pdf", page)
         found = [" ".join(row["text"].split()) for row in self.rows("in")]

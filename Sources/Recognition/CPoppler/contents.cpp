@@ -36,10 +36,8 @@ constexpr int annotation_limit = 10000;
 constexpr double cover_slack = 1;
 // In units. A wider stroke may be a marker that redacts a line of text.
 constexpr double widest_line = 5;
-// In units. An icon may be drawn as a letter.
-constexpr double widest_icon = 32;
-// What is more elongated may be a word, also as an image or as outlines.
-constexpr double icon_aspect = 1.5;
+// In units, and in its height. What is wider may have words, also as an image or as outlines.
+constexpr double widest_icon = 32, icon_aspect = 1.5;
 
 Box box_of(const QPDFMatrix &place, double x0, double y0, double x1, double y1) {
     Box box{1e30, 1e30, -1e30, -1e30};
@@ -343,8 +341,7 @@ bool is_icon(QPDF &scratch, Findings &findings, QPDFObjectHandle annotation, QPD
     const auto box = annotation.getKey("/Rect").getArrayAsRectangle();
     const double width = std::abs(box.urx - box.llx), height = std::abs(box.ury - box.lly);
     if (!appearance.isStream()) return true;
-    if (std::max(width, height) <= widest_icon) return width <= icon_aspect * height;
-    if (std::max(width, height) > icon_aspect * std::min(width, height)) return false;
+    if (std::max(width, height) > widest_icon || width > icon_aspect * height) return false;
     Findings own;
     own.operator_bytes = findings.operator_bytes;
     own.form_count = findings.form_count;

@@ -13,6 +13,32 @@ namespace {
 constexpr size_t field_limit = 100000;
 constexpr size_t metadata_byte_limit = 4 << 20;
 
+std::string text_of(QPDFObjectHandle value) {
+    if (!value.isStream()) return value.isString() ? value.getUTF8Value() : "";
+    std::string bytes;
+    pdf::Collector collector(bytes, metadata_byte_limit);
+    value.pipeStreamData(&collector, nullptr, 0, qpdf_dl_specialized, true, false);
+    return QPDFObjectHandle::newString(bytes).getUTF8Value();
+}
+
+// The text that a viewer may draw for an annotation from its dictionary.
+std::string shown_value(QPDFObjectHandle annotation) {
+    auto flags = annotation.getKey("/F");
+    if (flags.isInteger() && (flags.getIntValue() & (an_hidden | an_no_view)) != 0) return "";
+    if (annotation.isDictionaryOfType("", "/FreeText") && !annotation.hasKey("/AP")) return text_of(annotation.getKey("/Contents"));
+    if (!annotation.isDictionaryOfType("", "/Widget")) return "";
+    QPDFFormFieldObjectHelper field(annotation);
+    if (field.isText() ? (field.getFlags() & ff_tx_password) != 0 : !field.isChoice()) return "";
+    const std::string value = text_of(field.getValue());
+    auto options = field.getInheritableFieldValue("/Opt");
+    if (!options.isArray()) return value;
+    // A choice may be stored as a code for what it shows.
+    for (auto option : options.aitems()) {
+        if (option.isArray() && option.getArrayNItems() == 2 && text_of(option.getArrayItem(0)) == value) return text_of(option.getArrayItem(1));
+    }
+    return value;
+}
+
 } // namespace
 
 bool pdf::draws_choice(QPDFObjectHandle widget) {
@@ -143,13 +169,7 @@ const char *pdf_contents_field_values(pdf_contents *contents, int index) {
         auto annotations = contents->pages.at(static_cast<size_t>(index)).getKey("/Annots");
         if (!annotations.isArray()) return "";
         for (auto own : annotations.aitems()) {
-            if (!own.isDictionaryOfType("", "/Widget")) continue;
-            auto flags = own.getKey("/F");
-            if (flags.isInteger() && (flags.getIntValue() & (an_hidden | an_no_view)) != 0) continue;
-            QPDFFormFieldObjectHelper field(own);
-            // A choice may be stored as a code for what it shows.
-            const bool is_typed = field.isText() ? (field.getFlags() & ff_tx_password) == 0 : field.isChoice() && (field.getFlags() & ff_ch_edit) != 0;
-            if (is_typed && contents->field_values.size() < metadata_byte_limit) contents->field_values += field.getValueAsString().c_str();
+            if (own.isDictionary() && contents->field_values.size() < metadata_byte_limit) contents->field_values += shown_value(own).c_str();
         }
         return contents->field_values.c_str();
     } catch (...) {

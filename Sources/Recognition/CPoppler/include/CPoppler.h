@@ -138,7 +138,7 @@ typedef enum pdf_area_kind { PDF_AREA_PATCH, PDF_AREA_FIELD, PDF_AREA_TEXT_ORIGI
 /// Areas of a page, from 0, which live until the next call. Returns their number.
 size_t pdf_contents_areas(pdf_contents *contents, int index, pdf_area_kind kind, const pdf_box **areas);
 
-/// The values of the text fields that a page, from 0, shows, as UTF-8 that lives until the next call.
+/// The values of the form fields and text boxes that a page, from 0, shows, as UTF-8 that lives until the next call.
 const char *pdf_contents_field_values(pdf_contents *contents, int index);
 
 /// Whether an entry of the page tree, from 0, is a page. poppler skips those that are not.

@@ -7,6 +7,7 @@ import CPageText
 import CPoppler
 import ClusterModel
 import PageLayout
+import SystemSupport
 
 /// Kinds of text on a page, as its drawing operators tell them.
 struct TextKinds: OptionSet {
@@ -67,7 +68,7 @@ extension PDFDocument {
         }
     }
 
-    /// Of the letters and digits in the form fields of a page, those that none of its painted words has. poppler skips what
+    /// Of the characters in the form fields of a page, those that none of its painted words has. poppler skips what
     /// the font of a field lacks, and an appearance may be outdated.
     func undrawnValueCount(ofPage number: Int, among words: [TypesetWord]) -> Int {
         guard let contents, case let values = String(cString: pdf_contents_field_values(contents, Int32(number - 1))),
@@ -78,8 +79,15 @@ extension PDFDocument {
             $0.run.map { runs[$0].kind == TextKinds.optional.rawValue } ?? true
         }.map(\.scalar)
         var counts: [Unicode.Scalar: Int] = [:]
-        for letter in values.foldedLetters { counts[letter, default: 0] += 1 }
-        for letter in String(String.UnicodeScalarView(drawn)).foldedLetters { counts[letter, default: 0] -= 1 }
+        // Every font has the punctuation of ASCII, which the format of a date or a number may change.
+        for (text, step) in [(values, 1), (String(String.UnicodeScalarView(drawn)), -1)] {
+            for scalar in text.lowercased().normalised(.nfkc).unicodeScalars
+            where scalar.isAlphanumeric
+                || !(scalar.isASCII || scalar.properties.isWhitespace || scalar.properties.isDefaultIgnorableCodePoint)
+            {
+                counts[scalar, default: 0] += step
+            }
+        }
         return counts.values.filter { $0 > 0 }.reduce(0, +)
     }
 
