@@ -174,8 +174,10 @@ class METSTests(DocumentTest):
         self.write("m.xml", book.replace(b'"page"', b'"document"'))
         self.assertEqual(words_in(self.ocr("run", "m.xml").stdout), ["anchor", "barrel"])
         self.write("one.tif", blank(800, 1200, "TIFF"))
-        self.write("m.xml", mets({"ARCHIVE": ["all.tif"] + ["one.tif"] * 7, "DEFAULT": ["cover.png"] * 8}))
-        self.assertIn("ARCHIVE is left out as a copy", self.submit("--dry-run").stderr)
+        for content in (self.folder / "all.tif").read_bytes(), scanned("anchor"):
+            self.write("all.dat", content)
+            self.write("m.xml", mets({"ARCHIVE": ["all.dat"] + ["one.tif"] * 7, "DEFAULT": ["cover.png"] * 8}))
+            self.assertIn("ARCHIVE is left out as a copy", self.submit("--dry-run").stderr)
 
     def test_the_images_of_a_sequence_are_no_copies(self) -> None:
         self.write("page.png", blank(1000, 1400))

@@ -49,15 +49,10 @@ extension BookPages {
             return $0.isPath || remoteCount <= Self.remoteSampleLimit
         }
         guard groups.count > 1 else { return sized }
-        // Any TIFF may have more pages than the image that would replace it.
+        // Any file may have more pages than the image that would replace it.
         var seen: Set<SourceReference> = Set(sized)
-        let tiffs: [Image] = groups.indices.flatMap { group in
-            versions(of: group).joined().filter {
-                let format: String = groups[group].format + String(decoding: $0.location.suffix(4), as: UTF8.self)
-                return !groups[group].isDeclaredImage || format.lowercased().contains("tif")
-            }
-        }
-        return sized + tiffs.filter(\.isReachable).map(\.source).filter { $0.isPath && seen.insert($0).inserted }
+        let all: [Image] = groups.indices.flatMap { versions(of: $0).joined() }
+        return sized + all.filter(\.isReachable).map(\.source).filter { $0.isPath && seen.insert($0).inserted }
     }
 
     /// Images by which to tell which groups a batch has. Empty if there is only one.
@@ -169,10 +164,15 @@ extension BookPages {
         groups.indices.map { evidence(of: $0, measurements)?.side ?? 1 }
     }
 
-    /// Whether a measured file of a group has more than one image.
+    /// Whether a measured file of a group has more than one image, or is a document among images.
     func mayHaveMultipageFiles(_ group: Int, _ measurements: Measurements) -> Bool {
-        versions(of: group).joined().contains {
-            if case .size(_, _, true) = measurements[$0.source] { true } else { false }
+        let hasSizes: Bool = evidence(of: group, measurements)?.sizes.isEmpty == false
+        return versions(of: group).joined().contains {
+            switch measurements[$0.source] {
+            case .size(_, _, let hasFurtherImages): hasFurtherImages
+            case .unknownSize: hasSizes
+            case .notAnImage, .unreachable, nil: false
+            }
         }
     }
 
