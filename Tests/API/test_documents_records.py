@@ -331,8 +331,8 @@ class RecordTests(DocumentTest):
         self.assertIn("King 72.50\nCheque to Scott 82.00", self.ocr("run", "in.pdf").stdout)
 
     def test_a_turned_register_beside_upright_prose_keeps_its_rows(self) -> None:
-        rows = [[f"{y + 3} May 184{y}", f"{groom} Dorn", f"{bride} Berg"]
-                for y, (groom, bride) in enumerate(zip(["Carl", "Gus", "Kai", "Max"], ["Anna", "Eva", "Ida", "Ola"]))]
+        couples = [("Carl", "Anna"), ("Gus", "Eva"), ("Kai", "Ida"), ("Max", "Ola")]
+        rows = [[f"{y + 3} May 184{y}", f"{groom} Dorn", f"{bride} Berg"] for y, (groom, bride) in enumerate(couples)]
         cells = " ".join(f"BT /F 9 Tf {70 * x - 95} {20 - 14 * y} Td ({text}) Tj ET"
                          for y, row in enumerate(rows) for x, text in enumerate(row))
         prose = paragraph(["The council approved this statement on Monday and sent a copy"] * 5, 12, 310)
@@ -352,6 +352,25 @@ class RecordTests(DocumentTest):
                                    for y, (one, other) in enumerate(table))
             ran = self.ocr("run", self.write("in.pdf", pdf(drawing, size="288 185")))
             self.assertEqual(ran.stdout.split()[7:], " ".join(itertools.chain(*left, *right)).split())
+
+    def test_a_card_with_a_number_in_its_corner_stays_whole(self) -> None:
+        names = ["Ellison", "Lawson", "Keller", "Norton", "Mercer", "Dalton", "Graham", "Abbott", "Barker"]
+        expected = []
+        for long, row, offset in itertools.product((3, 4), (1, 2), (92, 104)):
+            cards, drawing = [], ""
+            for index, name in enumerate(names):
+                lines = [f"{name}, Edith", f"Lived at {name[:4]}ton", "Worked as a clerk", "Wrote about birds"]
+                lines[row:] = [line + " as well" * (index == long) for line in lines[row:]]
+                x, y = 12 + 150 * (index % 3), 240 - 80 * (index // 3)
+                drawing += paragraph(lines[:1], x, y) + paragraph([f"No. 4{index}2"], x + offset, y)
+                drawing += paragraph(lines[1:], x, y - 11)
+                cards.append(" ".join([lines[0], f"No. 4{index}2", *lines[1:]]))
+            self.write(f"in/{long}{row}{offset}.pdf", pdf(drawing, size="460 250"))
+            expected.append(cards)
+        for cards, found in zip(expected, self.rows("in"), strict=True):
+            words = iter(found["text"].split())
+            read = [sorted(itertools.islice(words, len(card.split()))) for card in cards]
+            self.assertEqual(read, [sorted(card.split()) for card in cards])
 
     def test_rows_with_two_skews_stay_together(self) -> None:
         cells = " ".join(f"BT /F 9 Tf {x} {150 - 14 * y} Td ({text}) Tj ET" for y in range(6)

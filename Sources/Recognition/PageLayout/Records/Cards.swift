@@ -62,6 +62,26 @@ struct Cards {
         return nil
     }
 
+    /// The columns with the lines that continue their first and last cards. A band ends within a card where a long line
+    /// closes the gap between two fields of another line.
+    static func completing(_ columns: [PhraseColumn], from phrases: [Phrase]) -> [PhraseColumn] {
+        let taken: Set<Int> = Set(columns.flatMap(\.phrases).flatMap(\.positions))
+        let edges: [Double] = columns.map { $0.left - $0.pitch } + [.infinity]
+        return columns.enumerated().map { index, column in
+            let rows: [[Phrase]] = Phrase.rows(
+                of: column.phrases
+                    + phrases.filter {
+                        taken.isDisjoint(with: $0.positions) && $0.box.left >= edges[index]
+                            && $0.box.left < min(column.right, edges[index + 1])
+                            && $0.box.right < edges[index + 1] + column.pitch
+                    })
+            let blocks: [[Phrase]] = rows.runs {
+                $1[0].baseline - $0[$0.count - 1][0].baseline <= Rules.narrowGap * column.pitch
+            }.map { Array($0.joined()) }
+            return PhraseColumn(Array(blocks.filter { !taken.isDisjoint(with: $0.flatMap(\.positions)) }.joined()))
+        }
+    }
+
     /// The positions of the upside-down lines that lie together, from the bottom of the page up. A block that is too long
     /// for a card counts only if it was read backwards.
     static func inverted(among phrases: [Phrase]) -> [(positions: [Int], isCard: Bool)] {

@@ -100,6 +100,11 @@ package struct RecordLayout {
     private mutating func search(_ phrases: [Phrase], depth: Int) {
         guard depth <= Rules.depthLimit else { return }
         for var columns in PhraseBand.columns(among: phrases) {
+            // The cards above may have taken some lines.
+            if case let own = columns.flatMap(\.phrases), own.contains(where: isJoined) {
+                search(own.filter { !isJoined($0) }, depth: depth + 1)
+                continue
+            }
             var staggered: [Int] = []
             for index in columns.indices.dropFirst() {
                 let labels: PhraseColumn = columns[index - 1]
@@ -110,7 +115,7 @@ package struct RecordLayout {
                 staggered.append(index)
                 if !labels.hasLabels { isAmbiguous = true }
             }
-            for rest in examine(columns) { search(rest, depth: depth + 1) }
+            for rest in examine(columns, among: phrases) { search(rest, depth: depth + 1) }
             for index in staggered where !isInRecords(columns[index]) {
                 joinStaggered(Array(columns[(index - 1)...index]))
             }
@@ -123,12 +128,14 @@ package struct RecordLayout {
         }
     }
 
+    private func isJoined(_ phrase: Phrase) -> Bool { phrase.positions.contains { pieces[$0].record != nil } }
+
     private func isInRecords(_ column: PhraseColumn) -> Bool {
-        areInTables(column.phrases) || column.phrases.share { pieces[$0.positions[0]].record != nil } > 0.5
+        areInTables(column.phrases) || column.phrases.share(where: isJoined) > 0.5
     }
 
     /// Adds the records that span all columns of a band, or else returns the parts that may have their own.
-    private mutating func examine(_ columns: [PhraseColumn]) -> [[Phrase]] {
+    private mutating func examine(_ columns: [PhraseColumn], among phrases: [Phrase]) -> [[Phrase]] {
         if Self.mayMixTwoLists(columns, areJoined: areReadAcross(columns)) { isAmbiguous = true }
         if let edge = columns.indices.dropFirst().first(where: { columns[$0].isOutOfStep(with: columns[$0 - 1]) }),
             areReadAcross([columns[edge - 1], columns[edge]])
@@ -142,7 +149,9 @@ package struct RecordLayout {
                 $0.count == 1 ? $0[0] : PhraseColumn($0.filter { !$0.isDirt }.flatMap(\.phrases))
             }
             if let cards = Cards(division), !Self.haveKeys(columns) {
-                add(cards)
+                let whole: [PhraseColumn] = Cards.completing(
+                    division, from: phrases.filter { !isJoined($0) && line(at: $0.positions[0]).table == nil })
+                add(Cards(whole) ?? cards)
                 return []
             }
             guard division.allSatisfy({ division.allSatisfy($0.resembles) }) else { continue }
