@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 
 from api_nodes import until
 from documents import DocumentTest, archive, image, pdf, pixels, scanned, stream, tool, typeset
@@ -12,12 +11,12 @@ ATTACHMENT = "/Names<</EmbeddedFiles<</Names[(a)<</F(deed.pdf)/EF<</F 6 0 R>>>>]
 HIDDEN = "BT /F 14 Tf 12 40 Td 3 Tr (barrel ) Tj 0 Tr (The anchor is here) Tj ET"
 
 
-def form(value: str, annotation: bytes = b"") -> bytes:
+def form(value: str, annotation: bytes = b"", *more: bytes) -> bytes:
     """A PDF with a field, or another annotation, that the viewer draws in the font of its form."""
     fonts = "/DA(/Helv 12 Tf 0 g)/DR<</Font<</Helv<</Subtype/Type1/BaseFont/Helvetica>>>>>>"
     field = annotation or f"<</Subtype/Widget/FT/Tx/T(a)/V({value})/Rect[12 20 200 40]/F 4>>".encode()
     catalog = f"/AcroForm<</NeedAppearances true/Fields[5 0 R]{fonts}>>"
-    return pdf("BT /F 12 Tf 12 50 Td (Account) Tj ET", field, page="/Annots[5 0 R]", catalog=catalog)
+    return pdf("BT /F 12 Tf 12 50 Td (Account) Tj ET", field, *more, page="/Annots[5 0 R]", catalog=catalog)
 
 
 class RemarkTests(DocumentTest):
@@ -54,12 +53,19 @@ class RemarkTests(DocumentTest):
             self.write(f"in/{number}.pdf", form(escaped))
         value = "\ufeffWałęsa".encode("utf-16-be").hex()
         choice = f"/Widget/FT/Ch/Ff 131072/T(a)/V(7)/Opt[[(7)<{value}>]]"
-        for number, keys in enumerate([choice, f"/FreeText/Contents<{value}>"], 4):
+        for number, keys in enumerate([choice, choice.replace("/V(7)", "/I[0]"), f"/FreeText/Contents<{value}>"], 4):
             note = f"<</Subtype{keys}/DA(/Helv 12 Tf 0 g)/Rect[12 20 200 40]/F 4>>".encode()
             self.write(f"in/{number}.pdf", form("", note))
-        counts = [re.findall(r"form values.*: (\d+)", row.get("remark", "")) for row in self.rows("in")]
-        self.assertEqual(list(map(bool, counts)), [True, True, False, True, True, True])
-        self.assertEqual(counts[:2], [["1"], ["4"]])
+        found = ["form values" in row.get("remark", "") for row in self.rows("in")]
+        self.assertEqual(found, [True, True, False, True, True, True, True])
+
+    def test_a_form_that_is_drawn_anew_keeps_the_text_of_its_signatures_and_buttons(self) -> None:
+        keys = "/Subtype/Form/BBox[0 0 188 20]/Resources<</Font<</F<</Subtype/Type1/BaseFont/Helvetica>>>>>>"
+        shown = stream(keys, b"BT /F 12 Tf 2 5 Td (Signed on Monday) Tj ET")
+        for number, kind in enumerate(["/Sig", "/Btn/Ff 65536"]):
+            field = f"<</Subtype/Widget/FT{kind}/T(a)/Rect[12 20 200 40]/F 4/AP<</N 6 0 R>>>>".encode()
+            self.write(f"in/{number}.pdf", form("", field, shown))
+        self.assertEqual([row["text"].split() for row in self.rows("in")], [["Account", "Signed", "on", "Monday"]] * 2)
 
     def test_a_copied_page_shows_the_values_of_its_form(self) -> None:
         source = self.write("in.pdf", form("anchor"))

@@ -25,13 +25,19 @@ std::string text_of(QPDFObjectHandle value) {
 std::string shown_value(QPDFObjectHandle annotation) {
     auto flags = annotation.getKey("/F");
     if (flags.isInteger() && (flags.getIntValue() & (an_hidden | an_no_view)) != 0) return "";
-    if (annotation.isDictionaryOfType("", "/FreeText") && !annotation.hasKey("/AP")) return text_of(annotation.getKey("/Contents"));
+    const bool has_caption = annotation.isDictionaryOfType("", "/FreeText") || annotation.getKey("/Cap").unparse() == "true";
+    if (has_caption && !annotation.hasKey("/AP")) return text_of(annotation.getKey("/Contents"));
     if (!annotation.isDictionaryOfType("", "/Widget")) return "";
     QPDFFormFieldObjectHelper field(annotation);
+    if (field.isPushbutton()) return annotation.getKey("/MK").isDictionary() ? text_of(annotation.getKey("/MK").getKey("/CA")) : "";
     if (field.isText() ? (field.getFlags() & ff_tx_password) != 0 : !field.isChoice()) return "";
-    const std::string value = text_of(field.getValue());
-    auto options = field.getInheritableFieldValue("/Opt");
+    const auto first = [](QPDFObjectHandle own) { return own.isArray() && own.getArrayNItems() > 0 ? own.getArrayItem(0) : own; };
+    std::string value = text_of(first(field.getValue()));
+    auto options = field.getInheritableFieldValue("/Opt"), index = first(field.getInheritableFieldValue("/I"));
     if (!options.isArray()) return value;
+    if (value.empty() && index.isInteger() && index.getIntValue() >= 0 && index.getIntValue() < options.getArrayNItems()) {
+        value = text_of(first(options.getArrayItem(index.getIntValueAsInt())));
+    }
     // A choice may be stored as a code for what it shows.
     for (auto option : options.aitems()) {
         if (option.isArray() && option.getArrayNItems() == 2 && text_of(option.getArrayItem(0)) == value) return text_of(option.getArrayItem(1));
@@ -169,7 +175,7 @@ const char *pdf_contents_field_values(pdf_contents *contents, int index) {
         auto annotations = contents->pages.at(static_cast<size_t>(index)).getKey("/Annots");
         if (!annotations.isArray()) return "";
         for (auto own : annotations.aitems()) {
-            if (own.isDictionary() && contents->field_values.size() < metadata_byte_limit) contents->field_values += shown_value(own).c_str();
+            if (own.isDictionary() && contents->field_values.size() < metadata_byte_limit) contents->field_values += (shown_value(own) + "\n").c_str();
         }
         return contents->field_values.c_str();
     } catch (...) {

@@ -8,6 +8,7 @@
 #include "ligatures.h"
 #include "writing.h"
 
+#include <qpdf/QPDFFormFieldObjectHelper.hh>
 #include <qpdf/QPDFPageObjectHelper.hh>
 
 using Object = QPDFObjectHandle;
@@ -120,6 +121,8 @@ struct pdf_writer {
         repairs_metrics = (removed_text & PDF_TEXT_GRAPHICS) != 0;
         if (repairs_metrics) type3_balances = contents.findings.type3_balances;
         draws_placeholders = (removed_text & PDF_TEXT_NAMED_GLYPHS) != 0;
+        auto fields = contents.document.getRoot().getKey("/AcroForm");
+        keeps_appearances = fields.isDictionary() && fields.getKey("/NeedAppearances").unparse() == "true";
         omits_values = (removed_text & PDF_TEXT_OPTIONAL) != 0;
         if ((removed_text & PDF_TEXT_ICON) != 0) omitted = contents.findings.icons;
         for (const pdf::Image &image : contents.findings.images) {
@@ -303,6 +306,11 @@ struct pdf_writer {
                     value.setArrayItem(3, Object::newReal(-matrix.d, 12));
                 }
             }
+            // poppler would replace the appearance of a signature or a button, for which it has no value to draw.
+            if (keeps_appearances && key == "/Subtype" && value.isNameAndEquals("/Widget") && dictionary.hasKey("/AP")) {
+                QPDFFormFieldObjectHelper field(dictionary);
+                if (field.isPushbutton() || field.getFieldType() == "/Sig") value = Object::newName("/Stamp");
+            }
             if (repairs_metrics && key == "/ToUnicode" && value.isStream()) order_ligatures(value);
             const bool is_value = omits_values
                                   && (((key == "/V" || key == "/DV" || key == "/Opt") && !value.isName())
@@ -363,6 +371,7 @@ struct pdf_writer {
     std::set<QPDFObjGen> omitted;
     // The texts of form fields and comments.
     bool omits_values = false;
+    bool keeps_appearances = false;
     bool repairs_metrics = false;
     std::map<QPDFObjGen, long> type3_balances;
     bool draws_placeholders = false;

@@ -7,7 +7,6 @@ import CPageText
 import CPoppler
 import ClusterModel
 import PageLayout
-import SystemSupport
 
 /// Kinds of text on a page, as its drawing operators tell them.
 struct TextKinds: OptionSet {
@@ -66,29 +65,6 @@ extension PDFDocument {
         return UnsafeBufferPointer(start: start, count: count).map {
             PageBox(left: $0.left, top: $0.top, right: $0.right, bottom: $0.bottom).mapped(.scale(scale, scale))
         }
-    }
-
-    /// Of the characters in the form fields of a page, those that none of its painted words has. poppler skips what
-    /// the font of a field lacks, and an appearance may be outdated.
-    func undrawnValueCount(ofPage number: Int, among words: [TypesetWord]) -> Int {
-        guard let contents, case let values = String(cString: pdf_contents_field_values(contents, Int32(number - 1))),
-            !values.isEmpty
-        else { return 0 }
-        let runs: [pdf_run] = runs(ofPage: number)
-        let drawn: [Unicode.Scalar] = words.flatMap(\.glyphs).filter {
-            $0.run.map { runs[$0].kind == TextKinds.optional.rawValue } ?? true
-        }.map(\.scalar)
-        var counts: [Unicode.Scalar: Int] = [:]
-        // Every font has the punctuation of ASCII, which the format of a date or a number may change.
-        for (text, step) in [(values, 1), (String(String.UnicodeScalarView(drawn)), -1)] {
-            for scalar in text.lowercased().normalised(.nfkc).unicodeScalars
-            where scalar.isAlphanumeric
-                || !(scalar.isASCII || scalar.properties.isWhitespace || scalar.properties.isDefaultIgnorableCodePoint)
-            {
-                counts[scalar, default: 0] += step
-            }
-        }
-        return counts.values.filter { $0 > 0 }.reduce(0, +)
     }
 
     /// The pieces of the words of some kinds on a page, whether they are seen or not.

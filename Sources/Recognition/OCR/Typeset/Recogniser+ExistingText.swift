@@ -180,7 +180,7 @@ extension Recogniser {
             ofPage: number, among: painted.map { $0.visible + $0.hidden } ?? [])
         if undrawnCount > 0 {
             text.remarks.append(
-                "characters of form values that the page does not draw, and the text lacks: \(undrawnCount)")
+                "words of form values that are drawn differently or not at all: \(undrawnCount)")
         }
         guard let painted else { return }
         let language: String = sampleLanguage(job, for: painted.visible)
