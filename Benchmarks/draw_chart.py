@@ -55,7 +55,8 @@ def chart(results: dict[str, Any]) -> str:
             text(LABEL_WIDTH + length + 8, top + 15, seconds, style)]
         summary.append(f"{task}, {bar['tool']}: {seconds}")
         top += LINE_HEIGHT
-    caption = f"Mean of the same {values['pages']} scans in one run, all processes included. {facts['CPU']}."
+    processor = facts["CPU"].replace("(R)", "").replace(" Processor", "")
+    caption = f"Mean of the same {values['pages']} scans in one run, all processes included. {processor}."
     elements.append(text(0, top + 22, caption, 'font-size="13"'))
     height = top + 30
     head = (f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{height}" viewBox="0 0 {WIDTH} {height}" '
