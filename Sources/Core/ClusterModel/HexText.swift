@@ -6,7 +6,13 @@ package enum HexText {
 
     /// Lower-case digits.
     package static func text(_ bytes: some Sequence<UInt8>) -> String {
-        String(decoding: bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
+        let given = Array(bytes)
+        return String(unsafeUninitializedCapacity: 2 * given.count) { text in
+            for (index, byte) in given.enumerated() {
+                (text[2 * index], text[2 * index + 1]) = (digits[Int(byte >> 4)], digits[Int(byte & 15)])
+            }
+            return 2 * given.count
+        }
     }
 
     /// Nil for an odd number of digits, or anything that is none.

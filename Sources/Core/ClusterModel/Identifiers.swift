@@ -33,7 +33,7 @@ package struct Bits128: Hashable, Comparable, Sendable {
 
     /// Reads 32 hexadecimal digits, either case. Returns nil for anything else.
     package init?(hex: some StringProtocol) {
-        let digits = hex.utf8
+        let digits = String(hex).utf8
         guard digits.count == 32 else { return nil }
         var words: [UInt64] = [0, 0]
         for (position, digit) in digits.enumerated() {

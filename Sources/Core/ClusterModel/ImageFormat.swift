@@ -30,7 +30,10 @@ package enum ImageFormat: String, Hashable, CaseIterable, Sendable {
     ]
 
     /// Whether a name ends like that of an image, in any case.
-    package static func hasExtension(_ name: some BidirectionalCollection<UInt8>) -> Bool {
+    package static func hasExtension(_ name: [UInt8]) -> Bool { hasExtension(name[...]) }
+
+    /// The same of a slice. A generic function would be unspecialised in other modules, which call it for every source.
+    package static func hasExtension(_ name: ArraySlice<UInt8>) -> Bool {
         guard let dot = name.lastIndex(of: UInt8(ascii: ".")), dot != name.startIndex else { return false }
         let ending = name[name.index(after: dot)...]
         guard ending.count <= 5, !ending.isEmpty else { return false }
