@@ -372,6 +372,16 @@ class RecordTests(DocumentTest):
             read = [sorted(itertools.islice(words, len(card.split()))) for card in cards]
             self.assertEqual(read, [sorted(card.split()) for card in cards])
 
+    def test_lines_that_repeat_their_words_are_not_cut_where_their_spaces_line_up(self) -> None:
+        vessels = ["ships", "barges", "yachts", "ferries", "tugs", "trawlers", "dredgers", "liners", "tankers"]
+        expected = []
+        for spacing, kinds in itertools.product((1, 2), (vessels, ["vessels"] * 9)):
+            lines = [f"The harbour office wrote to all masters of {kind} in the spring." for kind in kinds]
+            drawing = f"BT /F 12 Tf {spacing} Tw 13.2 TL 60 700 Td " + " ".join(f"({line}) '" for line in lines) + " ET"
+            self.write(f"in/{len(expected)}.pdf", pdf(drawing, size="612 792", font="Times-Roman"))
+            expected.append(" ".join(lines).split())
+        self.assertEqual([row["text"].split() for row in self.rows("in", *BETTER)], expected)
+
     def test_rows_with_two_skews_stay_together(self) -> None:
         cells = " ".join(f"BT /F 9 Tf {x} {150 - 14 * y} Td ({text}) Tj ET" for y in range(6)
                          for x, text in ((0, f"{y + 3} May 186{y}"), (72, "Adam Miller"), (144, "Anna Stone")))

@@ -22,12 +22,13 @@ extension PageReading {
         var (tilt, origins): (TiltedText?, TextOrigins?) = (nil, nil)
         if let text { (tilt, origins) = (TiltedText(text, on: decoded), TextOrigins(text, on: decoded)) }
         let (lines, isRightToLeft) = (read.layout(in: survey, origins: origins), read.areRightToLeft)
-        let ordered: [LinePart] = survey?.regions?.order(lines, isRightToLeft: isRightToLeft) ?? LinePart.whole(lines)
+        let regions: PageRegions? = survey?.regions?.areRivers(in: lines) == true ? nil : survey?.regions
+        let ordered: [LinePart] = regions?.order(lines, isRightToLeft: isRightToLeft) ?? LinePart.whole(lines)
         let levelled: [LayoutLine] = tilt == nil ? lines : read.layout(in: survey, tilt: tilt, origins: origins)
         let records = RecordLayout(ordered, of: levelled, isRightToLeft: isRightToLeft, findsTables: survey != nil)
         let drawn = DrawnOrder(records.parts, of: levelled, isRightToLeft: isRightToLeft)
         // Records have their order from their words, whatever the regions.
-        let followsRegions: Bool = 2 * records.parts.count { $0.record == nil } > records.parts.count
+        let followsRegions: Bool = regions != nil && 2 * records.parts.count { $0.record == nil } > records.parts.count
         let mayMixRows: Bool = records.parts.contains { $0.record != nil } && read.hasSeveralSkews
         hasAmbiguousLayout =
             mayMixRows || records.isAmbiguous || tilt?.isAmbiguous == true || read.contains(where: \.isOverprinted)

@@ -107,6 +107,8 @@ extension PageRegions {
     /// In heights of a line. Two wider pieces are lines of columns that were too short to be found.
     private static let widestPiece: Double = 8
     private static let widestSpace: Double = 2
+    /// In widths of a character.
+    private static let widestDrawnSpace: Double = 1.2
     private static let spanningShare: Double = 0.7
     /// Where the page contradicts the order of so many lines, none of it is trusted.
     private static let distrustedShare: Double = 0.1
@@ -129,6 +131,18 @@ extension PageRegions {
         return crossings.indices.filter {
             crossings[$0] >= Self.leastCrossings && Double(crossings[$0]) >= Self.crossingShare * Double(totals[$0])
         }
+    }
+
+    /// Whether the gutters are only spaces that line up: most of them part words that a PDF draws together, one space apart.
+    package func areRivers(in lines: [LayoutLine]) -> Bool {
+        let areSpaces: [Bool] = lines.filter { $0.isLevel && $0.table == nil }.flatMap { line in
+            cuts(of: line).dropFirst().map { words in
+                let (before, after) = (line.words[words.lowerBound - 1], line.words[words.lowerBound])
+                return before.drawingRank != nil && before.drawingRank == after.drawingRank
+                    && -before.box.intersection(after.box).width < Self.widestDrawnSpace * line.words.characterWidth
+            }
+        }
+        return areSpaces.count >= Self.leastCrossings && areSpaces.share { $0 } > 0.5
     }
 
     /// The lines, cut at gutters and in reading order.

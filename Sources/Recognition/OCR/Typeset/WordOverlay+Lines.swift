@@ -111,7 +111,8 @@ extension WordOverlay {
         lines += added
     }
 
-    /// The phrases, divided where they change lines at a gap that is more than a space.
+    /// The phrases, divided where they change lines at a gap that is more than a space. Spaces within one operator
+    /// line up only where the lines repeat their words.
     private func spacedRuns(on lineIndices: [Int?]) -> [[Int]] {
         func gap(before index: Int) -> Double { -words[index].box.intersection(words[index - 1].box).width }
         return words.indices.runs { words[$0[0]].phrase == words[$1].phrase }.flatMap { phrase in
@@ -120,7 +121,8 @@ extension WordOverlay {
                 lineIndices[next] == lineIndices[next - 1]
                     || gap(before: next)
                         <= max(LineRules.space.width * words[next].box.height, phrase.count > 3 ? usual : 0)
-                        && !isGutter(between: words[next - 1].box, and: words[next].box)
+                        && (words[next].drawingRank != nil && words[next].drawingRank == words[next - 1].drawingRank
+                            || !isGutter(between: words[next - 1].box, and: words[next].box))
             }
         }
     }

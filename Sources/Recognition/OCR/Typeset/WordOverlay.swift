@@ -18,6 +18,8 @@ struct WordOverlay {
         var isErased: Bool = false
         /// It crosses the lines of the page, and is part of none.
         var isSteep: Bool = false
+        /// The index of the operator that draws it.
+        var drawingRank: Int?
 
         var box: PageBox { placed.box }
         var counts: Bool { trust != .refuted && trust != .hidden }
