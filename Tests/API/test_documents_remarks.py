@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 
 from api_nodes import until
-from documents import DocumentTest, archive, image, pdf, pixels, scanned, stream, tool, typeset
+from documents import DocumentTest, archive, image, pdf, pixels, png, scanned, stream, tool, typeset
 
 ATTACHMENT = "/Names<</EmbeddedFiles<</Names[(a)<</F(deed.pdf)/EF<</F 6 0 R>>>>]>>>>"
 HIDDEN = "BT /F 14 Tf 12 40 Td 3 Tr (barrel ) Tj 0 Tr (The anchor is here) Tj ET"
@@ -17,6 +18,11 @@ def form(value: str, annotation: bytes = b"", *more: bytes) -> bytes:
     field = annotation or f"<</Subtype/Widget/FT/Tx/T(a)/V({value})/Rect[12 20 200 40]/F 4>>".encode()
     catalog = f"/AcroForm<</NeedAppearances true/Fields[5 0 R]{fonts}>>"
     return pdf("BT /F 12 Tf 12 50 Td (Account) Tj ET", field, *more, page="/Annots[5 0 R]", catalog=catalog)
+
+
+def appearance(text: str) -> bytes:
+    keys = "/Subtype/Form/BBox[0 0 188 20]/Resources<</Font<</G<</Subtype/Type1/BaseFont/Helvetica>>>>>>"
+    return stream(keys, f"BT /G 12 Tf 2 5 Td ({text}) Tj ET".encode())
 
 
 class RemarkTests(DocumentTest):
@@ -59,13 +65,59 @@ class RemarkTests(DocumentTest):
         found = ["form values" in row.get("remark", "") for row in self.rows("in")]
         self.assertEqual(found, [True, True, False, True, True, True, True])
 
+    def test_every_kind_of_space_divides_the_words_of_a_form_value(self) -> None:
+        spaces = [chr(code) for code in range(0x3001) if chr(code).isspace() and chr(code) not in "\n\r"]
+        for number, space in enumerate(spaces):
+            value = f"\ufeffMartha{space}Green".encode("utf-16-be").hex()
+            choice = f"/Widget/FT/Ch/Ff 131072/T(a)/V(7)/Opt[[(7)<{value}>]]"
+            keys = [f"/Widget/FT/Tx/T(a)/V<{value}>", choice, f"/FreeText/Contents<{value}>"][number % 3]
+            note = f"<</Subtype{keys}/DA(/Helv 12 Tf 0 g)/Rect[12 20 200 40]/F 4>>".encode()
+            self.write(f"in/{number}.pdf", form("", note))
+        found = [(row["text"].split(), row.get("remark")) for row in self.rows("in")]
+        self.assertEqual(found, [(["Account", "Martha", "Green"], None)] * len(spaces))
+
+    def test_a_form_value_beyond_the_limit_gets_a_remark(self) -> None:
+        field = b"<</Subtype/Widget/FT/Tx/T(a)/V 6 0 R/Rect[12 20 200 40]/F 4>>"
+        (row,) = self.rows(self.write("in.pdf", form("", field, stream("", b" " * (5 << 20) + b"anchor"))))
+        self.assertIn("too complex", row.get("remark", ""))
+
+    def test_a_page_that_is_too_small_to_read_is_not_taken_for_blank(self) -> None:
+        self.write("in/tiny.png", png(typeset("anchor"), 12))
+        self.write("in/blank.png", png(pdf(""), 12))
+        listed = self.ocr("run", "in").stderr
+        self.assertEqual(("tiny.png" in listed, "blank.png" in listed), (True, False))
+
     def test_a_form_that_is_drawn_anew_keeps_the_text_of_its_signatures_and_buttons(self) -> None:
-        keys = "/Subtype/Form/BBox[0 0 188 20]/Resources<</Font<</F<</Subtype/Type1/BaseFont/Helvetica>>>>>>"
-        shown = stream(keys, b"BT /F 12 Tf 2 5 Td (Signed on Monday) Tj ET")
         for number, kind in enumerate(["/Sig", "/Btn/Ff 65536"]):
             field = f"<</Subtype/Widget/FT{kind}/T(a)/Rect[12 20 200 40]/F 4/AP<</N 6 0 R>>>>".encode()
-            self.write(f"in/{number}.pdf", form("", field, shown))
+            self.write(f"in/{number}.pdf", form("", field, appearance("Signed on Monday")))
         self.assertEqual([row["text"].split() for row in self.rows("in")], [["Account", "Signed", "on", "Monday"]] * 2)
+
+    def test_a_stored_appearance_is_read_or_gets_a_remark_if_its_field_is_drawn_anew(self) -> None:
+        values = ["/V 1234", "/V/Spain", "/RV(<p>anchor</p>)", "/V(anchor)", "", "/V()", "/V(0.25)"]
+        for number, value in enumerate(values):
+            field = f"<</Subtype/Widget/FT/Tx/T(a){value}/Rect[12 20 200 40]/F 4/AP<</N 6 0 R>>>>".encode()
+            self.write(f"in/{number}.pdf", form("", field, appearance("anchor")))
+        found = [("anchor" in row["text"], "form values" in row.get("remark", "")) for row in self.rows("in")]
+        self.assertEqual(found, [(True, False)] * 4 + [(False, True)] * 3)
+
+    def test_one_field_does_not_vouch_for_another(self) -> None:
+        for number, (first, second) in enumerate([("1250", "a\\n250"), ("250", "a\\n250"), ("1250", "250"), ("25", "25")]):
+            fields = [f"<</Subtype/Widget/FT/Tx/T({x})/V({value})/Rect[{x} 20 {x + 90} 40]/F 4>>".encode()
+                      for x, value in ((12, first), (150, second))]
+            self.write(f"in/{number}.pdf", form("", *fields).replace(b"[5 0 R]", b"[5 0 R 6 0 R]"))
+        self.assertEqual(["form values" in row.get("remark", "") for row in self.rows("in")], [True, True, False, False])
+
+    def test_joined_forms_keep_their_values_if_only_one_is_drawn_anew(self) -> None:
+        field = b"<</Subtype/Widget/FT/Tx/T(b)/V(barrel)/DA(/G 12 Tf)/Rect[12 20 200 40]/F 4/AP<</N 6 0 R>>>>"
+        stored = pdf("", field, appearance("barrel"), page="/Annots[5 0 R]", catalog="/AcroForm<</Fields[5 0 R]>>")
+        redrawn = pdf("", b"<</Subtype/Widget/FT/Tx/T(a)/V(anchor)/DA(/Helv 12 Tf)/Rect[12 20 200 40]/F 4>>",
+                      b"<</Helv<</Subtype/Type1/BaseFont/Helvetica>>>>", page="/Annots[5 0 R]",
+                      catalog="/AcroForm<</NeedAppearances true/Fields[5 0 R]/DR<</Font 6 0 R>>>>")
+        for first, second in itertools.permutations([stored, redrawn]):
+            two = self.write("two.zip", archive({"1.pdf": first, "2.pdf": second}))
+            self.ocr("run", two, "-o", "two.pdf", "--overwrite")
+            self.assertCountEqual(tool("pdftotext", self.folder / "two.pdf", "-").split(), [b"anchor", b"barrel"])
 
     def test_a_copied_page_shows_the_values_of_its_form(self) -> None:
         source = self.write("in.pdf", form("anchor"))

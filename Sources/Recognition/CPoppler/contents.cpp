@@ -368,13 +368,14 @@ void follow_annotations(QPDF &scratch, Findings &findings, QPDFObjectHandle page
         if (is_icon(scratch, findings, annotation, appearance, state)) {
             findings.icons.insert(annotation.getObjGen());
         } else if (appearance.isStream()) {
+            const size_t text_count = findings.texts.size();
             state.place = place_of(annotation, appearance);
             Follower(scratch, findings, QPDFObjectHandle::newNull(), state, 0).enter(appearance);
+            if (kind.isNameAndEquals("/Widget") && findings.texts.size() > text_count) findings.has_stored_values = true;
         }
-        const bool is_field = kind.isNameAndEquals("/Widget");
-        if (is_field && pdf::draws_choice(annotation)) findings.choice_count++;
+        pdf::note_value(findings, annotation);
         // A viewer may draw these from their values, for which no operator stands.
-        if (is_field || kind.isNameAndEquals("/FreeText")) findings.texts.push_back({-1, PDF_TEXT_OPTIONAL, 0, {}});
+        if (kind.isNameAndEquals("/Widget") || kind.isNameAndEquals("/FreeText")) findings.texts.push_back({-1, PDF_TEXT_OPTIONAL, 0, {}});
     }
 }
 
@@ -549,11 +550,15 @@ bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
         look->is_complete = !findings.is_partial;
         look->has_other = findings.has_other;
         look->choice_count = findings.choice_count;
+        look->has_unusual_spaces = findings.has_unusual_spaces;
         look->has_graphics = findings.has_graphics;
         look->has_lines = findings.has_lines;
         look->finest_images = bounds_of(findings, density_of(findings));
         for (const pdf::Text &text : findings.texts) look->text_kinds |= text.kind | (text.ended_count > 0 ? PDF_TEXT_ACTUAL : 0);
         if (!findings.icons.empty()) look->text_kinds |= PDF_TEXT_ICON;
+        if (findings.has_stored_values && pdf::needs_appearances(contents->document.getRoot().getKey("/AcroForm"))) {
+            look->text_kinds |= PDF_TEXT_REDRAWN;
+        }
         look->is_one_image = findings.images.size() == 1 && findings.missing_count == 0 && !findings.has_other
                              && !findings.is_special && covered >= 0.5 && is_opaque(findings.images[0].object)
                              && turns_of(findings.images[0].place) >= 0;

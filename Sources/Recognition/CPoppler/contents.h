@@ -101,6 +101,11 @@ struct Findings {
     // Text, lines and whatever else is seen beside or over images.
     bool has_other = false;
     int choice_count = 0;
+    // Of the form fields and text boxes, each on its own line.
+    std::string values;
+    bool has_unusual_spaces = false;
+    // The stored appearance of a field has text.
+    bool has_stored_values = false;
     // Anything but text may be seen.
     bool has_graphics = false;
     bool has_lines = false;
@@ -159,8 +164,17 @@ bool follow(pdf_contents &contents, int index);
 // Clockwise quarter turns of a page, 0...3.
 int page_turns(QPDFObjectHandle page);
 
-// Whether a field shows its value by a tick or a highlight, and not as text.
-bool draws_choice(QPDFObjectHandle widget);
+// Adds the value that an annotation shows. One that cannot be read makes the findings partial.
+void note_value(Findings &findings, QPDFObjectHandle annotation);
+
+// A field's value or options with a space for each tab, thin space and the like. poppler skips what a field's font lacks.
+QPDFObjectHandle with_plain_spaces(QPDFObjectHandle value);
+
+// Whether a widget has a stored appearance, but no value from which poppler could draw it.
+bool cannot_be_redrawn(QPDFObjectHandle widget);
+
+// Whether a viewer is to draw all fields of an /AcroForm from their values.
+bool needs_appearances(QPDFObjectHandle form);
 
 // What is shown of a page: its crop box within its media box.
 Box shown_box(QPDFObjectHandle page);
@@ -212,7 +226,6 @@ struct pdf_contents {
     pdf::Findings findings;
     // The areas that were asked for last.
     std::vector<pdf_box> areas;
-    std::string field_values;
     // The image file that was asked for last.
     std::string file;
     // Whether qpdf had to repair the file's structure.

@@ -13,46 +13,7 @@ namespace {
 constexpr size_t field_limit = 100000;
 constexpr size_t metadata_byte_limit = 4 << 20;
 
-std::string text_of(QPDFObjectHandle value) {
-    if (!value.isStream()) return value.isString() ? value.getUTF8Value() : "";
-    std::string bytes;
-    pdf::Collector collector(bytes, metadata_byte_limit);
-    value.pipeStreamData(&collector, nullptr, 0, qpdf_dl_specialized, true, false);
-    return QPDFObjectHandle::newString(bytes).getUTF8Value();
-}
-
-// The text that a viewer may draw for an annotation from its dictionary.
-std::string shown_value(QPDFObjectHandle annotation) {
-    auto flags = annotation.getKey("/F");
-    if (flags.isInteger() && (flags.getIntValue() & (an_hidden | an_no_view)) != 0) return "";
-    const bool has_caption = annotation.isDictionaryOfType("", "/FreeText") || annotation.getKey("/Cap").unparse() == "true";
-    if (has_caption && !annotation.hasKey("/AP")) return text_of(annotation.getKey("/Contents"));
-    if (!annotation.isDictionaryOfType("", "/Widget")) return "";
-    QPDFFormFieldObjectHelper field(annotation);
-    if (field.isPushbutton()) return annotation.getKey("/MK").isDictionary() ? text_of(annotation.getKey("/MK").getKey("/CA")) : "";
-    if (field.isText() ? (field.getFlags() & ff_tx_password) != 0 : !field.isChoice()) return "";
-    const auto first = [](QPDFObjectHandle own) { return own.isArray() && own.getArrayNItems() > 0 ? own.getArrayItem(0) : own; };
-    std::string value = text_of(first(field.getValue()));
-    auto options = field.getInheritableFieldValue("/Opt"), index = first(field.getInheritableFieldValue("/I"));
-    if (!options.isArray()) return value;
-    if (value.empty() && index.isInteger() && index.getIntValue() >= 0 && index.getIntValue() < options.getArrayNItems()) {
-        value = text_of(first(options.getArrayItem(index.getIntValueAsInt())));
-    }
-    // A choice may be stored as a code for what it shows.
-    for (auto option : options.aitems()) {
-        if (option.isArray() && option.getArrayNItems() == 2 && text_of(option.getArrayItem(0)) == value) return text_of(option.getArrayItem(1));
-    }
-    return value;
-}
-
 } // namespace
-
-bool pdf::draws_choice(QPDFObjectHandle widget) {
-    auto state = widget.getKey("/AS");
-    if (state.isName()) return !state.isNameAndEquals("/Off");
-    QPDFFormFieldObjectHelper field(widget);
-    return field.isChoice() && !(field.getFlags() & ff_ch_combo);
-}
 
 int pdf_contents_attachments(pdf_contents *contents, char *names, size_t capacity) {
     std::string list;
@@ -166,19 +127,5 @@ size_t pdf_contents_areas(pdf_contents *contents, int index, pdf_area_kind kind,
         return contents->areas.size();
     } catch (...) {
         return 0;
-    }
-}
-
-const char *pdf_contents_field_values(pdf_contents *contents, int index) {
-    try {
-        contents->field_values.clear();
-        auto annotations = contents->pages.at(static_cast<size_t>(index)).getKey("/Annots");
-        if (!annotations.isArray()) return "";
-        for (auto own : annotations.aitems()) {
-            if (own.isDictionary() && contents->field_values.size() < metadata_byte_limit) contents->field_values += (shown_value(own) + "\n").c_str();
-        }
-        return contents->field_values.c_str();
-    } catch (...) {
-        return "";
     }
 }

@@ -8,12 +8,14 @@
 #include "ligatures.h"
 #include "writing.h"
 
-#include <qpdf/QPDFFormFieldObjectHelper.hh>
 #include <qpdf/QPDFPageObjectHelper.hh>
 
 using Object = QPDFObjectHandle;
 
 namespace {
+
+// As PDF text, by their kind and name.
+using Resources = std::map<std::string, std::map<std::string, std::string>>;
 
 constexpr int catalogue = 1, page_tree = 2;
 constexpr int field_depth_limit = 32;
@@ -121,8 +123,9 @@ struct pdf_writer {
         repairs_metrics = (removed_text & PDF_TEXT_GRAPHICS) != 0;
         if (repairs_metrics) type3_balances = contents.findings.type3_balances;
         draws_placeholders = (removed_text & PDF_TEXT_NAMED_GLYPHS) != 0;
-        auto fields = contents.document.getRoot().getKey("/AcroForm");
-        keeps_appearances = fields.isDictionary() && fields.getKey("/NeedAppearances").unparse() == "true";
+        keeps_appearances = pdf::needs_appearances(contents.document.getRoot().getKey("/AcroForm"));
+        omits_redrawing = (removed_text & PDF_TEXT_REDRAWN) != 0;
+        replaces_spaces = contents.findings.has_unusual_spaces;
         omits_values = (removed_text & PDF_TEXT_OPTIONAL) != 0;
         if ((removed_text & PDF_TEXT_ICON) != 0) omitted = contents.findings.icons;
         for (const pdf::Image &image : contents.findings.images) {
@@ -156,7 +159,7 @@ struct pdf_writer {
             keys += " /OCProperties << /OCGs [" + layers.all + " ] /D << /Name (Default) /Order [" + layers.all + " ] /OFF ["
                     + layers.off + " ]" + (layers.automatic.empty() ? "" : " /AS [" + layers.automatic + " ]") + " >> >>";
         }
-        if (form_count > 0) keys += " /AcroForm << /Fields [" + form.fields + " ]" + form.defaults + (form.is_stale ? " /NeedAppearances true" : "") + " >>";
+        if (form_count > 0) keys += " /AcroForm " + form_text();
         // They would change the colours of other documents' pages.
         if (source_count == 1 && !is_archival && colour_intents != "null") keys += " /OutputIntents " + colour_intents;
         if (is_archival) {
@@ -189,19 +192,45 @@ struct pdf_writer {
         if (!own_form.isDictionary()) return;
         for (QPDFAnnotationObjectHelper &widget : QPDFPageObjectHelper(page).getAnnotations("/Widget")) {
             if (form.source != source_count) {
-                for (const char *key : {"/DA", "/DR", "/Q"}) {
+                for (const char *key : {"/DA", "/Q"}) {
                     if (form_count == 0 && own_form.hasKey(key)) form.defaults += std::string(" ") + key + " " + text_of(own_form.getKey(key));
                 }
-                Object stale = own_form.getKey("/NeedAppearances");
-                form.is_stale = form.is_stale || (stale.isBool() && stale.getBoolValue());
+                add_resources(own_form.getKey("/DR"), form.resources);
+                form.is_stale = form.is_stale || pdf::needs_appearances(own_form);
                 form.source = source_count;
                 form_count += 1;
+            }
+            if (Object shown = widget.getAppearanceStream("/N"); shown.isStream()) {
+                add_resources(shown.getDict().getKey("/Resources"), form.appearance_resources);
             }
             Object field = widget.getObjectHandle();
             for (int depth = 0; depth < field_depth_limit && field.getKey("/Parent").isDictionary(); depth++) field = field.getKey("/Parent");
             if (!field.isIndirect()) continue;
             if (const std::string name = text_of(field); form.names.insert(name).second) form.fields += " " + name;
         }
+    }
+
+    // The first resource of each name stays.
+    void add_resources(Object given, Resources &resources) {
+        if (!given.isDictionary()) return;
+        for (auto [kind, named] : given.ditems()) {
+            if (!named.isDictionary()) continue;
+            for (auto [name, object] : named.ditems()) {
+                if (resources[kind].count(name) == 0) resources[kind][name] = text_of(object);
+            }
+        }
+    }
+
+    std::string form_text() {
+        // One form can make a viewer redraw the fields of all, also of those that list their fonts only in their appearances.
+        if (form_count > 1 && form.is_stale) form.resources["/Font"].merge(form.appearance_resources["/Font"]);
+        std::string text = "<< /Fields [" + form.fields + " ]" + form.defaults + (form.is_stale ? " /NeedAppearances true" : "") + " /DR <<";
+        for (const auto &[kind, named] : form.resources) {
+            text += " " + Object::newName(kind).unparse() + " <<";
+            for (const auto &[name, value] : named) text += " " + Object::newName(name).unparse() + " " + value;
+            text += " >>";
+        }
+        return text + " >> >>";
     }
 
     // Optional content is switched off by the catalogue. Without it, a viewer would show all of it.
@@ -306,16 +335,15 @@ struct pdf_writer {
                     value.setArrayItem(3, Object::newReal(-matrix.d, 12));
                 }
             }
-            // poppler would replace the appearance of a signature or a button, for which it has no value to draw.
-            if (keeps_appearances && key == "/Subtype" && value.isNameAndEquals("/Widget") && dictionary.hasKey("/AP")) {
-                QPDFFormFieldObjectHelper field(dictionary);
-                if (field.isPushbutton() || field.getFieldType() == "/Sig") value = Object::newName("/Stamp");
+            if (keeps_appearances && key == "/Subtype" && value.isNameAndEquals("/Widget") && pdf::cannot_be_redrawn(dictionary)) {
+                value = Object::newName("/Stamp");
             }
             if (repairs_metrics && key == "/ToUnicode" && value.isStream()) order_ligatures(value);
-            const bool is_value = omits_values
-                                  && (((key == "/V" || key == "/DV" || key == "/Opt") && !value.isName())
-                                      || ((key == "/Contents" || key == "/RC" || key == "/CA") && value.isString()));
-            if (!is_value && (!is_of_stream || key != "/Length")) text += " " + Object::newName(key).unparse() + " " + text_of(value);
+            const bool is_value = ((key == "/V" || key == "/DV" || key == "/Opt") && !value.isName())
+                                  || ((key == "/Contents" || key == "/RC" || key == "/CA") && value.isString());
+            if (omits_redrawing && key == "/NeedAppearances") continue;
+            if (is_value && replaces_spaces) value = pdf::with_plain_spaces(value);
+            if (!(is_value && omits_values) && (!is_of_stream || key != "/Length")) text += " " + Object::newName(key).unparse() + " " + text_of(value);
         }
         return text;
     }
@@ -361,6 +389,7 @@ struct pdf_writer {
     // The entries of the form, and the last document that has added to it.
     struct {
         std::string fields, defaults;
+        Resources resources, appearance_resources;
         std::set<std::string> names;
         bool is_stale = false;
         int source = 0;
@@ -372,6 +401,8 @@ struct pdf_writer {
     // The texts of form fields and comments.
     bool omits_values = false;
     bool keeps_appearances = false;
+    bool omits_redrawing = false;
+    bool replaces_spaces = false;
     bool repairs_metrics = false;
     std::map<QPDFObjGen, long> type3_balances;
     bool draws_placeholders = false;

@@ -107,9 +107,9 @@ void read_cleaned(
     tesseract::TessBaseAPI &api, ProcessorMonitor &monitor, bool needs_state, bool mends_fraktur, ocr_page &page) {
     const float credible = 60;
     const PixOwner grey(pixConvertTo8(api.GetInputImage(), 0));
-    if (grey == nullptr || pixGetWidth(grey.get()) < 100 || pixGetHeight(grey.get()) < 100) return;
+    if (grey == nullptr) return;
     page.has_ink = ink_share(grey.get()) > 0.001;
-    if (!page.has_ink) return;
+    if (!page.has_ink || pixGetWidth(grey.get()) < 100 || pixGetHeight(grey.get()) < 100) return;
     const PixOwner cleaned = without_specks(grey.get());
     if (cleaned == nullptr) return;
     const PixOwner original(pixCopy(nullptr, api.GetInputImage()));

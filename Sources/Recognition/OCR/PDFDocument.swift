@@ -170,14 +170,15 @@ final class PDFDocument {
     private func draw(page number: Int, _ rendering: Rendering, limits: RecognitionLimits) throws(Failure)
         -> DecodedPage
     {
-        let withoutIcons: OpaquePointer? =
-            !textKinds(ofPage: number).contains(.icon)
+        let fromExcerpt: OpaquePointer? =
+            textKinds(ofPage: number).isDisjoint(with: [.icon, .redrawn])
+                && !pageInfo(atPage: number).has_unusual_spaces
             ? nil
             : try? withExcerpt(ofPage: number, limits: limits) { copy throws(Failure) in
                 try copy.grey(rendering.region, ofPage: 1, resolution: rendering.resolution)
             }
         let image: OpaquePointer =
-            if let withoutIcons { withoutIcons } else {
+            if let fromExcerpt { fromExcerpt } else {
                 try grey(rendering.region, ofPage: number, resolution: rendering.resolution)
             }
         var page = try DecodedPage(image: image, orientation: .upright)

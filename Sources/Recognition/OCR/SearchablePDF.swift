@@ -171,7 +171,7 @@ package final class SearchablePDF {
                     warnUnlessArchival(document, layer)
                     try writer.copy(page: number, of: document)
                     if writer.formCount > 1 {
-                        warn("the fields of several PDF forms were joined, and may look different")
+                        warn("the fields of several PDF forms were joined, and a viewer may draw them wrongly")
                     }
                     return
                 }

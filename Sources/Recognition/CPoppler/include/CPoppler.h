@@ -115,6 +115,8 @@ enum {
     PDF_TEXT_LINES = 256,
     /// The glyphs whose /ActualText is empty or invisible. Other excerpts have them as they are drawn.
     PDF_TEXT_INVISIBLE_MARKS = 512,
+    /// The fields that a viewer draws anew. An excerpt without them has their stored appearances instead.
+    PDF_TEXT_REDRAWN = 1024,
 };
 
 /// Text operators in a row that have one font, angle, colour and clip, with nothing painted between them.
@@ -138,7 +140,8 @@ typedef enum pdf_area_kind { PDF_AREA_PATCH, PDF_AREA_FIELD, PDF_AREA_TEXT_ORIGI
 /// Areas of a page, from 0, which live until the next call. Returns their number.
 size_t pdf_contents_areas(pdf_contents *contents, int index, pdf_area_kind kind, const pdf_box **areas);
 
-/// The values of the form fields and text boxes that a page, from 0, shows, as UTF-8 that lives until the next call.
+/// The values of the form fields and text boxes that a page, from 0, shows, as UTF-8 that lives until another page is
+/// looked at.
 const char *pdf_contents_field_values(pdf_contents *contents, int index);
 
 /// Whether an entry of the page tree, from 0, is a page. poppler skips those that are not.
@@ -161,6 +164,8 @@ typedef struct pdf_look {
     bool has_other;
     /// List boxes of a form, and its check boxes and radio buttons that are on.
     int choice_count;
+    /// Whether a form value has a tab, a thin space or the like. Only an excerpt draws those as gaps.
+    bool has_unusual_spaces;
     /// Whether there may be anything to see that is no text.
     bool has_graphics;
     /// Whether it has any of PDF_TEXT_LINES.

@@ -22,7 +22,7 @@ extension PDFDocument {
     private static let layerLimit: Int = 8
     /// Of a font's size, by which a word must overlap another to lend it ink.
     static let leastOverlap: Double = 0.06
-    /// Of the resolution, for renderings in colour. With a round share, round coordinates would lie on the edges of pixels,
+    /// Of the resolution, or of the standard one if that is lower, for renderings in colour. With a round share, round coordinates would lie on the edges of pixels,
     /// where the rounding error of a moved run shifts the text after it.
     private static let colourScale: Double = 0.5 + .pi / 10_000
     /// A stamp or a watermark is at least so many times as large as the words that it crosses.
@@ -130,49 +130,6 @@ extension PDFDocument {
         }
     }
 
-    /// Keeps the whole value of each form field that is too small for it, unless something covers a part of it,
-    /// or the rest would be mixed with other text.
-    ///
-    /// - Returns: the number of fields of the latter kind.
-    private func completeFields(_ pieces: inout [TypesetWord], ofPage number: Int, _ rendering: Rendering) -> Int {
-        let runs: [pdf_run] = runs(ofPage: number)
-        let values: [Int] = pieces.indices.filter { index in
-            pieces[index].slant == nil
-                && pieces[index].glyphs.allSatisfy {
-                    $0.run.map { runs[$0].kind == TextKinds.optional.rawValue } ?? true
-                }
-        }
-        let given: [TypesetWord] = pieces
-        guard values.contains(where: { given[$0].hasUnseenGlyphs }) else { return 0 }
-        var cutCount: Int = 0
-        for field in areas(PDF_AREA_FIELD, ofPage: number, rendering) {
-            let shown: [Int] = values.filter { index in
-                let seen: [TypesetWord.Glyph] = given[index].glyphs.filter(\.isSeen)
-                return 2 * seen.count { 2 * $0.box.intersection(field).area > $0.box.area } > seen.count
-            }
-            let ownRuns: Set<Int> = Set(shown.compactMap { given[$0].glyphs[0].run })
-            let value: [Int] = shown + values.filter { given[$0].glyphs[0].run.map(ownRuns.contains) ?? false }
-            let isCovered: Bool = value.map { given[$0] }.contains { word in
-                let inside: PageBox = field.grown(-word.size / 3, -word.size / 3)
-                return word.glyphs.contains {
-                    !$0.isSeen && $0.scalar.isAlphanumeric && word.core(of: $0).intersection(inside).area > 0
-                }
-            }
-            let overflow: [PageBox] = value.flatMap { given[$0].glyphs }.filter {
-                !$0.isSeen && $0.scalar.isAlphanumeric
-            }.map(\.box)
-            let isInTheWay: Bool = overflow.contains { box in
-                given.indices.contains { other in
-                    box.grown(box.height, 0).intersection(given[other].pageBox).area > 0 && !value.contains(other)
-                        && given[other].glyphs.contains(where: \.isSeen)
-                }
-            }
-            if isInTheWay { cutCount += 1 }
-            for index in value where !isCovered && !isInTheWay { pieces[index].keepObscured() }
-        }
-        return cutCount
-    }
-
     /// Renders a part of a page without its text.
     ///
     /// - Throws: `undecodable`, `outOfMemory`.
@@ -225,7 +182,7 @@ extension PDFDocument {
             let taken: Set<Int> = Set(rivals[run, default: []].compactMap { layers[$0] })
             layers[run] = (0..<Self.layerLimit).first { !taken.contains($0) } ?? Self.layerLimit - 1
         }
-        let scale: Double = Self.colourScale
+        let scale: Double = Self.colourScale * min(Double(Self.standardResolution) / rendering.resolution, 1)
         let region = pdf_region(
             dpi: scale * rendering.unitResolution, left: Int32(scale * area.left), top: Int32(scale * area.top),
             width: Int32(scale * area.width) + 1, height: Int32(scale * area.height) + 1)

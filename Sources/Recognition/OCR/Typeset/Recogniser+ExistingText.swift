@@ -118,6 +118,8 @@ struct ExistingText {
         for index in placed.indices where abs(angles[index] - usual) > Self.steepDegrees / 2 {
             placed[index].isSteep = true
         }
+        let origins = TextOrigins(self, on: page)
+        for index in placed.indices { placed[index].drawingRank = origins.rank(of: placed[index].box) }
         placed.removeAll { $0.trust == .hidden || !($0.placed.box.area > 0) }
         if let tilt = TiltedText(self, on: page) {
             for index in placed.indices where tilt.hasSeveralAngles || tilt.isStamp(placed[index].placed.box) {
@@ -176,8 +178,8 @@ extension Recogniser {
     ) throws(Failure) {
         text.needsRecognition = true
         let painted: PaintedText? = try document.paintedText(ofPage: number, page, text.rendering, limits: job.limits)
-        let undrawnCount: Int = document.undrawnValueCount(
-            ofPage: number, among: painted.map { $0.visible + $0.hidden } ?? [])
+        let undrawnCount: Int = try document.undrawnValueCount(
+            ofPage: number, in: painted, text.rendering, limits: job.limits)
         if undrawnCount > 0 {
             text.remarks.append(
                 "words of form values that are drawn differently or not at all: \(undrawnCount)")
