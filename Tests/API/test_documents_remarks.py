@@ -12,12 +12,12 @@ ATTACHMENT = "/Names<</EmbeddedFiles<</Names[(a)<</F(deed.pdf)/EF<</F 6 0 R>>>>]
 HIDDEN = "BT /F 14 Tf 12 40 Td 3 Tr (barrel ) Tj 0 Tr (The anchor is here) Tj ET"
 
 
-def form(value: str, annotation: bytes = b"", *more: bytes) -> bytes:
+def form(value: str, annotation: bytes = b"", *more: bytes, fields: str = "5 0 R") -> bytes:
     """A PDF with a field, or another annotation, that the viewer draws in the font of its form."""
     fonts = "/DA(/Helv 12 Tf 0 g)/DR<</Font<</Helv<</Subtype/Type1/BaseFont/Helvetica>>>>>>"
     field = annotation or f"<</Subtype/Widget/FT/Tx/T(a)/V({value})/Rect[12 20 200 40]/F 4>>".encode()
-    catalog = f"/AcroForm<</NeedAppearances true/Fields[5 0 R]{fonts}>>"
-    return pdf("BT /F 12 Tf 12 50 Td (Account) Tj ET", field, *more, page="/Annots[5 0 R]", catalog=catalog)
+    catalog = f"/AcroForm<</NeedAppearances true/Fields[{fields}]{fonts}>>"
+    return pdf("BT /F 12 Tf 12 50 Td (Account) Tj ET", field, *more, page=f"/Annots[{fields}]", catalog=catalog)
 
 
 def appearance(text: str) -> bytes:
@@ -66,7 +66,7 @@ class RemarkTests(DocumentTest):
         self.assertEqual(found, [True, True, False, True, True, True, True])
 
     def test_every_kind_of_space_divides_the_words_of_a_form_value(self) -> None:
-        spaces = [chr(code) for code in range(0x3001) if chr(code).isspace() and chr(code) not in "\n\r"]
+        spaces = [chr(code) for code in range(0x3001) if chr(code).isspace()] + ["\0", "\x7f", "\x9f"]
         for number, space in enumerate(spaces):
             value = f"\ufeffMartha{space}Green".encode("utf-16-be").hex()
             choice = f"/Widget/FT/Ch/Ff 131072/T(a)/V(7)/Opt[[(7)<{value}>]]"
@@ -75,6 +75,17 @@ class RemarkTests(DocumentTest):
             self.write(f"in/{number}.pdf", form("", note))
         found = [(row["text"].split(), row.get("remark")) for row in self.rows("in")]
         self.assertEqual(found, [(["Account", "Martha", "Green"], None)] * len(spaces))
+
+    def test_a_form_value_keeps_its_hyphens_and_minus_signs(self) -> None:
+        value = "\ufeff10\u201020 \u221230 a\u2011b".encode("utf-16-be")
+        (row,) = self.rows(self.write("in.pdf", form("".join(f"\\{byte:03o}" for byte in value))))
+        self.assertEqual(row["text"].split(), ["Account", "10-20", "-30", "a-b"])
+
+    def test_a_sign_that_only_the_stored_appearance_has_gets_a_remark(self) -> None:
+        field = b"<</Subtype/Widget/FT/Tx/T(a)/V(15)/Rect[12 20 200 40]/F 4/AP<</N 6 0 R>>>>"
+        for number, shown in enumerate(["15", "-15", "15%", "< 15", "\\(15\\)"]):
+            self.write(f"in/{number}.pdf", form("", field, appearance(shown)))
+        self.assertEqual(["form values" in row.get("remark", "") for row in self.rows("in")], [False] + [True] * 4)
 
     def test_a_form_value_beyond_the_limit_gets_a_remark(self) -> None:
         field = b"<</Subtype/Widget/FT/Tx/T(a)/V 6 0 R/Rect[12 20 200 40]/F 4>>"
@@ -102,22 +113,24 @@ class RemarkTests(DocumentTest):
         self.assertEqual(found, [(True, False)] * 4 + [(False, True)] * 3)
 
     def test_one_field_does_not_vouch_for_another(self) -> None:
-        for number, (first, second) in enumerate([("1250", "a\\n250"), ("250", "a\\n250"), ("1250", "250"), ("25", "25")]):
-            fields = [f"<</Subtype/Widget/FT/Tx/T({x})/V({value})/Rect[{x} 20 {x + 90} 40]/F 4>>".encode()
-                      for x, value in ((12, first), (150, second))]
-            self.write(f"in/{number}.pdf", form("", *fields).replace(b"[5 0 R]", b"[5 0 R 6 0 R]"))
+        # poppler does not draw a value that is a stream.
+        for number, values in enumerate([("(1250)", "7 0 R"), ("(250)", "7 0 R"), ("(1250)", "(250)"), ("(25)", "(25)")]):
+            fields = [f"<</Subtype/Widget/FT/Tx/T({x})/V {value}/Rect[{x} 20 {x + 90} 40]/F 4>>".encode()
+                      for x, value in zip((12, 150), values, strict=True)]
+            self.write(f"in/{number}.pdf", form("", *fields, stream("", b"250"), fields="5 0 R 6 0 R"))
         self.assertEqual(["form values" in row.get("remark", "") for row in self.rows("in")], [True, True, False, False])
 
     def test_joined_forms_keep_their_values_if_only_one_is_drawn_anew(self) -> None:
-        field = b"<</Subtype/Widget/FT/Tx/T(b)/V(barrel)/DA(/G 12 Tf)/Rect[12 20 200 40]/F 4/AP<</N 6 0 R>>>>"
-        stored = pdf("", field, appearance("barrel"), page="/Annots[5 0 R]", catalog="/AcroForm<</Fields[5 0 R]>>")
-        redrawn = pdf("", b"<</Subtype/Widget/FT/Tx/T(a)/V(anchor)/DA(/Helv 12 Tf)/Rect[12 20 200 40]/F 4>>",
-                      b"<</Helv<</Subtype/Type1/BaseFont/Helvetica>>>>", page="/Annots[5 0 R]",
-                      catalog="/AcroForm<</NeedAppearances true/Fields[5 0 R]/DR<</Font 6 0 R>>>>")
+        field = b"<</Subtype/Widget/FT/Tx/T(%s)/V(anchor)/Rect[12 20 200 40]/F 4/AP<</N 6 0 R>>>>"
+        catalog = "/AcroForm<</Fields[5 0 R]/DA(/G 12 Tf)/DR<</Font 7 0 R>>>>"
+        stored = pdf("", field % b"b", appearance("barrel"), b"<<>>", page="/Annots[5 0 R]", catalog=catalog)
+        redrawn = form("", field % b"a", appearance("outdated"))
         for first, second in itertools.permutations([stored, redrawn]):
             two = self.write("two.zip", archive({"1.pdf": first, "2.pdf": second}))
             self.ocr("run", two, "-o", "two.pdf", "--overwrite")
-            self.assertCountEqual(tool("pdftotext", self.folder / "two.pdf", "-").split(), [b"anchor", b"barrel"])
+            words = tool("pdftotext", self.folder / "two.pdf", "-").split()
+            self.assertCountEqual(words, [b"Account", b"anchor", b"barrel"])
+            tool("qpdf", "--check", self.folder / "two.pdf")
 
     def test_a_copied_page_shows_the_values_of_its_form(self) -> None:
         source = self.write("in.pdf", form("anchor"))

@@ -550,7 +550,7 @@ bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
         look->is_complete = !findings.is_partial;
         look->has_other = findings.has_other;
         look->choice_count = findings.choice_count;
-        look->has_unusual_spaces = findings.has_unusual_spaces;
+        look->needs_substitutes = findings.needs_substitutes;
         look->has_graphics = findings.has_graphics;
         look->has_lines = findings.has_lines;
         look->finest_images = bounds_of(findings, density_of(findings));

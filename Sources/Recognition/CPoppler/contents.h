@@ -103,7 +103,7 @@ struct Findings {
     int choice_count = 0;
     // Of the form fields and text boxes, each on its own line.
     std::string values;
-    bool has_unusual_spaces = false;
+    bool needs_substitutes = false;
     // The stored appearance of a field has text.
     bool has_stored_values = false;
     // Anything but text may be seen.
@@ -167,11 +167,15 @@ int page_turns(QPDFObjectHandle page);
 // Adds the value that an annotation shows. One that cannot be read makes the findings partial.
 void note_value(Findings &findings, QPDFObjectHandle annotation);
 
-// A field's value or options with a space for each tab, thin space and the like. poppler skips what a field's font lacks.
-QPDFObjectHandle with_plain_spaces(QPDFObjectHandle value);
+// A value or the options in the dictionary `owner`, with ASCII for each space, control character and hyphen. poppler skips
+// what a field's font lacks.
+QPDFObjectHandle drawable_value(QPDFObjectHandle value, QPDFObjectHandle owner);
 
 // Whether a widget has a stored appearance, but no value from which poppler could draw it.
 bool cannot_be_redrawn(QPDFObjectHandle widget);
+
+// Whether a widget needs no stored appearance to show its text.
+bool is_drawn_from_value(QPDFObjectHandle widget);
 
 // Whether a viewer is to draw all fields of an /AcroForm from their values.
 bool needs_appearances(QPDFObjectHandle form);

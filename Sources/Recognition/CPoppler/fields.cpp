@@ -5,7 +5,6 @@
 #include <qpdf/QPDFFormFieldObjectHelper.hh>
 #include <qpdf/QUtil.hh>
 
-#include <algorithm>
 #include <stdexcept>
 
 using Object = QPDFObjectHandle;
@@ -50,38 +49,47 @@ std::string shown_value(Object annotation) {
     return value;
 }
 
-// Control characters and Unicode's White_Space, except the space, the line feed and the carriage return.
-bool is_unusual_space(unsigned long code) {
-    return (code > 0 && code < ' ' && code != '\n' && code != '\r') || code == 0x85 || code == 0xA0 || code == 0x1680
-           || (code >= 0x2000 && code <= 0x200A) || code == 0x2028 || code == 0x2029 || code == 0x202F || code == 0x205F
-           || code == 0x3000;
+// What stands for a character that poppler would skip, so that two words or numbers would be joined; null for any other.
+const char *substitute(unsigned long code, bool is_one_line) {
+    if (code == '\n' || code == '\r') return is_one_line ? " " : nullptr;
+    const bool is_control = code < ' ' || (code >= 0x7F && code < 0xA0);
+    const bool is_space = code == 0xA0 || code == 0x1680 || (code >= 0x2000 && code <= 0x200A) || code == 0x2028 || code == 0x2029
+                          || code == 0x202F || code == 0x205F || code == 0x3000;
+    if (is_control || is_space) return " ";
+    return (code >= 0x2010 && code <= 0x2012) || code == 0x2212 ? "-" : nullptr;
 }
 
-std::string plain_spaced(const std::string &text) {
+std::string substituted(const std::string &text, bool is_one_line) {
     std::string plain;
     for (size_t next = 0; next < text.size();) {
         const size_t start = next;
         bool is_invalid = false;
-        plain += is_unusual_space(QUtil::get_next_utf8_codepoint(text, next, is_invalid)) ? " " : text.substr(start, next - start);
+        const char *other = substitute(QUtil::get_next_utf8_codepoint(text, next, is_invalid), is_one_line);
+        plain += other != nullptr ? other : text.substr(start, next - start);
     }
     return plain;
 }
 
-Object plain_spaced(Object value, int depth) {
+Object substituted(Object value, bool is_one_line, int depth) {
     if (value.isString()) {
-        const std::string text = value.getUTF8Value(), plain = plain_spaced(text);
+        const std::string text = value.getUTF8Value(), plain = substituted(text, is_one_line);
         return plain == text ? value : Object::newUnicodeString(plain);
     }
     if (!value.isArray() || depth == 0) return value;
     std::vector<Object> items = value.getArrayAsVector();
-    for (Object &item : items) item = plain_spaced(item, depth - 1);
+    for (Object &item : items) item = substituted(item, is_one_line, depth - 1);
     return Object::newArray(items);
+}
+
+bool has_one_line(Object owner) {
+    QPDFFormFieldObjectHelper field(owner);
+    return field.isChoice() || (field.isText() && (field.getFlags() & ff_tx_multiline) == 0);
 }
 
 } // namespace
 
 // The options of a choice are an array of pairs.
-Object pdf::with_plain_spaces(Object value) { return plain_spaced(value, 2); }
+Object pdf::drawable_value(Object value, Object owner) { return substituted(value, has_one_line(owner), 2); }
 
 bool pdf::needs_appearances(Object form) { return form.isDictionary() && is_true(form.getKey("/NeedAppearances")); }
 
@@ -94,6 +102,11 @@ bool pdf::cannot_be_redrawn(Object widget) {
     return value.isNull() ? !field.getInheritableFieldValue("/RV").isNull() : !value.isString() && !value.isArray();
 }
 
+bool pdf::is_drawn_from_value(Object widget) {
+    QPDFFormFieldObjectHelper field(widget);
+    return (field.isText() || field.isChoice()) && !cannot_be_redrawn(widget);
+}
+
 void pdf::note_value(Findings &findings, Object annotation) {
     Object state = annotation.getKey("/AS");
     QPDFFormFieldObjectHelper field(annotation);
@@ -104,10 +117,9 @@ void pdf::note_value(Findings &findings, Object annotation) {
     }
     try {
         if (findings.values.size() > value_byte_limit) throw std::length_error("too many values");
-        std::string value = shown_value(annotation);
-        std::replace(value.begin(), value.end(), '\0', ' ');
-        findings.has_unusual_spaces = findings.has_unusual_spaces || plain_spaced(value) != value;
-        findings.values += value + "\n";
+        const std::string value = shown_value(annotation), drawable = substituted(value, has_one_line(annotation));
+        findings.needs_substitutes = findings.needs_substitutes || drawable != value;
+        findings.values += drawable + "\n";
     } catch (const std::exception &) {
         findings.is_partial = true;
     }

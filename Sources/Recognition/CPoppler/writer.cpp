@@ -14,9 +14,6 @@ using Object = QPDFObjectHandle;
 
 namespace {
 
-// As PDF text, by their kind and name.
-using Resources = std::map<std::string, std::map<std::string, std::string>>;
-
 constexpr int catalogue = 1, page_tree = 2;
 constexpr int field_depth_limit = 32;
 constexpr size_t map_byte_limit = 16 << 20;
@@ -108,12 +105,13 @@ struct pdf_writer {
         Object page = contents.pages.at(static_cast<size_t>(index));
         // Some programs list the images of all pages in the resources of each.
         QPDFPageObjectHelper(page).removeUnreferencedResources();
+        has_stale_form = pdf::needs_appearances(contents.document.getRoot().getKey("/AcroForm"));
         copy_fields(page, contents.document.getRoot().getKey("/AcroForm"));
         if (page_count == 0) colour_intents = text_of(contents.document.getRoot().getKey("/OutputIntents"));
         write_page(page);
     }
 
-    // Documents whose form fields were copied. They share the defaults of the first.
+    // Documents whose form fields were copied. They share the names of their fields and fonts.
     int form_count = 0;
 
     // The only page of a document that is rendered and thrown away.
@@ -125,7 +123,7 @@ struct pdf_writer {
         draws_placeholders = (removed_text & PDF_TEXT_NAMED_GLYPHS) != 0;
         keeps_appearances = pdf::needs_appearances(contents.document.getRoot().getKey("/AcroForm"));
         omits_redrawing = (removed_text & PDF_TEXT_REDRAWN) != 0;
-        replaces_spaces = contents.findings.has_unusual_spaces;
+        substitutes_values = contents.findings.needs_substitutes;
         omits_values = (removed_text & PDF_TEXT_OPTIONAL) != 0;
         if ((removed_text & PDF_TEXT_ICON) != 0) omitted = contents.findings.icons;
         for (const pdf::Image &image : contents.findings.images) {
@@ -154,6 +152,7 @@ struct pdf_writer {
     }
 
     void finish() {
+        write_stale_appearances();
         std::string keys = catalogue_keys;
         if (!layers.all.empty()) {
             keys += " /OCProperties << /OCGs [" + layers.all + " ] /D << /Name (Default) /Order [" + layers.all + " ] /OFF ["
@@ -195,35 +194,39 @@ struct pdf_writer {
                 for (const char *key : {"/DA", "/Q"}) {
                     if (form_count == 0 && own_form.hasKey(key)) form.defaults += std::string(" ") + key + " " + text_of(own_form.getKey(key));
                 }
-                add_resources(own_form.getKey("/DR"), form.resources);
-                form.is_stale = form.is_stale || pdf::needs_appearances(own_form);
+                add_resources(own_form.getKey("/DR"));
+                form.is_stale = form.is_stale && pdf::needs_appearances(own_form);
                 form.source = source_count;
                 form_count += 1;
-            }
-            if (Object shown = widget.getAppearanceStream("/N"); shown.isStream()) {
-                add_resources(shown.getDict().getKey("/Resources"), form.appearance_resources);
             }
             Object field = widget.getObjectHandle();
             for (int depth = 0; depth < field_depth_limit && field.getKey("/Parent").isDictionary(); depth++) field = field.getKey("/Parent");
             if (!field.isIndirect()) continue;
+            for (const char *key : {"/DA", "/DR", "/Q"}) {
+                if (form_count > 1 && own_form.hasKey(key) && !field.hasKey(key)) field.replaceKey(key, own_form.getKey(key));
+            }
             if (const std::string name = text_of(field); form.names.insert(name).second) form.fields += " " + name;
         }
     }
 
     // The first resource of each name stays.
-    void add_resources(Object given, Resources &resources) {
+    void add_resources(Object given) {
         if (!given.isDictionary()) return;
         for (auto [kind, named] : given.ditems()) {
             if (!named.isDictionary()) continue;
             for (auto [name, object] : named.ditems()) {
-                if (resources[kind].count(name) == 0) resources[kind][name] = text_of(object);
+                if (form.resources[kind].count(name) == 0) form.resources[kind][name] = text_of(object);
             }
         }
     }
 
+    // /NeedAppearances holds for all fields, and would discard the appearances of the forms that did not ask for it. Beside
+    // those, a field is drawn anew because it has no appearance.
+    void write_stale_appearances() {
+        for (const auto &[number, text] : form.stale_appearances) output.write_object(QPDFObjGen(number, 0), form.is_stale ? text : "null");
+    }
+
     std::string form_text() {
-        // One form can make a viewer redraw the fields of all, also of those that list their fonts only in their appearances.
-        if (form_count > 1 && form.is_stale) form.resources["/Font"].merge(form.appearance_resources["/Font"]);
         std::string text = "<< /Fields [" + form.fields + " ]" + form.defaults + (form.is_stale ? " /NeedAppearances true" : "") + " /DR <<";
         for (const auto &[kind, named] : form.resources) {
             text += " " + Object::newName(kind).unparse() + " <<";
@@ -341,8 +344,14 @@ struct pdf_writer {
             if (repairs_metrics && key == "/ToUnicode" && value.isStream()) order_ligatures(value);
             const bool is_value = ((key == "/V" || key == "/DV" || key == "/Opt") && !value.isName())
                                   || ((key == "/Contents" || key == "/RC" || key == "/CA") && value.isString());
+            if (has_stale_form && key == "/AP" && value.isDictionary() && pdf::is_drawn_from_value(dictionary)) {
+                const int number = ++last_number;
+                form.stale_appearances.emplace_back(number, value_of(value));
+                text += " /AP " + reference(number);
+                continue;
+            }
             if (omits_redrawing && key == "/NeedAppearances") continue;
-            if (is_value && replaces_spaces) value = pdf::with_plain_spaces(value);
+            if (is_value && substitutes_values) value = pdf::drawable_value(value, dictionary);
             if (!(is_value && omits_values) && (!is_of_stream || key != "/Length")) text += " " + Object::newName(key).unparse() + " " + text_of(value);
         }
         return text;
@@ -389,11 +398,17 @@ struct pdf_writer {
     // The entries of the form, and the last document that has added to it.
     struct {
         std::string fields, defaults;
-        Resources resources, appearance_resources;
+        // As PDF text, by their kind and name.
+        std::map<std::string, std::map<std::string, std::string>> resources;
+        // The objects that stand for the appearances which their forms call outdated, and the text of those.
+        std::vector<std::pair<int, std::string>> stale_appearances;
         std::set<std::string> names;
-        bool is_stale = false;
+        // All forms so far ask a viewer to draw their fields anew.
+        bool is_stale = true;
         int source = 0;
     } form;
+    // Of the document that is being copied from.
+    bool has_stale_form = false;
     // Of an excerpt.
     std::string catalogue_keys;
     pdf::Operators replaced;
@@ -402,7 +417,7 @@ struct pdf_writer {
     bool omits_values = false;
     bool keeps_appearances = false;
     bool omits_redrawing = false;
-    bool replaces_spaces = false;
+    bool substitutes_values = false;
     bool repairs_metrics = false;
     std::map<QPDFObjGen, long> type3_balances;
     bool draws_placeholders = false;

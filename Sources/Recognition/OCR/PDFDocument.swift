@@ -172,7 +172,7 @@ final class PDFDocument {
     {
         let fromExcerpt: OpaquePointer? =
             textKinds(ofPage: number).isDisjoint(with: [.icon, .redrawn])
-                && !pageInfo(atPage: number).has_unusual_spaces
+                && !pageInfo(atPage: number).needs_substitutes
             ? nil
             : try? withExcerpt(ofPage: number, limits: limits) { copy throws(Failure) in
                 try copy.grey(rendering.region, ofPage: 1, resolution: rendering.resolution)

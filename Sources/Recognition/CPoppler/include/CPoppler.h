@@ -164,8 +164,8 @@ typedef struct pdf_look {
     bool has_other;
     /// List boxes of a form, and its check boxes and radio buttons that are on.
     int choice_count;
-    /// Whether a form value has a tab, a thin space or the like. Only an excerpt draws those as gaps.
-    bool has_unusual_spaces;
+    /// Whether a form value has a tab, a minus sign or the like, which only an excerpt draws.
+    bool needs_substitutes;
     /// Whether there may be anything to see that is no text.
     bool has_graphics;
     /// Whether it has any of PDF_TEXT_LINES.

@@ -16,10 +16,14 @@ struct FieldWords {
         (self.scalars, offsets) = (scalars, Dictionary(grouping: scalars.indices) { scalars[$0] })
     }
 
-    /// Divides a text at spaces and at the punctuation of ASCII, which the format of a date or a number may change.
-    static func tokens(of text: String) -> [[Unicode.Scalar]] {
+    /// Divides a text at its spaces.
+    ///
+    /// - Parameter keepsSigns: false also divides it at the punctuation of ASCII, which the format of a date or a number
+    ///   may change.
+    static func tokens(of text: String, keepsSigns: Bool) -> [[Unicode.Scalar]] {
         text.lowercased().normalised(.nfkc).unicodeScalars.split {
-            $0.isASCII ? !$0.isAlphanumeric : $0.properties.isWhitespace || $0.properties.isDefaultIgnorableCodePoint
+            $0.properties.isWhitespace || $0.properties.isDefaultIgnorableCodePoint
+                || !keepsSigns && $0.isASCII && !$0.isAlphanumeric
         }.map(Array.init)
     }
 

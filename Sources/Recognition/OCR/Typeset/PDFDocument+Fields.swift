@@ -56,22 +56,25 @@ extension PDFDocument {
     ) throws(Failure) -> Int {
         guard let contents else { return 0 }
         let values: [[Unicode.Scalar]] = FieldWords.tokens(
-            of: String(cString: pdf_contents_field_values(contents, Int32(number - 1))))
+            of: String(cString: pdf_contents_field_values(contents, Int32(number - 1))), keepsSigns: false)
         let isRedrawn: Bool = textKinds(ofPage: number).contains(.redrawn)
         guard !values.isEmpty || isRedrawn else { return 0 }
         let runs: [pdf_run] = runs(ofPage: number)
-        func tokens(of words: [TypesetWord]) -> [[Unicode.Scalar]] {
+        func tokens(of words: [TypesetWord], keepsSigns: Bool) -> [[Unicode.Scalar]] {
             words.flatMap { word in
                 let own: [TypesetWord.Glyph] = word.glyphs.filter { Self.mayBeOfValue($0, runs) }
-                return FieldWords.tokens(of: String(String.UnicodeScalarView(own.map(\.scalar))))
+                return FieldWords.tokens(
+                    of: String(String.UnicodeScalarView(own.map(\.scalar))), keepsSigns: keepsSigns)
             }
         }
-        let drawn = FieldWords(tokens(of: painted.map { $0.visible + $0.hidden } ?? []))
-        let stored: [TypesetWord] =
-            isRedrawn ? try pieces(.optional, without: .redrawn, ofPage: number, rendering, limits: limits) : []
+        let drawn: [TypesetWord] = painted.map { $0.visible + $0.hidden } ?? []
+        let count: Int = FieldWords(tokens(of: drawn, keepsSigns: false)).missingCount(of: values)
+        guard isRedrawn else { return count }
         // A tick is a symbol, which each viewer chooses itself.
-        let storedWords: [[Unicode.Scalar]] = tokens(of: stored).filter { $0.contains(where: \.isAlphanumeric) }
-        return max(drawn.missingCount(of: values), drawn.missingCount(of: storedWords))
+        let stored: [[Unicode.Scalar]] = tokens(
+            of: try pieces(.optional, without: .redrawn, ofPage: number, rendering, limits: limits), keepsSigns: true
+        ).filter { !$0.allSatisfy { $0.properties.generalCategory == .otherSymbol } }
+        return max(count, FieldWords(tokens(of: drawn, keepsSigns: true)).missingCount(of: stored))
     }
 
     /// A value that poppler draws itself has no run.
