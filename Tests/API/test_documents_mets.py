@@ -359,6 +359,8 @@ class METSTests(DocumentTest):
         document = mets({"MAX": ["z.png", "a.png"]})
         self.write("book", b"<OAI-PMH><metadata>" + document + b"</metadata></OAI-PMH>")
         self.assertEqual(words_in(self.ocr("run", "book").stdout), ["anchor", "barrel"])
+        self.write("licensed.xml", b"<!--" + b" Terms of use." * 3000 + b"-->" + document)
+        self.assertEqual(words_in(self.ocr("run", "licensed.xml").stdout), ["anchor", "barrel"])
         files: dict[str, bytes | int] = {"page": image("cargo")}
         url = self.serve(files)
         canvas = {"type": "Canvas", "items": [{"items": [{"body": {"id": f"{url}/page", "type": "Image"}}]}]}

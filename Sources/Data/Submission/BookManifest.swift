@@ -7,6 +7,8 @@ enum BookManifest {
     private static let byteLimit: Int = 64 << 20
     /// Bytes in which a manifest must say what it is.
     private static let markByteCount: Int = 16 << 10
+    /// The same where those end within a comment of XML.
+    private static let prologByteCount: Int = 1 << 20
 
     /// The pages of a manifest. Nil, and nothing is taken of `source`, for another kind of list.
     ///
@@ -48,8 +50,13 @@ enum BookManifest {
     }
 
     private static func head(_ source: inout ByteSource) throws(SubmissionError) -> Substring {
-        let (beginning, _) = try source.beginning(limit: markByteCount) { _ in false }
-        return String(decoding: beginning.prefix(markByteCount), as: UTF8.self).drop(while: \.isWhitespace)
+        func text(_ limit: Int) throws(SubmissionError) -> Substring {
+            let (beginning, _) = try source.beginning(limit: limit) { _ in false }
+            return String(decoding: beginning.prefix(limit), as: UTF8.self).drop(while: \.isWhitespace)
+        }
+        let short: Substring = try text(markByteCount)
+        let endsInComment: Bool = short.first == "<" && short.ranges(of: "<!--").count > short.ranges(of: "-->").count
+        return endsInComment ? try text(prologByteCount) : short
     }
 
     /// The element may have any prefix, and may be inside an OAI-PMH response.
