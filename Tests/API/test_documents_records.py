@@ -374,13 +374,27 @@ class RecordTests(DocumentTest):
 
     def test_lines_that_repeat_their_words_are_not_cut_where_their_spaces_line_up(self) -> None:
         vessels = ["ships", "barges", "yachts", "ferries", "tugs", "trawlers", "dredgers", "liners", "tankers"]
-        expected = []
+        expected: list[list[str]] = []
         for spacing, kinds in itertools.product((1, 2), (vessels, ["vessels"] * 9)):
             lines = [f"The harbour office wrote to all masters of {kind} in the spring." for kind in kinds]
             drawing = f"BT /F 12 Tf {spacing} Tw 13.2 TL 60 700 Td " + " ".join(f"({line}) '" for line in lines) + " ET"
             self.write(f"in/{len(expected)}.pdf", pdf(drawing, size="612 792", font="Times-Roman"))
             expected.append(" ".join(lines).split())
         self.assertEqual([row["text"].split() for row in self.rows("in", *BETTER)], expected)
+
+    def test_the_letters_of_comb_fields_stay_in_their_rows(self) -> None:
+        fields = [("Name:", "JO ANN SMITH"), ("Born:", "12031891"), ("Street:", "14 MILL LANE")]
+        expected = "".join(itertools.chain(*fields)).replace(" ", "")
+        for pitch, leading in itertools.product((14, 17, 20, 23), (24, 30)):
+            drawing = "BT /F 14 Tf 20 170 Td (Application for a harbour permit) Tj ET"
+            for row, (label, value) in enumerate(fields):
+                y = 130 - leading * row
+                drawing += f" BT /F 12 Tf 20 {y} Td ({label}) Tj ET"
+                for column, letter in enumerate(value):
+                    x = 80 + pitch * column
+                    drawing += f" {x} {y - 5} {pitch} 18 re S BT /F 12 Tf {x + pitch / 2 - 4} {y} Td ({letter}) Tj ET"
+            self.write(f"in/{pitch}-{leading}.pdf", pdf(drawing, size="400 200"))
+        self.assertEqual(["".join(row["text"].split()[5:]) for row in self.rows("in")], [expected] * 8)
 
     def test_rows_with_two_skews_stay_together(self) -> None:
         cells = " ".join(f"BT /F 9 Tf {x} {150 - 14 * y} Td ({text}) Tj ET" for y in range(6)

@@ -56,6 +56,7 @@ extension WordOverlay {
 
     /// Adds each typeset word to the recognised line that it lies on, and makes new lines of the remaining words.
     mutating func assignToLines() {
+        let combs: [[Int]] = joinCombs()
         // A stamp over a scan's words is no part of their line.
         let recognised: [PageBox] = words.contains(where: \.isErased) ? lines.flatMap(\.words).map(\.box) : []
         let stamps: Set<Int> = Set(
@@ -73,7 +74,9 @@ extension WordOverlay {
         where lineIndices[index] == nil && words[index].phrase == words[neighbour].phrase {
             lineIndices[index] = lineIndices[neighbour]
         }
-        for run in spacedRuns(on: lineIndices) {
+        // The cells of a table stay apart.
+        let wholeCombs: [[Int]] = combs.filter { $0.allSatisfy { lineIndices[$0].flatMap { lines[$0].table } == nil } }
+        for run in spacedRuns(on: lineIndices) + wholeCombs {
             let line: Int? = commonLine(of: run, lineIndices)
             for index in run { lineIndices[index] = line }
         }
