@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import itertools
 import json
 
 from api_nodes import until
@@ -21,7 +20,8 @@ def form(value: str, annotation: bytes = b"", *more: bytes, fields: str = "5 0 R
 
 
 def appearance(text: str) -> bytes:
-    keys = "/Subtype/Form/BBox[0 0 188 20]/Resources<</Font<</G<</Subtype/Type1/BaseFont/Helvetica>>>>>>"
+    keys = "/Subtype/Form/BBox[0 0 188 20]/Resources<</Font<</G<</Subtype/Type1/BaseFont/Helvetica"
+    keys += "/Encoding/WinAnsiEncoding>>>>>>"
     return stream(keys, f"BT /G 12 Tf 2 5 Td ({text}) Tj ET".encode())
 
 
@@ -83,9 +83,9 @@ class RemarkTests(DocumentTest):
 
     def test_a_sign_that_only_the_stored_appearance_has_gets_a_remark(self) -> None:
         field = b"<</Subtype/Widget/FT/Tx/T(a)/V(15)/Rect[12 20 200 40]/F 4/AP<</N 6 0 R>>>>"
-        for number, shown in enumerate(["15", "-15", "15%", "< 15", "\\(15\\)"]):
+        for number, shown in enumerate(["15", "-15", "15%", "< 15", "15 \\260", "\\(15\\)"]):
             self.write(f"in/{number}.pdf", form("", field, appearance(shown)))
-        self.assertEqual(["form values" in row.get("remark", "") for row in self.rows("in")], [False] + [True] * 4)
+        self.assertEqual(["form values" in row.get("remark", "") for row in self.rows("in")], [False] + [True] * 5)
 
     def test_a_form_value_beyond_the_limit_gets_a_remark(self) -> None:
         field = b"<</Subtype/Widget/FT/Tx/T(a)/V 6 0 R/Rect[12 20 200 40]/F 4>>"
@@ -114,18 +114,21 @@ class RemarkTests(DocumentTest):
 
     def test_one_field_does_not_vouch_for_another(self) -> None:
         # poppler does not draw a value that is a stream.
-        for number, values in enumerate([("(1250)", "7 0 R"), ("(250)", "7 0 R"), ("(1250)", "(250)"), ("(25)", "(25)")]):
+        pairs = [("(1250)", "7 0 R"), ("(250)", "7 0 R"), ("(1250)", "(250)"), ("(25)", "(25)")]
+        for number, values in enumerate(pairs):
             fields = [f"<</Subtype/Widget/FT/Tx/T({x})/V {value}/Rect[{x} 20 {x + 90} 40]/F 4>>".encode()
                       for x, value in zip((12, 150), values, strict=True)]
             self.write(f"in/{number}.pdf", form("", *fields, stream("", b"250"), fields="5 0 R 6 0 R"))
-        self.assertEqual(["form values" in row.get("remark", "") for row in self.rows("in")], [True, True, False, False])
+        found = ["form values" in row.get("remark", "") for row in self.rows("in")]
+        self.assertEqual(found, [True, True, False, False])
 
     def test_joined_forms_keep_their_values_if_only_one_is_drawn_anew(self) -> None:
         field = b"<</Subtype/Widget/FT/Tx/T(%s)/V(anchor)/Rect[12 20 200 40]/F 4/AP<</N 6 0 R>>>>"
         catalog = "/AcroForm<</Fields[5 0 R]/DA(/G 12 Tf)/DR<</Font 7 0 R>>>>"
         stored = pdf("", field % b"b", appearance("barrel"), b"<<>>", page="/Annots[5 0 R]", catalog=catalog)
         redrawn = form("", field % b"a", appearance("outdated"))
-        for first, second in itertools.permutations([stored, redrawn]):
+        orphaned = stored.replace(b"/AcroForm", b"/LostForm")
+        for first, second in [(stored, redrawn), (redrawn, stored), (orphaned, redrawn), (redrawn, orphaned)]:
             two = self.write("two.zip", archive({"1.pdf": first, "2.pdf": second}))
             self.ocr("run", two, "-o", "two.pdf", "--overwrite")
             words = tool("pdftotext", self.folder / "two.pdf", "-").split()

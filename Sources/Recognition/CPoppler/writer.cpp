@@ -188,14 +188,14 @@ struct pdf_writer {
 
     // A viewer draws a field from its value only if the catalogue has a form.
     void copy_fields(Object page, Object own_form) {
-        if (!own_form.isDictionary()) return;
         for (QPDFAnnotationObjectHelper &widget : QPDFPageObjectHelper(page).getAnnotations("/Widget")) {
+            form.is_stale = form.is_stale && pdf::needs_appearances(own_form);
+            if (!own_form.isDictionary()) return;
             if (form.source != source_count) {
                 for (const char *key : {"/DA", "/Q"}) {
                     if (form_count == 0 && own_form.hasKey(key)) form.defaults += std::string(" ") + key + " " + text_of(own_form.getKey(key));
                 }
                 add_resources(own_form.getKey("/DR"));
-                form.is_stale = form.is_stale && pdf::needs_appearances(own_form);
                 form.source = source_count;
                 form_count += 1;
             }
@@ -403,7 +403,7 @@ struct pdf_writer {
         // The objects that stand for the appearances which their forms call outdated, and the text of those.
         std::vector<std::pair<int, std::string>> stale_appearances;
         std::set<std::string> names;
-        // All forms so far ask a viewer to draw their fields anew.
+        // All fields so far are of forms that ask a viewer to draw them anew.
         bool is_stale = true;
         int source = 0;
     } form;

@@ -7,6 +7,9 @@ import PageLayout
 import SystemSupport
 
 extension PDFDocument {
+    /// Unicode's geometric shapes, miscellaneous symbols and dingbats, from which each viewer chooses the mark of a check box.
+    private static let ticks: ClosedRange<UInt32> = 0x25A0...0x27BF
+
     /// Keeps the whole value of each form field that is too small for it, unless something covers a part of it,
     /// or the rest would be mixed with other text.
     ///
@@ -70,10 +73,9 @@ extension PDFDocument {
         let drawn: [TypesetWord] = painted.map { $0.visible + $0.hidden } ?? []
         let count: Int = FieldWords(tokens(of: drawn, keepsSigns: false)).missingCount(of: values)
         guard isRedrawn else { return count }
-        // A tick is a symbol, which each viewer chooses itself.
         let stored: [[Unicode.Scalar]] = tokens(
             of: try pieces(.optional, without: .redrawn, ofPage: number, rendering, limits: limits), keepsSigns: true
-        ).filter { !$0.allSatisfy { $0.properties.generalCategory == .otherSymbol } }
+        ).filter { !$0.allSatisfy { Self.ticks.contains($0.value) } }
         return max(count, FieldWords(tokens(of: drawn, keepsSigns: true)).missingCount(of: stored))
     }
 
