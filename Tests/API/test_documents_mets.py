@@ -359,8 +359,9 @@ class METSTests(DocumentTest):
         document = mets({"MAX": ["z.png", "a.png"]})
         self.write("book", b"<OAI-PMH><metadata>" + document + b"</metadata></OAI-PMH>")
         self.assertEqual(words_in(self.ocr("run", "book").stdout), ["anchor", "barrel"])
-        self.write("licensed.xml", b"<!--" + b" Terms of use." * 3000 + b"-->" + document)
-        self.assertEqual(words_in(self.ocr("run", "licensed.xml").stdout), ["anchor", "barrel"])
+        for prolog in b"<!--" + b" Terms of use." * 3000 + b"-->", b"<?editor saved?>\n" * 3000:
+            self.write("late.xml", prolog + document)
+            self.assertEqual(words_in(self.ocr("run", "late.xml").stdout), ["anchor", "barrel"])
         files: dict[str, bytes | int] = {"page": image("cargo")}
         url = self.serve(files)
         canvas = {"type": "Canvas", "items": [{"items": [{"body": {"id": f"{url}/page", "type": "Image"}}]}]}

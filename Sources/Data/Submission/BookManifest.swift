@@ -7,8 +7,8 @@ enum BookManifest {
     private static let byteLimit: Int = 64 << 20
     /// Bytes in which a manifest must say what it is.
     private static let markByteCount: Int = 16 << 10
-    /// The same where those end within a comment of XML.
-    private static let prologByteCount: Int = 1 << 20
+    /// The same for XML, which may begin with comments, a document type or the header of a response.
+    private static let xmlMarkByteCount: Int = 1 << 20
 
     /// The pages of a manifest. Nil, and nothing is taken of `source`, for another kind of list.
     ///
@@ -55,8 +55,7 @@ enum BookManifest {
             return String(decoding: beginning.prefix(limit), as: UTF8.self).drop(while: \.isWhitespace)
         }
         let short: Substring = try text(markByteCount)
-        let endsInComment: Bool = short.first == "<" && short.ranges(of: "<!--").count > short.ranges(of: "-->").count
-        return endsInComment ? try text(prologByteCount) : short
+        return short.first == "<" && !isMETS(short) ? try text(xmlMarkByteCount) : short
     }
 
     /// The element may have any prefix, and may be inside an OAI-PMH response.
