@@ -134,6 +134,8 @@ class RemarkTests(DocumentTest):
             words = tool("pdftotext", self.folder / "two.pdf", "-").split()
             self.assertCountEqual(words, [b"Account", b"anchor", b"barrel"])
             tool("qpdf", "--check", self.folder / "two.pdf")
+            # Ghostscript draws no value if the key is there at all, even with null.
+            self.assertEqual((self.folder / "two.pdf").read_bytes().count(b"/AP "), 1)
 
     def test_a_copied_page_shows_the_values_of_its_form(self) -> None:
         source = self.write("in.pdf", form("anchor"))

@@ -17,6 +17,13 @@ namespace {
 constexpr int catalogue = 1, page_tree = 2;
 constexpr int field_depth_limit = 32;
 constexpr size_t map_byte_limit = 16 << 20;
+// Of the widgets that wait for the end of the document. Beyond it they keep their appearances, which may be outdated.
+constexpr size_t held_byte_limit = 64 << 20;
+
+struct HeldWidget {
+    QPDFObjGen id;
+    std::string keys, appearance;
+};
 
 // In thousandths of a font's size. poppler takes the boxes of glyphs from what a font claims of these.
 constexpr int least_ascent = 550, usual_ascent = 850, greatest_ascent = 1100, usual_descent = 220, greatest_descent = 400;
@@ -152,7 +159,7 @@ struct pdf_writer {
     }
 
     void finish() {
-        write_stale_appearances();
+        write_held_widgets();
         std::string keys = catalogue_keys;
         if (!layers.all.empty()) {
             keys += " /OCProperties << /OCGs [" + layers.all + " ] /D << /Name (Default) /Order [" + layers.all + " ] /OFF ["
@@ -221,9 +228,21 @@ struct pdf_writer {
     }
 
     // /NeedAppearances holds for all fields, and would discard the appearances of the forms that did not ask for it. Beside
-    // those, a field is drawn anew because it has no appearance.
-    void write_stale_appearances() {
-        for (const auto &[number, text] : form.stale_appearances) output.write_object(QPDFObjGen(number, 0), form.is_stale ? text : "null");
+    // those, a field is drawn anew because it has no appearance. Which case it is may show only on the last page.
+    void hold_widget(QPDFObjGen id, Object widget) {
+        Object rest = widget.shallowCopy();
+        rest.removeKey("/AP");
+        form.held.push_back({id, keys_of(rest, false), form.is_stale ? " /AP " + text_of(widget.getKey("/AP")) : ""});
+        form.held_bytes += form.held.back().keys.size() + form.held.back().appearance.size();
+        if (!form.is_stale || form.held_bytes > held_byte_limit) write_held_widgets();
+    }
+
+    void write_held_widgets() {
+        for (const HeldWidget &widget : form.held) {
+            output.write_object(widget.id, "<<" + widget.keys + (form.is_stale ? widget.appearance : "") + " >>");
+        }
+        form.held.clear();
+        form.held_bytes = 0;
     }
 
     std::string form_text() {
@@ -308,6 +327,8 @@ struct pdf_writer {
             } else if (object.isStream()) {
                 const auto bytes = object.getRawStreamData();
                 output.write_stream(id, keys_of(object.getDict(), true), view(bytes->getBuffer(), bytes->getSize()));
+            } else if (has_stale_form && object.isDictionaryOfType("", "/Widget") && object.hasKey("/AP") && pdf::is_drawn_from_value(object)) {
+                hold_widget(id, object);
             } else {
                 output.write_object(id, value_of(object));
             }
@@ -344,12 +365,6 @@ struct pdf_writer {
             if (repairs_metrics && key == "/ToUnicode" && value.isStream()) order_ligatures(value);
             const bool is_value = ((key == "/V" || key == "/DV" || key == "/Opt") && !value.isName())
                                   || ((key == "/Contents" || key == "/RC" || key == "/CA") && value.isString());
-            if (has_stale_form && key == "/AP" && value.isDictionary() && pdf::is_drawn_from_value(dictionary)) {
-                const int number = ++last_number;
-                form.stale_appearances.emplace_back(number, value_of(value));
-                text += " /AP " + reference(number);
-                continue;
-            }
             if (omits_redrawing && key == "/NeedAppearances") continue;
             if (is_value && substitutes_values) value = pdf::drawable_value(value, dictionary);
             if (!(is_value && omits_values) && (!is_of_stream || key != "/Length")) text += " " + Object::newName(key).unparse() + " " + text_of(value);
@@ -400,8 +415,8 @@ struct pdf_writer {
         std::string fields, defaults;
         // As PDF text, by their kind and name.
         std::map<std::string, std::map<std::string, std::string>> resources;
-        // The objects that stand for the appearances which their forms call outdated, and the text of those.
-        std::vector<std::pair<int, std::string>> stale_appearances;
+        std::vector<HeldWidget> held;
+        size_t held_bytes = 0;
         std::set<std::string> names;
         // All fields so far are of forms that ask a viewer to draw them anew.
         bool is_stale = true;
