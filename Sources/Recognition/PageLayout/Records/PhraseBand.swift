@@ -27,13 +27,9 @@ struct PhraseBand {
         }
         var (bands, free, first): ([[PhraseColumn]], Int, Int) = ([], 0, 0)
         while first + 1 < rows.count {
-            // Two rows, because columns need not share their baselines.
-            guard var band = PhraseBand().adding(rows[first] + rows[first + 1]) else {
-                first += 1
-                continue
-            }
-            let end: Int = first + 2 + band.extend(over: rows[(first + 2)...])
-            guard band.spans.count(where: { $0.count >= leastPhrases }) > 1 else {
+            guard case (var band, let end)? = Self.band(from: first, of: rows),
+                !isHeading(first, of: rows, upTo: end)
+            else {
                 first += 1
                 continue
             }
@@ -42,6 +38,23 @@ struct PhraseBand {
             (free, first) = (end, end)
         }
         return bands
+    }
+
+    /// The band that begins with a row, and the index of the row after it.
+    private static func band(from first: Int, of rows: [[Phrase]]) -> (band: PhraseBand, end: Int)? {
+        // Two rows, because columns need not share their baselines.
+        guard first + 1 < rows.count, var band = PhraseBand().adding(rows[first] + rows[first + 1]) else { return nil }
+        let end: Int = first + 2 + band.extend(over: rows[(first + 2)...])
+        return band.spans.count { $0.count >= leastPhrases } > 1 ? (band, end) : nil
+    }
+
+    /// Whether the first row of a band is one phrase that runs across several columns of all the others.
+    private static func isHeading(_ first: Int, of rows: [[Phrase]], upTo end: Int) -> Bool {
+        guard rows[first].count == 1, let below = Self.band(from: first + 1, of: rows), below.end >= end else {
+            return false
+        }
+        let box: PageBox = rows[first][0].box
+        return below.band.spans.count { 2 * $0.count > end - first && $0.left < box.right && $0.right > box.left } > 1
     }
 
     private var columns: [PhraseColumn] {
