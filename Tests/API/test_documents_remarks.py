@@ -130,7 +130,7 @@ class RemarkTests(DocumentTest):
         orphaned = stored.replace(b"/AcroForm", b"/LostForm")
         for first, second in [(stored, redrawn), (redrawn, stored), (orphaned, redrawn), (redrawn, orphaned)]:
             two = self.write("two.zip", archive({"1.pdf": first, "2.pdf": second}))
-            self.ocr("run", two, "-o", "two.pdf", "--overwrite")
+            self.assertIn("several PDF forms", self.ocr("run", two, "-o", "two.pdf", "--overwrite").stderr)
             words = tool("pdftotext", self.folder / "two.pdf", "-").split()
             self.assertCountEqual(words, [b"Account", b"anchor", b"barrel"])
             tool("qpdf", "--check", self.folder / "two.pdf")

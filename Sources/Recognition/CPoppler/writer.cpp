@@ -120,6 +120,8 @@ struct pdf_writer {
 
     // Documents whose form fields were copied. They share the names of their fields and fonts.
     int form_count = 0;
+    // Some fields were of a document without a form.
+    bool has_loose_fields = false;
 
     // The only page of a document that is rendered and thrown away.
     void copy_excerpt(pdf_contents &contents, int index, unsigned removed_text, const std::vector<pdf_move> &moves) {
@@ -197,6 +199,7 @@ struct pdf_writer {
     void copy_fields(Object page, Object own_form) {
         for (QPDFAnnotationObjectHelper &widget : QPDFPageObjectHelper(page).getAnnotations("/Widget")) {
             form.is_stale = form.is_stale && pdf::needs_appearances(own_form);
+            has_loose_fields = has_loose_fields || !own_form.isDictionary();
             if (!own_form.isDictionary()) return;
             if (form.source != source_count) {
                 for (const char *key : {"/DA", "/Q"}) {
@@ -444,7 +447,7 @@ pdf_writer *pdf_writer_create(pdf_sink sink, bool is_archival) {
     return writer;
 }
 
-int pdf_writer_form_count(const pdf_writer *writer) { return writer->form_count; }
+int pdf_writer_form_count(const pdf_writer *writer) { return writer->form_count + (writer->has_loose_fields ? 1 : 0); }
 
 void pdf_writer_free(pdf_writer *writer) { delete writer; }
 

@@ -261,7 +261,7 @@ typedef struct pdf_writer pdf_writer;
 /// Null if out of memory. With `is_archival` it becomes PDF/A-2b, unless a page of another PDF is copied into it.
 pdf_writer *pdf_writer_create(pdf_sink sink, bool is_archival);
 void pdf_writer_free(pdf_writer *writer);
-// Documents whose form fields were copied. They share the defaults of the first.
+// Documents whose form fields were copied. All those without a form count as one.
 int pdf_writer_form_count(const pdf_writer *writer);
 
 /// A page that is one image.
