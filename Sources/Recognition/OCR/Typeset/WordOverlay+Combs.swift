@@ -8,8 +8,9 @@ extension WordOverlay {
         static let leastCharacters: Int = 4
         /// Wide letters may touch, and so form a word.
         static let longestWord: Int = 2
-        /// In heights of a word: the gap that an empty box leaves, and the difference between baselines.
+        /// In heights of a word: the gap that an empty box leaves, the widest usual one, and the difference between baselines.
         static let gap: Double = 3.6
+        static let usualGap: Double = 1.5
         static let offset: Double = 0.1
     }
 
@@ -19,6 +20,7 @@ extension WordOverlay {
             phrase.map { words[$0] }.allSatisfy {
                 $0.placed.isTypeset && $0.quarterTurns == 0 && !$0.isSteep && !$0.placed.isRightToLeft
                     && $0.placed.text.count <= CombRules.longestWord
+                    && !$0.placed.text.unicodeScalars.contains(where: \.isEastAsian)
             }
         }.flatMap(\.self)
         let combs: [[Int]] = short.sorted { words[$0].box.bottom < words[$1].box.bottom }
@@ -30,7 +32,9 @@ extension WordOverlay {
                 }
             }.filter { comb in
                 let singleCount: Int = comb.count { words[$0].placed.text.count == 1 }
+                let gaps: [Double] = zip(comb, comb.dropFirst()).map { words[$1].box.left - words[$0].box.right }
                 return singleCount >= CombRules.leastCharacters && 2 * singleCount > comb.count
+                    && gaps.quantile(0.5) <= CombRules.usualGap * words[comb[0]].box.height
             }
         guard !combs.isEmpty else { return [] }
         let members: Set<Int> = Set(combs.joined())

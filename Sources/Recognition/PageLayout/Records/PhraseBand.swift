@@ -50,10 +50,10 @@ struct PhraseBand {
 
     /// Whether the first row of a band is one phrase that runs across several columns of all the others.
     private static func isHeading(_ first: Int, of rows: [[Phrase]], upTo end: Int) -> Bool {
-        guard rows[first].count == 1, let below = Self.band(from: first + 1, of: rows), below.end >= end else {
-            return false
-        }
         let box: PageBox = rows[first][0].box
+        guard rows[first].count == 1, rows[first + 1].count(where: { $0.box.intersection(box).width > 0 }) > 1,
+            let below = band(from: first + 1, of: rows), below.end >= end
+        else { return false }
         return below.band.spans.count { 2 * $0.count > end - first && $0.left < box.right && $0.right > box.left } > 1
     }
 
