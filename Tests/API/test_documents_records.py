@@ -387,17 +387,19 @@ class RecordTests(DocumentTest):
                   ("Clarke, Edward", "9 May 1850", "Hull"), ("Dunn, Eliza", "2 March 1852", "Whitby")]
         cards = [list(zip(("Name:", "Born:", "Place:"), person, strict=True)) for person in people]
         title = "The harbour register lists all persons of the year and their homes"
-        for length in 3, 7, 9, 12:
-            drawing = f"BT /F 12 Tf 20 370 Td ({' '.join(title.split()[:length])}) Tj ET"
+        heads = [(3, 20, 0), (7, 20, 0), (9, 20, 0), (12, 20, 0), (9, 20, 410), (7, 70, 20), (9, 70, 20)]
+        for number, (length, left, folio) in enumerate(heads):
+            drawing = f"BT /F 12 Tf {left} 370 Td ({' '.join(title.split()[:length])}) Tj ET"
+            drawing += f" BT /F 12 Tf {folio} 370 Td (12) Tj ET" if folio else ""
             for index, card in enumerate(cards):
                 x, y = 15 + 215 * (index % 2), 200 - 130 * (index // 2)
                 drawing += f" {x} {y} 205 120 re S" + "".join(
                     f" BT /F 10 Tf {x + 7} {y + 100 - 20 * row} Td ({label}) Tj 58 0 Td ({value}) Tj ET"
                     for row, (label, value) in enumerate(card))
-            self.write(f"in/{length}.pdf", pdf(drawing, size="450 400"))
+            self.write(f"in/{number}.pdf", pdf(drawing, size="450 400"))
         expected = [" ".join(itertools.chain(*card)) for card in cards]
         for options in (), BETTER:
-            for page in self.ocr("run", "in", *options).stdout.split("\f")[:4]:
+            for page in self.ocr("run", "in", *options).stdout.split("\f")[:len(heads)]:
                 self.assertEqual([card for card in expected if card not in " ".join(page.split())], [])
 
     def test_the_letters_of_comb_fields_stay_in_their_rows(self) -> None:

@@ -48,10 +48,13 @@ struct PhraseBand {
         return band.spans.count { $0.count >= leastPhrases } > 1 ? (band, end) : nil
     }
 
-    /// Whether the first row of a band is one phrase that runs across several columns of all the others.
+    /// Whether the first row of a band has one phrase that runs across several columns of all the others, perhaps
+    /// beside a page number or a date.
     private static func isHeading(_ first: Int, of rows: [[Phrase]], upTo end: Int) -> Bool {
-        let box: PageBox = rows[first][0].box
-        guard rows[first].count == 1, rows[first + 1].count(where: { $0.box.intersection(box).width > 0 }) > 1,
+        let wide: [PageBox] = rows[first].map(\.box).filter { box in
+            rows[first + 1].count { $0.box.intersection(box).width > 0 } > 1
+        }
+        guard wide.count == 1, case let box = wide[0], rows[first].count < rows[first + 1].count,
             let below = band(from: first + 1, of: rows), below.end >= end
         else { return false }
         return below.band.spans.count { 2 * $0.count > end - first && $0.left < box.right && $0.right > box.left } > 1
