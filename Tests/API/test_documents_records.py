@@ -387,10 +387,11 @@ class RecordTests(DocumentTest):
                   ("Clarke, Edward", "9 May 1850", "Hull"), ("Dunn, Eliza", "2 March 1852", "Whitby")]
         cards = [list(zip(("Name:", "Born:", "Place:"), person, strict=True)) for person in people]
         title = "The harbour register lists all persons of the year and their homes"
-        heads = [(3, 20, 0), (7, 20, 0), (9, 20, 0), (12, 20, 0), (9, 20, 410), (7, 70, 20), (9, 70, 20)]
+        heads = [(3, 20, ""), (7, 20, ""), (9, 20, ""), (12, 20, ""), (9, 20, "410 370"), (7, 70, "20 370"),
+                 (9, 70, "20 370"), (9, 20, "410 386"), (9, 20, "410 345")]
         for number, (length, left, folio) in enumerate(heads):
             drawing = f"BT /F 12 Tf {left} 370 Td ({' '.join(title.split()[:length])}) Tj ET"
-            drawing += f" BT /F 12 Tf {folio} 370 Td (12) Tj ET" if folio else ""
+            drawing += f" BT /F 12 Tf {folio} Td (12) Tj ET" if folio else ""
             for index, card in enumerate(cards):
                 x, y = 15 + 215 * (index % 2), 200 - 130 * (index // 2)
                 drawing += f" {x} {y} 205 120 re S" + "".join(
@@ -401,6 +402,18 @@ class RecordTests(DocumentTest):
         for options in (), BETTER:
             for page in self.ocr("run", "in", *options).stdout.split("\f")[:len(heads)]:
                 self.assertEqual([card for card in expected if card not in " ".join(page.split())], [])
+
+    def test_a_running_head_and_a_page_number_stay_out_of_the_rows_of_a_register(self) -> None:
+        names = ["Abbott, John", "Baker, Mary", "Clarke, Edward", "Dunn, Eliza", "Evans, Peter", "Ford, Anna"]
+        table = [(name, f"{3 + 4 * y} Jan. 1851", ("Leeds", "York", "Hull")[y % 3]) for y, name in enumerate(names)]
+        head = [(60, 800, "1851"), (150, 800, "The harbour register lists all persons of the year"), (520, 800, "12")]
+        pages = [head, *([(x, 40, "12")] for x in (170, 290, 310))]
+        for number, margins in enumerate(pages):
+            cells = [(60 + 140 * x, 770 - 16 * y, row[x]) for y, row in enumerate(table) for x in range(3)]
+            drawing = " ".join(f"BT /F 11 Tf {x} {y} Td ({text}) Tj ET" for x, y, text in margins + cells)
+            self.write(f"in/{number}.pdf", pdf(drawing, size="595 842"))
+        body = " ".join(itertools.chain(*table))
+        self.assertEqual([body in " ".join(row["text"].split()) for row in self.rows("in")], [True] * len(pages))
 
     def test_the_letters_of_comb_fields_stay_in_their_rows(self) -> None:
         fields = [("Name:", "JO ANN SMITH"), ("Born:", "12031891"), ("Street:", "14 MILL LANE")]

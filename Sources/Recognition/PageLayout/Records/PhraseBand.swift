@@ -11,6 +11,8 @@ struct PhraseBand {
     private static let narrowestGap: Double = 1.25
     /// In widths of a character, by which a word may miss the beginning of its column.
     private static let alignment: Double = 0.25
+    /// Of a heading with its page number and date.
+    private static let headingRows: Int = 3
 
     private var phrases: [Phrase] = []
     private var spans: [Span] = []
@@ -27,8 +29,8 @@ struct PhraseBand {
         }
         var (bands, free, first): ([[PhraseColumn]], Int, Int) = ([], 0, 0)
         while first + 1 < rows.count {
-            guard case (var band, let end)? = Self.band(from: first, of: rows),
-                !isHeading(first, of: rows, upTo: end)
+            guard case (var band, let end)? = Self.band(from: first, of: rows[...]),
+                !beginsWithHeading(first..<end, of: rows)
             else {
                 first += 1
                 continue
@@ -41,23 +43,30 @@ struct PhraseBand {
     }
 
     /// The band that begins with a row, and the index of the row after it.
-    private static func band(from first: Int, of rows: [[Phrase]]) -> (band: PhraseBand, end: Int)? {
+    private static func band(from first: Int, of rows: ArraySlice<[Phrase]>) -> (band: PhraseBand, end: Int)? {
         // Two rows, because columns need not share their baselines.
         guard first + 1 < rows.count, var band = PhraseBand().adding(rows[first] + rows[first + 1]) else { return nil }
         let end: Int = first + 2 + band.extend(over: rows[(first + 2)...])
-        return band.spans.count { $0.count >= leastPhrases } > 1 ? (band, end) : nil
+        guard band.spans.count(where: { $0.count >= leastPhrases }) > 1 else { return nil }
+        // A page number below the gap between two columns is no column, and no part of the last row.
+        let last: [Phrase] = rows[end - 1]
+        let endsWithStray: Bool =
+            last.count == 1 && band.spans.contains { $0.count == 1 && $0.left == last[0].box.left }
+        return endsWithStray ? Self.band(from: first, of: rows[..<(end - 1)]) : (band, end)
     }
 
-    /// Whether the first row of a band has one phrase that runs across several columns of all the others, perhaps
-    /// beside a page number or a date.
-    private static func isHeading(_ first: Int, of rows: [[Phrase]], upTo end: Int) -> Bool {
-        let wide: [PageBox] = rows[first].map(\.box).filter { box in
-            rows[first + 1].count { $0.box.intersection(box).width > 0 } > 1
+    /// Whether a band begins with a heading: one of its first rows has a phrase that runs across several columns of the rest.
+    private static func beginsWithHeading(_ band: Range<Int>, of rows: [[Phrase]]) -> Bool {
+        band.dropFirst().prefix(headingRows).contains { body in
+            let wide: [PageBox] = rows[band.lowerBound..<body].joined().map(\.box).filter { box in
+                rows[body].count { $0.box.intersection(box).width > 0 } > 1
+            }
+            guard wide.count == 1, case let box = wide[0], let below = Self.band(from: body, of: rows[...]),
+                below.end >= band.upperBound
+            else { return false }
+            return below.band.spans.count { 2 * $0.count > band.count && $0.left < box.right && $0.right > box.left }
+                > 1
         }
-        guard wide.count == 1, case let box = wide[0], rows[first].count < rows[first + 1].count,
-            let below = band(from: first + 1, of: rows), below.end >= end
-        else { return false }
-        return below.band.spans.count { 2 * $0.count > end - first && $0.left < box.right && $0.right > box.left } > 1
     }
 
     private var columns: [PhraseColumn] {
