@@ -407,13 +407,27 @@ class RecordTests(DocumentTest):
         names = ["Abbott, John", "Baker, Mary", "Clarke, Edward", "Dunn, Eliza", "Evans, Peter", "Ford, Anna"]
         table = [(name, f"{3 + 4 * y} Jan. 1851", ("Leeds", "York", "Hull")[y % 3]) for y, name in enumerate(names)]
         head = [(60, 800, "1851"), (150, 800, "The harbour register lists all persons of the year"), (520, 800, "12")]
-        pages = [head, *([(x, 40, "12")] for x in (170, 290, 310))]
+        pages = [head, *([(x, 40, "12")] for x in (170, 290, 310)), [(310, 50, "12"), (60, 30, "Archive")]]
         for number, margins in enumerate(pages):
             cells = [(60 + 140 * x, 770 - 16 * y, row[x]) for y, row in enumerate(table) for x in range(3)]
             drawing = " ".join(f"BT /F 11 Tf {x} {y} Td ({text}) Tj ET" for x, y, text in margins + cells)
             self.write(f"in/{number}.pdf", pdf(drawing, size="595 842"))
         body = " ".join(itertools.chain(*table))
-        self.assertEqual([body in " ".join(row["text"].split()) for row in self.rows("in")], [True] * len(pages))
+        rows = self.rows("in")
+        found = [(body in " ".join(row["text"].split()), "ambiguous" in row.get("remark", "")) for row in rows]
+        self.assertEqual([is_whole for is_whole, _ in found[:4]], [True] * 4)
+        self.assertEqual([any(own) for own in found[4:]], [True])
+
+    def test_a_running_head_directly_above_a_register_stays_apart_or_is_listed_for_review(self) -> None:
+        names = ["Garner, John", "Rowley, Mary", "Dalton, Peter", "Vernon, Alice", "Sutton, Henry", "Ingram, Clara"]
+        table = [("Collection: Northern Friendly Society, membership papers", "", "", "Box: 4"),
+                 ("Drawer: 12", "", "", "Sheet: 17"),
+                 *((name, f"{3 + 2 * y} January 18{51 + 7 * y}", ("Leeds", "York", "Bath")[y % 3],
+                    ("baker", "miller")[y % 2]) for y, name in enumerate(names))]
+        drawing = " ".join(f"BT /F 11 Tf {x} {790 - 16 * y} Td ({cell}) Tj ET" for y, row in enumerate(table)
+                           for x, cell in zip((60, 200, 360, 470), row, strict=True) if cell)
+        (row,) = self.rows(self.write("in.pdf", pdf(drawing, size="595 842", font="Courier")))
+        self.assertTrue(" ".join(table[2]) in " ".join(row["text"].split()) or "ambiguous" in row.get("remark", ""))
 
     def test_the_letters_of_comb_fields_stay_in_their_rows(self) -> None:
         fields = [("Name:", "JO ANN SMITH"), ("Born:", "12031891"), ("Street:", "14 MILL LANE")]

@@ -19,6 +19,7 @@ package struct RecordLayout {
         /// The lines through which spaces may run by chance.
         static let longestRiver: Int = 6
         static let leastAmbiguousRows: Int = 4
+        static let longestStray: Int = 2
         /// A list has several fields in this share of its rows. From so many such rows it is long, and certain.
         static let list: (share: Double, long: Int, certain: Int) = (0.6, 8, 20)
         /// Tables that were read cell by cell stay if they have so many of the rows.
@@ -210,7 +211,7 @@ package struct RecordLayout {
         let evidence: RecordRows.Evidence = records.evidence
         if evidence != .strong, needsReview(records) { isAmbiguous = true }
         guard evidence != .absent else { return areReadAcross(columns) ? [] : columns.map(\.phrases) }
-        if Self.mayMixTwoLists(columns, areJoined: true) { isAmbiguous = true }
+        if Self.mayMixTwoLists(columns, areJoined: true) || Self.haveStray(columns) { isAmbiguous = true }
         add(records)
         return []
     }
@@ -225,6 +226,18 @@ package struct RecordLayout {
             PhraseColumn(full.map { $0[date] }).isDated
                 && full.allSatisfy { !$0[date + 1].words[0].hasDigit && $0[date + 1].pattern != $0[date].pattern }
         } && (full.count < RecordRows.leastKeys || areJoined)
+    }
+
+    /// Whether a line or two stand in a gap between columns, and in no full row. They may be of a running head or a footer.
+    private static func haveStray(_ columns: [PhraseColumn]) -> Bool {
+        let long: [PhraseColumn] = columns.filter { $0.lines.count >= Rules.leastAmbiguousRows }
+        guard let first = long.first, let last = long.last else { return false }
+        return columns.contains { column in
+            column.lines.count <= Rules.longestStray && column.left > first.left && column.left < last.left
+                && column.lines.contains { line in
+                    line.legibleShare > 0 && long.share { $0.lines.contains(where: line.isLevel) } <= 0.5
+                }
+        }
     }
 
     /// Whether columns that form no records need a review: dates are read apart from a text, or two texts across.
@@ -390,6 +403,13 @@ package struct RecordLayout {
             Set(cell.positions.filter { line(at: $0).table != nil }.map { pieces[$0].line }).count > 1
         }
         if isTable, mergesCells { return }
+        // Further lines in the first row alone may be a running head, unless that row has the headings of the columns.
+        let wraps: [Bool] = rows.map { $0.contains { $0.count > 1 } }
+        if !isInOrder, wraps[0], !wraps.dropFirst().contains(true),
+            rows[0].contains(where: { $0.count == 1 && $0[0].hasDigit })
+        {
+            isAmbiguous = true
+        }
         guard isTable || !isInOrder || !areJoined, !add(joined) else { return }
         let separated: Int = rows.count { !Self.areConsecutive($0.joined().flatMap(\.positions).sorted()) }
         if separated >= Rules.leastAmbiguousRows, 2 * separated > rows.count { isAmbiguous = true }
