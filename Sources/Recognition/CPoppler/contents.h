@@ -169,13 +169,13 @@ void note_value(Findings &findings, QPDFObjectHandle annotation);
 
 // A value or the options in the dictionary `owner`, with ASCII for each space, control character and hyphen. poppler skips
 // what a field's font lacks.
-QPDFObjectHandle drawable_value(QPDFObjectHandle value, QPDFObjectHandle owner);
+QPDFObjectHandle drawable_value(const QPDFObjectHandle &value, const QPDFObjectHandle &owner);
 
 // Whether a widget has a stored appearance, but no value from which poppler could draw it.
 bool cannot_be_redrawn(QPDFObjectHandle widget);
 
 // Whether a widget needs no stored appearance to show its text.
-bool is_drawn_from_value(QPDFObjectHandle widget);
+bool is_drawn_from_value(const QPDFObjectHandle &widget);
 
 // Whether a viewer is to draw all fields of an /AcroForm from their values.
 bool needs_appearances(QPDFObjectHandle form);

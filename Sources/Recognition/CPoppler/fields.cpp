@@ -39,22 +39,25 @@ std::string shown_value(Object annotation) {
     std::string value = text_of(first_of(field.getValue()));
     Object options = field.getInheritableFieldValue("/Opt"), index = first_of(field.getInheritableFieldValue("/I"));
     if (!options.isArray()) return value;
-    if (value.empty() && index.isInteger() && index.getIntValue() >= 0 && index.getIntValue() < options.getArrayNItems()) {
+    if (value.empty() && index.isInteger() && index.getIntValue() >= 0 &&
+        index.getIntValue() < options.getArrayNItems()) {
         value = text_of(first_of(options.getArrayItem(index.getIntValueAsInt())));
     }
     // A choice may be stored as a code for what it shows.
     for (Object option : options.aitems()) {
-        if (option.isArray() && option.getArrayNItems() == 2 && text_of(option.getArrayItem(0)) == value) return text_of(option.getArrayItem(1));
+        if (option.isArray() && option.getArrayNItems() == 2 && text_of(option.getArrayItem(0)) == value)
+            return text_of(option.getArrayItem(1));
     }
     return value;
 }
 
-// What stands for a character that poppler would skip, so that two words or numbers would be joined; null for any other.
+// What stands for a character that poppler would skip, so that two words or numbers would be joined; null for any
+// other.
 const char *substitute(unsigned long code, bool is_one_line) {
     if (code == '\n' || code == '\r') return is_one_line ? " " : nullptr;
     const bool is_control = code < ' ' || (code >= 0x7F && code < 0xA0);
-    const bool is_space = code == 0xA0 || code == 0x1680 || (code >= 0x2000 && code <= 0x200A) || code == 0x2028 || code == 0x2029
-                          || code == 0x202F || code == 0x205F || code == 0x3000;
+    const bool is_space = code == 0xA0 || code == 0x1680 || (code >= 0x2000 && code <= 0x200A) || code == 0x2028 ||
+                          code == 0x2029 || code == 0x202F || code == 0x205F || code == 0x3000;
     if (is_control || is_space) return " ";
     return (code >= 0x2010 && code <= 0x2012) || code == 0x2212 ? "-" : nullptr;
 }
@@ -81,7 +84,7 @@ Object substituted(Object value, bool is_one_line, int depth) {
     return Object::newArray(items);
 }
 
-bool has_one_line(Object owner) {
+bool has_one_line(const Object &owner) {
     QPDFFormFieldObjectHelper field(owner);
     return field.isChoice() || (field.isText() && (field.getFlags() & ff_tx_multiline) == 0);
 }
@@ -89,7 +92,9 @@ bool has_one_line(Object owner) {
 } // namespace
 
 // The options of a choice are an array of pairs.
-Object pdf::drawable_value(Object value, Object owner) { return substituted(value, has_one_line(owner), 2); }
+Object pdf::drawable_value(const Object &value, const Object &owner) {
+    return substituted(value, has_one_line(owner), 2);
+}
 
 bool pdf::needs_appearances(Object form) { return form.isDictionary() && is_true(form.getKey("/NeedAppearances")); }
 
@@ -102,7 +107,7 @@ bool pdf::cannot_be_redrawn(Object widget) {
     return value.isNull() ? !field.getInheritableFieldValue("/RV").isNull() : !value.isString() && !value.isArray();
 }
 
-bool pdf::is_drawn_from_value(Object widget) {
+bool pdf::is_drawn_from_value(const Object &widget) {
     QPDFFormFieldObjectHelper field(widget);
     return (field.isText() || field.isChoice()) && !cannot_be_redrawn(widget);
 }
@@ -111,8 +116,8 @@ void pdf::note_value(Findings &findings, Object annotation) {
     Object state = annotation.getKey("/AS");
     QPDFFormFieldObjectHelper field(annotation);
     // These show their value by a tick or a highlight, and not as text.
-    if (annotation.isDictionaryOfType("", "/Widget")
-        && (state.isName() ? !state.isNameAndEquals("/Off") : field.isChoice() && (field.getFlags() & ff_ch_combo) == 0)) {
+    if (annotation.isDictionaryOfType("", "/Widget") &&
+        (state.isName() ? !state.isNameAndEquals("/Off") : field.isChoice() && (field.getFlags() & ff_ch_combo) == 0)) {
         findings.choice_count++;
     }
     try {
