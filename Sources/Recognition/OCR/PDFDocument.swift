@@ -162,25 +162,7 @@ final class PDFDocument {
             return scan
         }
         let rendering = try rendering(ofPage: number, pageInfo, limits: limits)
-        var page = try draw(page: number, rendering, limits: limits)
-        page.damage = try damage(ofPage: number, pageInfo, complaint: Self.complaint, limits: limits)
-        return page
-    }
-
-    private func draw(page number: Int, _ rendering: Rendering, limits: RecognitionLimits) throws(Failure)
-        -> DecodedPage
-    {
-        let fromExcerpt: OpaquePointer? =
-            textKinds(ofPage: number).isDisjoint(with: [.icon, .redrawn])
-                && !pageInfo(atPage: number).needs_substitutes
-            ? nil
-            : try? withExcerpt(ofPage: number, limits: limits) { copy throws(Failure) in
-                try copy.grey(rendering.region, ofPage: 1, resolution: rendering.resolution)
-            }
-        let image: OpaquePointer =
-            if let fromExcerpt { fromExcerpt } else {
-                try grey(rendering.region, ofPage: number, resolution: rendering.resolution)
-            }
+        let (image, fault) = try draw(page: number, pageInfo, rendering, limits: limits)
         var page = try DecodedPage(image: image, orientation: .upright)
         if resolution == nil { Self.enlargeFilm(&page, inches: max(rendering.inches.width, rendering.inches.height)) }
         // Its pixels were rounded up.
@@ -188,7 +170,31 @@ final class PDFDocument {
             in: PageBox(
                 left: 0, top: 0, right: Double(rendering.width) / (rendering.inches.width * rendering.resolution),
                 bottom: Double(rendering.height) / (rendering.inches.height * rendering.resolution)))
+        let remarks: [String] = [
+            try damage(ofPage: number, pageInfo, complaint: Self.complaint, limits: limits), fault,
+        ].compactMap(\.self)
+        page.damage = remarks.isEmpty ? nil : remarks.joined(separator: "; ")
         return page
+    }
+
+    /// Draws a page without the icons of comments, and with all characters of its form values.
+    ///
+    /// - Returns: an image that the caller owns, and a remark if the page could only be drawn as it is stored.
+    /// - Throws: `outOfMemory`, `undecodable`.
+    private func draw(page number: Int, _ pageInfo: pdf_look, _ rendering: Rendering, limits: RecognitionLimits)
+        throws(Failure) -> (image: OpaquePointer, fault: String?)
+    {
+        var fault: String?
+        if pageInfo.needs_substitutes || !TextKinds(rawValue: pageInfo.text_kinds).isDisjoint(with: [.icon, .redrawn]) {
+            do throws(Failure) {
+                return try withExcerpt(ofPage: number, limits: limits) { copy throws(Failure) in
+                    (try copy.grey(rendering.region, ofPage: 1, resolution: rendering.resolution), nil)
+                }
+            } catch {
+                fault = "form values or text under an icon may be missing: \(error.detail)"
+            }
+        }
+        return (try grey(rendering.region, ofPage: number, resolution: rendering.resolution), fault)
     }
 
     /// Renders a part of a page. The caller owns the image.
