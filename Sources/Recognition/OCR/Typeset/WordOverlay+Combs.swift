@@ -27,12 +27,11 @@ extension WordOverlay {
             .runs { words[$1].box.bottom - words[$0[0]].box.bottom < CombRules.offset * words[$1].box.height }
             .flatMap { row in
                 row.sorted { words[$0].box.left < words[$1].box.left }.runs { comb, next in
-                    words[next].box.left - words[comb[comb.count - 1]].box.right <= CombRules.gap
-                        * words[next].box.height
+                    gap(from: comb[comb.count - 1], to: next) <= CombRules.gap * words[next].box.height
                 }
             }.filter { comb in
                 let singleCount: Int = comb.count { words[$0].placed.text.count == 1 }
-                let gaps: [Double] = zip(comb, comb.dropFirst()).map { words[$1].box.left - words[$0].box.right }
+                let gaps: [Double] = zip(comb, comb.dropFirst()).map(gap)
                 return singleCount >= CombRules.leastCharacters && 2 * singleCount > comb.count
                     && gaps.quantile(0.5) <= CombRules.usualGap * words[comb[0]].box.height
             }

@@ -114,15 +114,17 @@ extension WordOverlay {
         lines += added
     }
 
+    /// The horizontal distance between two words; negative if they overlap.
+    func gap(from one: Int, to other: Int) -> Double { -words[one].box.intersection(words[other].box).width }
+
     /// The phrases, divided where they change lines at a gap that is more than a space. Spaces within one operator
     /// line up only where the lines repeat their words.
     private func spacedRuns(on lineIndices: [Int?]) -> [[Int]] {
-        func gap(before index: Int) -> Double { -words[index].box.intersection(words[index - 1].box).width }
-        return words.indices.runs { words[$0[0]].phrase == words[$1].phrase }.flatMap { phrase in
-            let usual: Double = LineRules.space.ratio * phrase.dropFirst().map(gap).quantile(0.25)
+        words.indices.runs { words[$0[0]].phrase == words[$1].phrase }.flatMap { phrase in
+            let usual: Double = LineRules.space.ratio * zip(phrase, phrase.dropFirst()).map(gap).quantile(0.25)
             return phrase.runs { _, next in
                 lineIndices[next] == lineIndices[next - 1]
-                    || gap(before: next)
+                    || gap(from: next - 1, to: next)
                         <= max(LineRules.space.width * words[next].box.height, phrase.count > 3 ? usual : 0)
                         && (words[next].drawingRank != nil && words[next].drawingRank == words[next - 1].drawingRank
                             || !isGutter(between: words[next - 1].box, and: words[next].box))
