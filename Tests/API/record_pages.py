@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import math
 import random
 import re
@@ -20,7 +21,7 @@ MARGIN = 3
 
 
 class RecordPage:
-    """A page of the family `register`, `burials`, `annals`, `cards`, `inverted`, `curved`, `couples` or `inset`.
+    """A page of the family that one of its methods draws, such as `register`, `annals` or `cards`.
 
     Lengths are in ems, from the upper left corner of the text."""
 
@@ -28,7 +29,7 @@ class RecordPage:
         self.chance = random.Random(f"{family} {seed}")
         self.font = self.chance.choice(list(FONTS))
         self.size, self.leading = self.chance.uniform(9, 13), self.chance.uniform(1.2, 1.8)
-        self.width = self.height = 0.0
+        self.width = self.height = self.top = 0.0
         self.drawing: list[str] = []
         self.records: list[str] = []
         getattr(self, family)()
@@ -69,6 +70,22 @@ class RecordPage:
         """Rows whose fields differ."""
         wide = ["date person person", "person person date", "person date person", "year person person name"]
         self.rows(self.chance.choice([*wide, "name date place", "person date", "name trade person"]))
+
+    def ledger(self) -> None:
+        """Rows with an amount, below the names of their columns and perhaps between rules."""
+        kinds = self.chance.choice(["date name place", "name date", "name trade place date", "year person"]).split()
+        count = self.chance.randint(4, 12)
+        rows = [[*map(self.field, kinds), f"{self.chance.uniform(1, 999):.2f}"] for _ in range(count)]
+        x, edges, pitch = 0.0, [-0.5], self.leading * self.chance.uniform(1, 1.3)
+        for cells in zip([*map(str.title, kinds), "Fee"], *rows, strict=True):
+            for row, cell in enumerate(cells):
+                self.put(x, row * pitch, cell)
+            x += self.measure(list(cells)) + self.chance.uniform(2, 5)
+            edges.append(x - 0.5)
+        if self.chance.random() < 0.5:
+            for (left, right), row in itertools.product(itertools.pairwise(edges), range(len(rows) + 1)):
+                self.drawing.append(f"0.06 w {left:.2f} {-row * pitch - 0.3:.2f} {right - left:.2f} {pitch:.2f} re S")
+        self.records = [" ".join(row) for row in rows]
 
     def burials(self) -> None:
         """Rows with a field that resembles prose."""
@@ -129,6 +146,64 @@ class RecordPage:
             if is_framed:
                 self.drawing.append(f"0.06 w {x - 1:.2f} {1.6 - y:.2f} {width - 1:.2f} {1 - height:.2f} re S")
 
+    def grid(self, cards: list[list[tuple[str, str]]], indent: float) -> None:
+        """One to three rows of two or three cards. Each line has a text at the margin, and one that is indented."""
+        columns, rows = self.chance.randint(2, 3), self.chance.randint(1, 3)
+        cards = cards[: columns * rows]
+        width = indent + self.measure([text for card in cards for _, text in card]) + self.chance.uniform(3, 7)
+        height = self.leading * (max(map(len, cards)) + self.chance.uniform(1.2, 4))
+        is_framed = self.chance.random() < 0.6
+        for index, card in enumerate(cards):
+            x, y = index % columns * width, index // columns * height
+            for row, line in enumerate(card):
+                for left, text in zip((x, x + indent), line, strict=True):
+                    if text:
+                        self.put(left, y + row * self.leading, text)
+            if is_framed:
+                self.drawing.append(f"0.06 w {x - 1:.2f} {1.4 - y:.2f} {width - 1:.2f} {0.6 - height:.2f} re S")
+                self.height = max(self.height, y + height - 2)
+            self.records.append(" ".join(text for line in card for text in line if text))
+
+    def labelled(self) -> None:
+        """Cards with a column of labels."""
+        kinds = {"Name:": "name", "Born:": "date", "Place:": "place", "Trade:": "trade", "Died:": "year"}
+        labels = list(kinds)[: self.chance.randint(3, 5)]
+        cards = [[(label, self.field(kinds[label])) for label in labels] for _ in range(9)]
+        self.grid(cards, self.measure(labels) + self.chance.uniform(0.6, 3))
+
+    def catalogue(self) -> None:
+        """Cards with a shelf mark beside an author, a title and an imprint."""
+        cards = []
+        for _ in range(9):
+            mark = [f"{self.chance.uniform(100, 999):.1f}"]
+            lines = [", ".join(self.field("name").split()[::-1]), *self.paragraph(26, self.chance.uniform(0.8, 2))]
+            lines.append(f"{self.field('place')}, {self.field('year')}.")
+            cards.append(list(itertools.zip_longest(mark, lines, fillvalue="")))
+        self.grid(cards, self.measure(["999.9"]) + self.chance.uniform(0.8, 2.5))
+
+    def with_margins(self) -> RecordPage:
+        """Adds up to three rows of a running head, and up to two of a footer."""
+        pick, (width, height) = self.chance.choice, (self.width, self.height)
+        is_framed = any(operators.endswith("re S") for operators in self.drawing)
+        head, foot = -pick([1, 1.5, 2, 3, 5]) * self.leading, height + pick([1, 1.5, 2, 4, 12]) * self.leading
+        heads = [head - is_framed - row * self.leading for row in range(self.chance.randint(0, 3))]
+        body, self.drawing = self.drawing, []
+        for y in heads[::-1] + [foot + is_framed + row * self.leading for row in range(pick([0, 1, 1, 2]))]:
+            if y > 0:
+                self.drawing, body = self.drawing + body, []
+            title = f"The register of all persons of the parish of {self.field('place')} and of their homes".split()
+            texts = [" ".join(title[: self.chance.randint(2, 14)]), str(pick(range(1, 300))), "Box: 4", "Page 3 of 9",
+                     f"{self.field('place')} Record Office", self.field("date"), f"Signed: {self.field('name')}"]
+            end = -math.inf
+            for share in sorted(self.chance.sample([0, 0.5, 1], pick([1, 1, 2, 2, 3]))):
+                text = pick(texts)
+                if (x := max(share * (width - self.measure([text])), 0)) > end:
+                    self.put(x, y, text)
+                    end = x + self.measure([text]) + 2
+        self.drawing += body
+        self.top = -min(heads, default=0)
+        return self
+
     def inverted(self) -> None:
         """An upright card beside one that is upside down."""
         for row, line in enumerate(self.card()):
@@ -154,9 +229,9 @@ class RecordPage:
 
     def document(self, degrees: float = 0) -> bytes:
         """The page with its text."""
-        width, height = ((length + 2 * MARGIN) * self.size for length in (self.width, self.height))
+        width, height = ((length + 2 * MARGIN) * self.size for length in (self.width, self.top + self.height))
         cos, sin = (self.size * function(math.radians(degrees)) for function in (math.cos, math.sin))
-        origin = f"{MARGIN * self.size:.1f} {height - MARGIN * self.size:.1f}"
+        origin = f"{MARGIN * self.size:.1f} {height - (MARGIN + self.top) * self.size:.1f}"
         content = f"{cos:.4f} {sin:.4f} {-sin:.4f} {cos:.4f} {origin} cm " + " ".join(self.drawing)
         return pdf(content, size=f"{width:.0f} {height:.0f}", font=self.font)
 

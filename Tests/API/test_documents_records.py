@@ -40,6 +40,15 @@ class RecordTests(DocumentTest):
                     text = (self.folder / f"{kind}-text/{name}.{kind}.txt").read_text()
                     self.assertEqual(page.separated(text), [], text)
 
+    def test_records_stay_together_between_running_heads_and_footers(self) -> None:
+        families = ("register", "ledger", "burials", "annals", "cards", "labelled", "catalogue")
+        pages = [RecordPage(family, seed).with_margins() for family in families for seed in range(9 * len(SEEDS))]
+        for number, page in enumerate(pages):
+            self.write(f"in/{number:03}.pdf", page.document())
+        wrong = [row for page, row in zip(pages, self.rows("in"), strict=True) if page.separated(row["text"])]
+        self.assertEqual([row["text"] for row in wrong if "ambiguous" not in row.get("remark", "")], [])
+        self.assertLess(len(wrong), 0.04 * len(pages))
+
     def test_descriptions_stay_in_their_rows_and_prose_out_of_a_table(self) -> None:
         seeds = range(4 * len(SEEDS))
         pages = {f"{family}{seed}": RecordPage(family, seed) for family in ("burials", "inset") for seed in seeds}
@@ -413,12 +422,9 @@ class RecordTests(DocumentTest):
             drawing = " ".join(f"BT /F 11 Tf {x} {y} Td ({text}) Tj ET" for x, y, text in margins + cells)
             self.write(f"in/{number}.pdf", pdf(drawing, size="595 842"))
         body = " ".join(itertools.chain(*table))
-        rows = self.rows("in")
-        found = [(body in " ".join(row["text"].split()), "ambiguous" in row.get("remark", "")) for row in rows]
-        self.assertEqual([is_whole for is_whole, _ in found[:4]], [True] * 4)
-        self.assertEqual([any(own) for own in found[4:]], [True])
+        self.assertEqual([body in " ".join(row["text"].split()) for row in self.rows("in")], [True] * len(pages))
 
-    def test_a_running_head_directly_above_a_register_stays_apart_or_is_listed_for_review(self) -> None:
+    def test_a_running_head_directly_above_a_register_stays_apart(self) -> None:
         names = ["Garner, John", "Rowley, Mary", "Dalton, Peter", "Vernon, Alice", "Sutton, Henry", "Ingram, Clara"]
         table = [("Collection: Northern Friendly Society, membership papers", "", "", "Box: 4"),
                  ("Drawer: 12", "", "", "Sheet: 17"),
@@ -427,7 +433,7 @@ class RecordTests(DocumentTest):
         drawing = " ".join(f"BT /F 11 Tf {x} {790 - 16 * y} Td ({cell}) Tj ET" for y, row in enumerate(table)
                            for x, cell in zip((60, 200, 360, 470), row, strict=True) if cell)
         (row,) = self.rows(self.write("in.pdf", pdf(drawing, size="595 842", font="Courier")))
-        self.assertTrue(" ".join(table[2]) in " ".join(row["text"].split()) or "ambiguous" in row.get("remark", ""))
+        self.assertIn(" ".join(itertools.chain(*table[2:])), " ".join(row["text"].split()))
 
     def test_the_letters_of_comb_fields_stay_in_their_rows(self) -> None:
         fields = [("Name:", "JO ANN SMITH"), ("Born:", "12031891"), ("Street:", "14 MILL LANE")]

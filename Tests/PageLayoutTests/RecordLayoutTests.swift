@@ -100,6 +100,22 @@ private struct TypedPage {
     }
 
     @Test(arguments: seeds)
+    func `one row of cards with shelf marks is read one by one`(seed: UInt64) {
+        let cards = (0..<3).map { ["51\($0).4|\(Self.grooms[$0])", "|\(Self.prose[$0])", "|London, 180\($0)."] }
+        let rows = (0..<3).map { row in cards.map { $0[row] }.joined(separator: "|") }
+        #expect(TypedPage(rows, seed: seed).across().words == words(cards.flatMap(\.self)))
+    }
+
+    @Test func `labels that are repeated across rows need a review`() {
+        let rows = ["Name:|Tom Reed|Name:|Ann Webb", "Born:|1801|Born:|1804"]
+        let found = [
+            TypedPage(rows, seed: 1).across(), TypedPage(rows.map { $0.replacing(":|", with: ": ") }, seed: 1),
+        ]
+        .map { FormFields(LinePart.whole($0.lines), of: $0.lines, isRightToLeft: false).areMispaired }
+        #expect(found == [true, false])
+    }
+
+    @Test(arguments: seeds)
     func `a sorted register in two columns is read column by column`(seed: UInt64) {
         let entries = (Self.grooms + Self.brides).sorted().map { "\($0)|3 May 1801" }
         let page = TypedPage(zip(entries, entries[6...]).map { "\($0)|\($1)" }, seed: seed)

@@ -45,7 +45,7 @@ struct Cards {
                 && beside.allSatisfy { abs($0[0].baseline - $1[0].baseline) < 2 * columns[0].pitch }
             // The headings of a table share words too, but unlike labels they do not begin the same lines.
             let mayBeTable: Bool =
-                columns.contains(where: \.isLoose)
+                columns.contains { 2 * $0.phrases.count > 3 * $0.lines.count }
                 && beside.flatMap(zip).share { $0.words[0].text == $1.words[0].text } < 0.5
             let areCards: Bool =
                 needsWording

@@ -63,6 +63,7 @@ package struct FormFields {
     /// Whether a value is read before its label or after another. Labels without a colon may be any short text, so
     /// several values must be read as a list, or miss theirs alike, as when they are printed onto a form.
     package var areMispaired: Bool {
+        guard !areReadAcross else { return true }
         var fields: [Field] = []
         for value in phrases where !value.isLabel && !value.pattern.isEmpty && value.legibleShare > 0.5 {
             guard let label = label(of: value) else { continue }
@@ -85,6 +86,16 @@ package struct FormFields {
                         || one.isListed(before: $0) && [one, $0].contains(where: hasBlankField)
                 }
         }
+    }
+
+    /// Whether two rows in succession each repeat their label, as where cards or the parties of a form stand side by side.
+    private var areReadAcross: Bool {
+        let labels: [LayoutLine.Word] = phrases.flatMap(\.words).filter { $0.text.last == ":" && $0.isSubstantial }
+        let rows: [[LayoutLine.Word]] = labels.runs { $0[0].box.intersection($1.box).height > $1.box.height / 2 }
+        let repeated: [Set<String>] = rows.map { row in
+            Set(Dictionary(grouping: row, by: \.text).filter { $1.count > 1 }.keys)
+        }
+        return repeated.neighbours.contains { !$0.isEmpty && !$1.isEmpty && $0 != $1 }
     }
 
     /// Whether another label of a field's column is read before its value, and has none. Cards side by side are even.

@@ -11,10 +11,9 @@ struct PhraseBand {
     private static let narrowestGap: Double = 1.25
     /// In widths of a character, by which a word may miss the beginning of its column.
     private static let alignment: Double = 0.25
-    /// Of a heading with its page number and date.
-    private static let headingRows: Int = 3
 
-    private var phrases: [Phrase] = []
+    /// Its indices among the rows of the page.
+    private var range: Range<Int>
     private var spans: [Span] = []
 
     /// The columns of each band, from left to right. No phrase is in two bands.
@@ -27,85 +26,104 @@ struct PhraseBand {
                 return next.box.left - last.box.right < room * next.words.characterWidth
             }.map(Phrase.init(joining:))
         }
-        var (bands, free, first): ([[PhraseColumn]], Int, Int) = ([], 0, 0)
-        while first + 1 < rows.count {
-            guard case (var band, let end)? = Self.band(from: first, of: rows[...]),
-                !beginsWithHeading(first..<end, of: rows)
-            else {
+        return bands(in: rows[...]).map { $0.columns(of: rows) }
+    }
+
+    private static func bands(in rows: ArraySlice<[Phrase]>) -> [PhraseBand] {
+        var (bands, free, first): ([PhraseBand], Int, Int) = ([], rows.startIndex, rows.startIndex)
+        while first + 1 < rows.endIndex {
+            guard let found = best(near: first, of: rows[free...]) else {
                 first += 1
                 continue
             }
-            _ = band.extend(over: rows[free..<first].reversed()[...])
-            bands.append(band.columns)
-            (free, first) = (end, end)
+            let band: PhraseBand = found.band.withoutMargins(seed: found.seed, of: rows)
+            bands += Self.bands(in: rows[free..<band.range.lowerBound]) + [band]
+            (free, first) = (band.range.upperBound, band.range.upperBound)
         }
         return bands
     }
 
-    /// The band that begins with a row, and the index of the row after it.
-    private static func band(from first: Int, of rows: ArraySlice<[Phrase]>) -> (band: PhraseBand, end: Int)? {
-        // Two rows, because columns need not share their baselines.
-        guard first + 1 < rows.count, var band = PhraseBand().adding(rows[first] + rows[first + 1]) else { return nil }
-        let end: Int = first + 2 + band.extend(over: rows[(first + 2)...])
-        guard band.spans.count(where: { $0.count >= leastPhrases }) > 1 else { return nil }
-        // A page number below the gap between two columns is no column, and no part of the last row.
-        let last: [Phrase] = rows[end - 1]
-        let endsWithStray: Bool =
-            last.count == 1 && band.spans.contains { $0.count == 1 && $0.left == last[0].box.left }
-        return endsWithStray ? Self.band(from: first, of: rows[..<(end - 1)]) : (band, end)
-    }
-
-    /// Whether a band begins with a heading: one of its first rows has a phrase that runs across several columns of the rest.
-    private static func beginsWithHeading(_ band: Range<Int>, of rows: [[Phrase]]) -> Bool {
-        band.dropFirst().prefix(headingRows).contains { body in
-            let wide: [PageBox] = rows[band.lowerBound..<body].joined().map(\.box).filter { box in
-                rows[body].count { $0.box.intersection(box).width > 0 } > 1
+    /// Of the bands that grow from a row and from those just after it, the one with the most cells. A heading that is
+    /// among the first rows of a band merges its columns, or ends it early.
+    private static func best(near first: Int, of rows: ArraySlice<[Phrase]>) -> (band: PhraseBand, seed: Int)? {
+        guard var band = PhraseBand(from: first, of: rows) else { return nil }
+        var (seed, next, count): (Int, Int, Int) = (first, first + 1, band.cellCount(in: rows))
+        while next <= seed + Margins.rowLimit, next < band.range.upperBound {
+            // It leaves rows out or reaches further. A footer may fit the merged columns only.
+            if let other = PhraseBand(from: next, of: rows), case let own = other.cellCount(in: rows), own > count,
+                other.range.lowerBound > band.range.lowerBound || other.range.upperBound > band.range.upperBound,
+                other.range.upperBound + Margins.rowLimit >= band.range.upperBound
+            {
+                (band, seed, count) = (other, next, own)
             }
-            guard wide.count == 1, case let box = wide[0], let below = Self.band(from: body, of: rows[...]),
-                below.end >= band.upperBound
-            else { return false }
-            return below.band.spans.count { 2 * $0.count > band.count && $0.left < box.right && $0.right > box.left }
-                > 1
+            next += 1
         }
+        return (band, seed)
     }
 
-    private var columns: [PhraseColumn] {
-        Dictionary(grouping: phrases) { phrase in spans.firstIndex { $0.right > phrase.box.left } ?? spans.count - 1 }
-            .sorted { $0.key < $1.key }.map { PhraseColumn($0.value) }
+    private init(range: Range<Int>, spans: [Span]) { (self.range, self.spans) = (range, spans) }
+
+    /// Grows downward from a row, and then upward. Nil without two columns.
+    private init?(from seed: Int, of rows: ArraySlice<[Phrase]>) {
+        // Two rows, because columns need not share their baselines.
+        range = seed..<seed + 2
+        guard range.upperBound <= rows.endIndex, let first = spans(adding: rows[seed] + rows[seed + 1]) else {
+            return nil
+        }
+        spans = first
+        let end: Int = range.upperBound + extend(over: rows[range.upperBound...])
+        guard spans.count(where: { $0.count >= Self.leastPhrases }) > 1 else { return nil }
+        range = seed - extend(over: rows[..<seed].reversed()[...])..<end
+    }
+
+    /// Unchanged where the other rows form no band.
+    private func withoutMargins(seed: Int, of rows: ArraySlice<[Phrase]>) -> PhraseBand {
+        let body: Range<Int> = Margins.body(of: rows[range])
+        guard body != range, let own = PhraseBand(from: max(seed, body.lowerBound), of: rows[body]) else { return self }
+        // A row may fit only the columns that the margins have merged.
+        return own.range == body ? own : PhraseBand(range: body, spans: spans)
+    }
+
+    private func column(of phrase: Phrase) -> Int { spans.firstIndex { $0.right > phrase.box.left } ?? spans.count - 1 }
+
+    private func cellCount(in rows: ArraySlice<[Phrase]>) -> Int {
+        rows[range].reduce(0) { $0 + Set($1.map(column)).count - 1 }
+    }
+
+    private func columns(of rows: [[Phrase]]) -> [PhraseColumn] {
+        Dictionary(grouping: rows[range].joined(), by: column).sorted { $0.key < $1.key }.map { PhraseColumn($0.value) }
     }
 
     /// Adds rows for as long as they fit, and returns their number.
     private mutating func extend(over rows: ArraySlice<[Phrase]>) -> Int {
         for index in rows.indices {
-            if let longer = adding(rows[index]) {
-                self = longer
-            } else if rows[index].count > 1 && index + 1 < rows.endIndex && adding(rows[index + 1]) != nil
-                || fillsColumns(rows[index])
-            {
-                // An entry has overrun its column.
-                phrases += rows[index]
-            } else {
-                return index - rows.startIndex
+            if let wider = spans(adding: rows[index]) {
+                spans = wider
+                continue
             }
+            let hasOverrun: Bool =
+                rows[index].count > 1 && index + 1 < rows.endIndex && spans(adding: rows[index + 1]) != nil
+            guard hasOverrun || fillsColumns(rows[index]) else { return index - rows.startIndex }
         }
         return rows.count
     }
 
-    /// Whether a row has only a space between two columns, as the longest entry of a typewritten list has.
+    /// Whether a row has only a space between two columns, as the longest entry of a list has.
     private func fillsColumns(_ row: [Phrase]) -> Bool {
         let words: [LayoutLine.Word] = row.flatMap(\.words)
         let slack: Double = Self.alignment * words.characterWidth
         let isMonospaced: Bool = words.allSatisfy {
             abs($0.box.width - Double($0.text.count) * words.characterWidth) < 2 * slack
         }
-        return isMonospaced
+        // The words of prose begin at a column by chance: often if they are monospaced, and otherwise at one at most.
+        return (isMonospaced ? words.contains(where: \.hasDigit) : spans.count > 2)
             && spans.dropFirst().allSatisfy { span in
                 span.count >= Self.leastPhrases && words.contains { abs($0.box.left - span.left) < slack }
-            } && words.contains(where: \.hasDigit)
+            }
     }
 
     /// Nil if that joins two established columns, or leaves only one.
-    private func adding(_ row: [Phrase]) -> PhraseBand? {
+    private func spans(adding row: [Phrase]) -> [Span]? {
         var spans: [Span] = spans
         for phrase in row {
             let reach: PageBox = phrase.box.grown(phrase.words.characterWidth, 0)
@@ -117,6 +135,6 @@ struct PhraseBand {
                 }
             ]
         }
-        return spans.count > 1 ? PhraseBand(phrases: phrases + row, spans: spans.sorted { $0.left < $1.left }) : nil
+        return spans.count > 1 ? spans.sorted { $0.left < $1.left } : nil
     }
 }

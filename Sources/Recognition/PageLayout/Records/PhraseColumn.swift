@@ -83,6 +83,11 @@ struct PhraseColumn {
             && (lines.share(where: \.beginsInLowerCase) >= Rules.continuedShare || wrapped >= Rules.filledShare)
     }
 
+    /// One column of several, without their specks.
+    init(merging columns: [PhraseColumn]) {
+        self = columns.count == 1 ? columns[0] : PhraseColumn(columns.filter { !$0.isDirt }.flatMap(\.phrases))
+    }
+
     /// Whether it is more than a few notes or specks.
     var isSubstantial: Bool { lines.count > 1 && !isDirt }
     var isDirt: Bool { !isWide && lines.share { $0.legibleShare < 0.5 } >= 0.5 }

@@ -19,12 +19,14 @@ package struct RecordLayout {
         /// The lines through which spaces may run by chance.
         static let longestRiver: Int = 6
         static let leastAmbiguousRows: Int = 4
-        static let longestStray: Int = 2
         /// A list has several fields in this share of its rows. From so many such rows it is long, and certain.
         static let list: (share: Double, long: Int, certain: Int) = (0.6, 8, 20)
         /// Tables that were read cell by cell stay if they have so many of the rows.
         static let tableShare: Double = 0.8
     }
+
+    /// The positions of the phrases of a new line, and its record.
+    private typealias JoinedLine = (positions: [Int], record: LinePart.Record)
 
     /// A page with more phrases keeps its order, and counts as ambiguous.
     package static let phraseLimit: Int = 10_000
@@ -120,12 +122,24 @@ package struct RecordLayout {
             for index in staggered where !isInRecords(columns[index]) {
                 joinStaggered(Array(columns[(index - 1)...index]))
             }
+            if depth == 0, isInterruptedByMargin(columns.flatMap(\.phrases), among: phrases) { isAmbiguous = true }
             for (one, other) in columns.filter(\.isSubstantial).neighbours
             where !(isInRecords(one) && isInRecords(other))
                 && (one.hasEntries(pairedWith: other) || other.hasEntries(pairedWith: one))
             {
                 isAmbiguous = true
             }
+        }
+    }
+
+    /// Whether nothing but text from above or below a band is read between two neighbours in one of its rows.
+    private func isInterruptedByMargin(_ band: [Phrase], among phrases: [Phrase]) -> Bool {
+        let box: PageBox = band.box
+        let outside: Set<Int> = Set(
+            phrases.filter { $0.box.intersection(box).height <= 0 && !isJoined($0) }.flatMap(\.positions))
+        return Phrase.rows(of: band.filter { !isJoined($0) }).flatMap(\.neighbours).contains { one, other in
+            let (last, next): (Int, Int) = (one.positions.max() ?? 0, other.positions[0])
+            return last + 1 < next && (last + 1..<next).allSatisfy(outside.contains)
         }
     }
 
@@ -137,6 +151,7 @@ package struct RecordLayout {
 
     /// Adds the records that span all columns of a band, or else returns the parts that may have their own.
     private mutating func examine(_ columns: [PhraseColumn], among phrases: [Phrase]) -> [[Phrase]] {
+        if joinCards(columns, among: phrases) { return [] }
         if Self.mayMixTwoLists(columns, areJoined: areReadAcross(columns)) { isAmbiguous = true }
         if let edge = columns.indices.dropFirst().first(where: { columns[$0].isOutOfStep(with: columns[$0 - 1]) }),
             areReadAcross([columns[edge - 1], columns[edge]])
@@ -146,15 +161,7 @@ package struct RecordLayout {
         }
         guard mayHaveRecords(columns) else { return columns.map(\.phrases) }
         for groups in Self.divisions(of: columns) {
-            let division: [PhraseColumn] = groups.map {
-                $0.count == 1 ? $0[0] : PhraseColumn($0.filter { !$0.isDirt }.flatMap(\.phrases))
-            }
-            if let cards = Cards(division), !Self.haveKeys(columns) {
-                let whole: [PhraseColumn] = Cards.completing(
-                    division, from: phrases.filter { !isJoined($0) && line(at: $0.positions[0]).table == nil })
-                add(Cards(whole) ?? cards)
-                return []
-            }
+            let division: [PhraseColumn] = groups.map(PhraseColumn.init(merging:))
             guard division.allSatisfy({ division.allSatisfy($0.resembles) }) else { continue }
             let fields: [[PhraseColumn]] = groups.map { $0.filter(\.isSubstantial) }
             // The dates of a register are on one side only, even if most of its rows leave them out.
@@ -211,7 +218,7 @@ package struct RecordLayout {
         let evidence: RecordRows.Evidence = records.evidence
         if evidence != .strong, needsReview(records) { isAmbiguous = true }
         guard evidence != .absent else { return areReadAcross(columns) ? [] : columns.map(\.phrases) }
-        if Self.mayMixTwoLists(columns, areJoined: true) || Self.haveStray(columns) { isAmbiguous = true }
+        if Self.mayMixTwoLists(columns, areJoined: true) { isAmbiguous = true }
         add(records)
         return []
     }
@@ -226,18 +233,6 @@ package struct RecordLayout {
             PhraseColumn(full.map { $0[date] }).isDated
                 && full.allSatisfy { !$0[date + 1].words[0].hasDigit && $0[date + 1].pattern != $0[date].pattern }
         } && (full.count < RecordRows.leastKeys || areJoined)
-    }
-
-    /// Whether a line or two stand in a gap between columns, and in no full row. They may be of a running head or a footer.
-    private static func haveStray(_ columns: [PhraseColumn]) -> Bool {
-        let long: [PhraseColumn] = columns.filter { $0.lines.count >= Rules.leastAmbiguousRows }
-        guard let first = long.first, let last = long.last else { return false }
-        return columns.contains { column in
-            column.lines.count <= Rules.longestStray && column.left > first.left && column.left < last.left
-                && column.lines.contains { line in
-                    line.legibleShare > 0 && long.share { $0.lines.contains(where: line.isLevel) } <= 0.5
-                }
-        }
     }
 
     /// Whether columns that form no records need a review: dates are read apart from a text, or two texts across.
@@ -340,7 +335,10 @@ package struct RecordLayout {
             if count > 1, found.count == count, !starts.contains(found) { starts.append(found.sorted()) }
         }
         return starts.map { starts in
-            ([0] + starts.dropFirst() + [columns.count]).neighbours.map { Array(columns[$0..<$1]) }
+            // A number or a mark that begins the first group begins the others too.
+            let haveMarks: Bool = starts.neighbours.allSatisfy { !main.contains($1 - 1) } && first == 1
+            let edges: [Int] = starts.dropFirst().map { haveMarks ? $0 - 1 : $0 }
+            return ([0] + edges + [columns.count]).neighbours.map { Array(columns[$0..<$1]) }
         }
     }
 
@@ -365,14 +363,47 @@ package struct RecordLayout {
         add(records)
     }
 
-    private mutating func add(_ cards: Cards) {
+    /// Returns whether the columns are cards. The page needs a review if they cannot be brought together.
+    private mutating func joinCards(_ columns: [PhraseColumn], among phrases: [Phrase]) -> Bool {
+        guard mayHaveRecords(columns) else { return false }
+        for groups in Self.divisions(of: columns) {
+            let division: [PhraseColumn] = groups.map(PhraseColumn.init(merging:))
+            guard let cards = Cards(division), !Self.haveKeys(columns) else { continue }
+            let whole: [PhraseColumn] = Cards.completing(
+                division, from: phrases.filter { !isJoined($0) && line(at: $0.positions[0]).table == nil })
+            if !add(Cards(whole) ?? cards, among: phrases), !add(cards, among: phrases),
+                !cards.blocks.allSatisfy({ Self.areConsecutive($0.flatMap(\.positions)) })
+            {
+                isAmbiguous = true
+            }
+            return true
+        }
+        return false
+    }
+
+    /// Returns whether they need no other order.
+    private mutating func add(_ cards: Cards, among phrases: [Phrase]) -> Bool {
         let positions: [[Int]] = cards.blocks.map { $0.flatMap(\.positions) }
         guard cards.areCertain || !positions.allSatisfy(Self.areConsecutive) && !areInTables(cards.blocks.joined())
-        else { return }
-        add(
-            cards.blocks.enumerated().flatMap { number, lines in
-                lines.map { ($0.positions, LinePart.Record(block: positions[number][0], row: 0)) }
-            })
+        else { return true }
+        let joined: [JoinedLine] = cards.blocks.enumerated().flatMap { number, lines in
+            lines.map { ($0.positions, LinePart.Record(block: positions[number][0], row: 0)) }
+        }
+        // A table of the cards may have taken in the page's margins, which then become lines.
+        let (own, box): (Set<Int>, PageBox) = (Set(positions.joined()), cards.blocks.flatMap(\.self).box)
+        let tables: Set<Int?> = Set(own.compactMap { line(at: $0).table })
+        let rest: [Phrase] = phrases.filter {
+            own.isDisjoint(with: $0.positions) && tables.contains(line(at: $0.positions[0]).table)
+        }
+        let margins: [[JoinedLine]] = [
+            rest.filter { $0.box.middle.y < box.top }, rest.filter { $0.box.middle.y > box.bottom },
+        ]
+        .map { side in
+            Phrase.rows(of: side).map {
+                ($0.flatMap(\.positions), LinePart.Record(block: side[0].positions[0], row: 0))
+            }
+        }
+        return margins.allSatisfy { $0.count <= Margins.rowLimit } && add(margins[0] + joined + margins[1])
     }
 
     private mutating func add(_ records: RecordRows) {
@@ -384,7 +415,7 @@ package struct RecordLayout {
             findsTables && line(at: block).isLevel && records.isTable(inColumn: pieces[block].region > 0)
         let hasParagraphs: Bool = rows.joined().contains { $0.count > 1 }
         let filled: [Int] = rows[0].indices.filter { column in rows.contains { !$0[column].isEmpty } }
-        var joined: [(positions: [Int], record: LinePart.Record)] = []
+        var joined: [JoinedLine] = []
         for (number, row) in rows.enumerated() {
             var open: Phrase?
             for (column, cell) in filled.map({ row[$0] }).enumerated() where !cell.isEmpty {
@@ -403,13 +434,6 @@ package struct RecordLayout {
             Set(cell.positions.filter { line(at: $0).table != nil }.map { pieces[$0].line }).count > 1
         }
         if isTable, mergesCells { return }
-        // Further lines in the first row alone may be a running head, unless that row has the headings of the columns.
-        let wraps: [Bool] = rows.map { $0.contains { $0.count > 1 } }
-        if !isInOrder, wraps[0], !wraps.dropFirst().contains(true),
-            rows[0].contains(where: { $0.count == 1 && $0[0].hasDigit })
-        {
-            isAmbiguous = true
-        }
         guard isTable || !isInOrder || !areJoined, !add(joined) else { return }
         let separated: Int = rows.count { !Self.areConsecutive($0.joined().flatMap(\.positions).sorted()) }
         if separated >= Rules.leastAmbiguousRows, 2 * separated > rows.count { isAmbiguous = true }
@@ -417,7 +441,7 @@ package struct RecordLayout {
 
     /// Adds a group of new lines, unless that would take a part out of a table or a line. Returns whether it did.
     @discardableResult
-    private mutating func add(_ joined: [(positions: [Int], record: LinePart.Record)]) -> Bool {
+    private mutating func add(_ joined: [JoinedLine]) -> Bool {
         let group: [Int] = joined.flatMap(\.positions)
         let tables: [Int] = group.compactMap { line(at: $0).table }
         let touched: Set<Int?> = Set(tables)

@@ -107,7 +107,11 @@ struct RecordRows {
             keys.share(where: { !$0.isEmpty }) >= Rules.keyedShare,
             keys.allSatisfy({ $0.count <= Rules.keyLineLimit && Set($0.map(\.pattern)).count == $0.count })
         else { return nil }
+        // A whole key below another line, such as the name of the column, begins an entry too.
+        let whole: [String] = keys.filter { $0.count == 1 }.map { $0[0].pattern }
         return zip(blocks, keys).map { block, keys in min(block[0].box.top, keys.first?.box.top ?? .infinity) }
+            + keys.flatMap { $0.dropFirst() }.filter { line in 2 * whole.count { $0 == line.pattern } > keys.count }
+            .map { $0.baseline - $0.height / 2 }
     }
 
     /// The columns, without notes and specks.
@@ -213,7 +217,7 @@ struct RecordRows {
             let cells: Row = columns.map { $0.lines.filter { (top..<bottom).contains($0.baseline) } }
             let tall: [Int] = cells.indices.filter { $0 != key && cells[$0].count > 1 }
             let amounts: [Phrase] = zip(columns, cells).dropFirst(key + 1).filter(\.0.isNumeric).flatMap(\.1)
-            if hasEntries
+            if hasEntries && cells.count(where: { $0.count > Rules.longestAddress }) <= 1
                 || paragraphs != nil && tall.count == 1 && amounts.allSatisfy({ $0.isLevel(with: amounts[0]) })
                 || tall.allSatisfy({ wraps(cells[$0], in: columns[$0]) })
             {
