@@ -76,13 +76,15 @@ class RecordPage:
         kinds = self.chance.choice(["date name place", "name date", "name trade place date", "year person"]).split()
         count = self.chance.randint(4, 12)
         rows = [[*map(self.field, kinds), f"{self.chance.uniform(1, 999):.2f}"] for _ in range(count)]
+        # Rules, or else perhaps space above the last row.
+        is_ruled, space = self.chance.choice([(True, 0), (True, 0), (False, 0), (False, 0.8), (False, 2)])
         x, edges, pitch = 0.0, [-0.5], self.leading * self.chance.uniform(1, 1.3)
         for cells in zip([*map(str.title, kinds), "Fee"], *rows, strict=True):
             for row, cell in enumerate(cells):
-                self.put(x, row * pitch, cell)
+                self.put(x, (row + (row == count) * space) * pitch, cell)
             x += self.measure(list(cells)) + self.chance.uniform(2, 5)
             edges.append(x - 0.5)
-        if self.chance.random() < 0.5:
+        if is_ruled:
             for (left, right), row in itertools.product(itertools.pairwise(edges), range(len(rows) + 1)):
                 self.drawing.append(f"0.06 w {left:.2f} {-row * pitch - 0.3:.2f} {right - left:.2f} {pitch:.2f} re S")
         self.records = [" ".join(row) for row in rows]
@@ -180,6 +182,12 @@ class RecordPage:
             lines.append(f"{self.field('place')}, {self.field('year')}.")
             cards.append(list(itertools.zip_longest(mark, lines, fillvalue="")))
         self.grid(cards, self.measure(["999.9"]) + self.chance.uniform(0.8, 2.5))
+
+    def addresses(self) -> None:
+        """Cards without any common word."""
+        pick = self.chance.choice
+        streets = [f"{pick(range(1, 99))} {pick(SURNAMES)} {pick(['Road', 'Lane', 'Street'])}" for _ in range(9)]
+        self.grid([[("", self.field("name")), ("", street), ("", self.field("place"))] for street in streets], 0)
 
     def with_margins(self) -> RecordPage:
         """Adds up to three rows of a running head, and up to two of a footer."""

@@ -41,7 +41,7 @@ class RecordTests(DocumentTest):
                     self.assertEqual(page.separated(text), [], text)
 
     def test_records_stay_together_between_running_heads_and_footers(self) -> None:
-        families = ("register", "ledger", "burials", "annals", "cards", "labelled", "catalogue")
+        families = ("register", "ledger", "burials", "annals", "cards", "labelled", "catalogue", "addresses")
         pages = [RecordPage(family, seed).with_margins() for family in families for seed in range(9 * len(SEEDS))]
         for number, page in enumerate(pages):
             self.write(f"in/{number:03}.pdf", page.document())

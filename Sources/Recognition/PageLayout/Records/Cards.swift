@@ -12,6 +12,8 @@ struct Cards {
         static let coveredShare: Double = 0.6
         /// By so much a line resembles one on the next card more than any on its own.
         static let lead: Double = 0.12
+        /// Runs of lines that begin alike: a name, a street with its number, and a town.
+        static let leastKinds: Int = 3
         /// More lines of a table's column have one pattern.
         static let uniformShare: Double = 0.75
     }
@@ -23,7 +25,8 @@ struct Cards {
 
     /// Nil unless each of the columns consists of cards.
     init?(_ columns: [PhraseColumn]) {
-        guard columns.allSatisfy({ $0.isWide && $0.resembles(columns[0]) }) else { return nil }
+        guard columns.allSatisfy({ !$0.isNumeric && $0.resembles(columns[0]) }) else { return nil }
+        let areWide: Bool = columns.allSatisfy(\.isWide)
         let areVaried: Bool = columns.allSatisfy { $0.uniformity <= Rules.uniformShare }
         for (gap, needsWording) in [(Rules.wideGap, true), (Rules.narrowGap, true), (Rules.wideGap, false)] {
             let all: [[[Phrase]]] = columns.map { $0.blocks(gap: gap) }
@@ -52,7 +55,9 @@ struct Cards {
                 ? Self.shareWording(beside) && (below.isEmpty ? areVaried && !mayBeTable : Self.shareWording(below))
                 : isGrid && areVaried && below.count >= columns.count
                     && !columns.contains(where: \.isLoose)
-            guard areCards else { continue }
+            guard areWide && areCards || needsWording && !mayBeTable && Self.shareShape(beside + below) else {
+                continue
+            }
             let runAcross: Bool = isGrid && !PhraseColumn.areSorted(cards.map { $0.map { $0[0] } })
             let numbered: [(offset: Int, element: [Phrase])] = all.flatMap { $0.enumerated() }
             blocks = (runAcross ? numbered.sorted { $0.offset < $1.offset } : numbered).map(\.element)
@@ -113,6 +118,17 @@ struct Cards {
             }
         }
         return leads.reduce(0, +) >= Rules.lead * Double(leads.count)
+    }
+
+    /// Whether pairs of blocks have the same kinds of lines in the same order, as addresses do. A table's column has one kind.
+    private static func shareShape(_ pairs: [([Phrase], [Phrase])]) -> Bool {
+        func shape(_ lines: [Phrase]) -> [Character?] {
+            lines.map(\.pattern.first).runs { $0[0] == $1 }.map { $0[0] }
+        }
+        return pairs.share { one, other in
+            [one, other].allSatisfy { $0.count < 2 * shape($0).count && !$0.contains(where: \.beginsInLowerCase) }
+                && shape(one).count >= Rules.leastKinds && shape(one) == shape(other)
+        } >= Rules.uniformShare
     }
 
     /// The words of a line, with all numbers as one, and the pattern in which it has them.

@@ -10,6 +10,8 @@ struct Margins {
         static let alignment: Double = 0.5
         /// In the widest distance between two rows of the body.
         static let gap: Double = 1.3
+        /// In the usual distance between the rows of a page.
+        static let pageGap: Double = 1.7
         /// The fewest rows that show where columns are.
         static let leastRows: Int = 2
         /// Of the rows, those with one cell below each name of a column.
@@ -41,25 +43,43 @@ struct Margins {
         return body
     }
 
+    /// For each phrase of a page, in reading order: negative in its head, positive in its footer, and 0 in its body. White
+    /// space across the page sets off the margins, and divides them further.
+    ///
+    /// - Parameter areJoined: whether each is part of a record. Those belong to the body, as does text that continues it.
+    static func tiers(of phrases: [Phrase], areJoined: [Bool]) -> [Int] {
+        let rows: [[Phrase]] = Phrase.rows(of: phrases)
+        let distances: [Double] = distances(between: rows)
+        let least: Double = Rules.pageGap * distances.quantile(0.5)
+        let gaps: [Double] = distances.indices
+            .filter { distances[$0] > least && min($0, distances.count - 1 - $0) < rowLimit }
+            .map { (rows[$0].box.bottom + rows[$0 + 1].box.top) / 2 }
+        let levels: [Double] = phrases.map { phrase in Double(gaps.count { $0 < phrase.box.middle.y }) }
+        let body: Double = levels.quantile(0.5)
+        return phrases.indices.runs { !areJoined[$0[0]] && !areJoined[$1] }.flatMap { run in
+            let own: [Int] = run.map { areJoined[$0] ? 0 : Int(levels[$0] - body) }
+            let start: Int = own.firstIndex(of: 0) ?? own.count
+            return own[..<start] + repeatElement(0, count: own.count - start)
+        }
+    }
+
     /// Whether some rows are no records, and space or a phrase that fits no column separates them from the others.
     ///
     /// - Parameter edge: from the outside inward.
     private func isMargin(_ edge: ArraySlice<[Phrase]>, isHead: Bool) -> Bool {
-        guard let last = edge.last, hasColumns, !(isHead && namesColumns(last)) else { return false }
-        let distances: [Double] = ([last] + inner).neighbours.map { abs($1[0].baseline - $0[0].baseline) }
-        let hasRecord: Bool = edge.contains(where: isRecord)
-        if inner.count > Rules.leastRows, distances[0] > Rules.gap * (distances.dropFirst().max() ?? 0) {
-            return !hasRecord || edge.share { isRecord($0) || $0.allSatisfy(fits) } <= 0.5
-        }
-        // Above full rows, a single phrase continues no cell.
-        if isHead, last.count == 1, !hasRecord, !edge.contains(where: namesColumns), inner.allSatisfy({ $0.count > 1 })
-        {
-            return true
-        }
+        guard let last = edge.last, hasColumns, !edge.contains(where: isRecord) else { return false }
+        let names: [Phrase]? = isHead ? edge.last(where: namesColumns) : nil
+        guard names?[0].positions != last[0].positions else { return false }
+        let distances: [Double] = Self.distances(between: [last] + inner)
+        if inner.count > Rules.leastRows, distances[0] > Rules.gap * (distances.dropFirst().max() ?? 0) { return true }
         // The names of columns may have further lines.
-        let names: [Phrase] = isHead ? edge.last(where: namesColumns) ?? [] : []
-        return !last.allSatisfy(fits) && !hasRecord
-            && !last.allSatisfy { Self.overlaps($0, names) == 1 }
+        if let names, last.allSatisfy({ Self.overlaps($0, names) == 1 }) { return false }
+        // Above full rows, a single phrase continues no cell.
+        return !last.allSatisfy(fits) || isHead && last.count == 1 && inner.allSatisfy { $0.count > 1 }
+    }
+
+    private static func distances(between rows: [[Phrase]]) -> [Double] {
+        rows.neighbours.map { abs($1[0].baseline - $0[0].baseline) }
     }
 
     private var hasColumns: Bool {

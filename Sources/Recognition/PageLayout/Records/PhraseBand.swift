@@ -49,9 +49,8 @@ struct PhraseBand {
         guard var band = PhraseBand(from: first, of: rows) else { return nil }
         var (seed, next, count): (Int, Int, Int) = (first, first + 1, band.cellCount(in: rows))
         while next <= seed + Margins.rowLimit, next < band.range.upperBound {
-            // It leaves rows out or reaches further. A footer may fit the merged columns only.
+            // A footer may fit the merged columns only.
             if let other = PhraseBand(from: next, of: rows), case let own = other.cellCount(in: rows), own > count,
-                other.range.lowerBound > band.range.lowerBound || other.range.upperBound > band.range.upperBound,
                 other.range.upperBound + Margins.rowLimit >= band.range.upperBound
             {
                 (band, seed, count) = (other, next, own)

@@ -68,7 +68,7 @@ package struct RecordLayout {
             if !isCard { isAmbiguous = true }
             add(card.map { ([$0], LinePart.Record(block: card[0], row: 0)) })
         }
-        if !groups.isEmpty { self.parts = ordered(phrases.map(\.box)) }
+        if !groups.isEmpty { self.parts = ordered(phrases) }
     }
 
     private func line(at position: Int) -> LayoutLine { lines[pieces[position].line] }
@@ -265,6 +265,10 @@ package struct RecordLayout {
     private func needsReview(_ records: RecordRows) -> Bool {
         let fields: [PhraseColumn] = records.fields
         guard records.rows.count(where: { $0.count { !$0.isEmpty } > 1 }) >= RecordRows.leastKeys else { return false }
+        // Blocks of unlike lines are not understood if they are read across, however short they are.
+        if fields.allSatisfy({ fields[0].resembles($0) && $0.uniformity < 1 && !$0.hasValues }), areReadAcross(fields) {
+            return true
+        }
         guard records.entries != nil || mayBeList(fields) else { return false }
         guard areReadAcross(fields), records.entries == nil, !records.mayBeBlocks else { return true }
         return fields.count == 2
@@ -466,13 +470,16 @@ package struct RecordLayout {
     }
 
     /// Puts each group in the place of its first phrase, after the text above it and before the text below it.
-    private func ordered(_ boxes: [PageBox]) -> [LinePart] {
+    private func ordered(_ phrases: [Phrase]) -> [LinePart] {
+        let boxes: [PageBox] = phrases.map(\.box)
+        let tiers: [Int] = Margins.tiers(of: phrases, areJoined: pieces.map { $0.record != nil })
         let others: [[Int]] = pieces.indices.filter { pieces[$0].record == nil }.runs { run, next in
             run.last == next - 1 && (pieces[next].continuesLine || line(at: next).sharesTable(with: line(at: next - 1)))
         }
-        // An upside-down card was read between the lines beside it.
-        func rank(_ item: [Int]) -> Int {
-            item[0] + (pieces[item[0]].record != nil && !line(at: item[0]).isLevel ? pieces.count : 0)
+        // A page's margins were read with its columns, and an upside-down card between the lines beside it.
+        func rank(_ item: [Int]) -> (Int, Int) {
+            let isInverted: Bool = pieces[item[0]].record != nil && !line(at: item[0]).isLevel
+            return (tiers[item[0]], item[0] + (isInverted ? pieces.count : 0))
         }
         let items: [[Int]] = (groups + others).sorted { rank($0) < rank($1) }
         let areGroups: [Bool] = items.map { pieces[$0[0]].record != nil }
