@@ -106,6 +106,34 @@ private struct TypedPage {
         #expect(TypedPage(rows, seed: seed).across().words == words(cards.flatMap(\.self)))
     }
 
+    @Test func `one row of cards with two lines needs a review`() {
+        let rows = ["Anna Abbott|Bernd Harper", "3 Mill Street, Leeds|10 Church Street, York"]
+        #expect(TypedPage(rows, seed: 1).across().layout.isAmbiguous)
+    }
+
+    @Test(arguments: seeds)
+    func `raised ditto marks keep their rows, and a date that has merged with them needs a review`(seed: UInt64) {
+        let rows = (0..<12).map {
+            "\($0 % 3 == 0 ? "1\($0) May 1801" : $0 % 4 == 1 ? "”" : "")|\(Self.grooms[$0 % 6])|\(Self.brides[$0 % 5])"
+        }
+        var page = TypedPage(rows, seed: seed)
+        for index in page.lines.indices where page.lines[index].words[0].text == "”" {
+            page.lines[index].words[0].baseline -= 0.45 * page.lines[index].words[0].box.height
+        }
+        #expect(page.words == words(rows) && !page.layout.isAmbiguous)
+        page.lines[0].words[0].box.bottom += 3 * page.lines[0].words[0].box.height
+        page.lines[0].words[0].confidence = 0
+        #expect(page.layout.isAmbiguous)
+    }
+
+    @Test(arguments: ["do.", "same day", "eodem"])
+    func `a word may stand for the date above it`(ditto: String) {
+        let rows = (0..<12).map {
+            "\($0 % 3 == 0 ? "1\($0) May 1801" : ditto)|\(Self.grooms[$0 % 6])|\(Self.brides[$0 % 5])"
+        }
+        #expect(TypedPage(rows, seed: 1).words == words(rows))
+    }
+
     @Test func `labels that are repeated across rows need a review`() {
         let rows = ["Name:|Tom Reed|Name:|Ann Webb", "Born:|1801|Born:|1804"]
         let found = [

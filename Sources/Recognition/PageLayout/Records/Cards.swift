@@ -67,6 +67,16 @@ struct Cards {
         return nil
     }
 
+    /// Whether each column has a name and one line of another kind. So have a table's headings and its only row.
+    static func mayBePairs(_ columns: [PhraseColumn]) -> Bool {
+        columns.count > 1
+            && columns.allSatisfy { column in
+                column.lines.count == 2 && column.isWide && column.uniformity < 1 && column.lines[0].words.count > 1
+                    && column.lines.map(\.pattern.first) == columns[0].lines.map(\.pattern.first)
+                    && !column.lines.contains(where: \.beginsInLowerCase)
+            }
+    }
+
     /// The columns with the lines that continue their first and last cards. A band ends within a card where a long line
     /// closes the gap between two fields of another line.
     static func completing(_ columns: [PhraseColumn], from phrases: [Phrase]) -> [PhraseColumn] {

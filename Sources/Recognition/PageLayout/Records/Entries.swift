@@ -17,7 +17,7 @@ struct Entries {
 
     /// Nil where the entries begin at their keys, or where the keys do not account for the lines of `column`.
     init?(of column: PhraseColumn, keyedBy key: PhraseColumn) {
-        let (lines, keys): ([Phrase], [Phrase]) = (column.lines, key.lines)
+        let (lines, keys): ([Phrase], [Phrase]) = (column.lines, key.measuredLines)
         guard key.hasValues, keys.count >= RecordRows.leastKeys, keys.count <= lines.count else { return nil }
         let level: [Int] = keys.compactMap { lines.firstIndex(where: $0.isLevel) }
         guard level.count == keys.count else {

@@ -39,6 +39,8 @@ struct PhraseColumn {
     let phrases: [Phrase]
     /// The phrases of each row, joined.
     let lines: [Phrase]
+    /// The lines, without those that only repeat the number or date above them.
+    private let stated: [Phrase]
     /// Where most lines begin and end.
     let left: Double
     let right: Double
@@ -67,8 +69,9 @@ struct PhraseColumn {
             texts.share { $0.contains(",") }, texts.share { $0.contains(where: \.isLowercase) },
             lines.share(where: \.beginsInLowerCase),
         ]
-        let usual = Dictionary(grouping: lines, by: \.pattern).map { ($1.count, $0) }.max { $0 < $1 } ?? (0, "")
-        (uniformity, pattern) = (Double(usual.0) / Double(max(lines.count, 1)), usual.1)
+        stated = Self.withoutDittos(lines)
+        let usual = Dictionary(grouping: stated, by: \.pattern).map { ($1.count, $0) }.max { $0 < $1 } ?? (0, "")
+        (uniformity, pattern) = (Double(usual.0) / Double(max(stated.count, 1)), usual.1)
         isNumeric = numeric > 0.5
         let full: Double = left + Rules.fill * (right - left)
         // Without capitals, only the shape tells: a line begins at the margin because its first word did not fit above.
@@ -83,6 +86,15 @@ struct PhraseColumn {
             && (lines.share(where: \.beginsInLowerCase) >= Rules.continuedShare || wrapped >= Rules.filledShare)
     }
 
+    /// In any language, a ditto is the one short text without a digit that recurs below lines with digits.
+    private static func withoutDittos(_ lines: [Phrase]) -> [Phrase] {
+        let others: [[Character]] = lines.drop { !$0.hasDigit }.filter { !$0.hasDigit }.map(\.characters)
+        guard others.count > 1, Set(others).count == 1, others[0].count < Int(Rules.shortestList),
+            lines.count(where: \.hasDigit) >= RecordRows.leastKeys
+        else { return lines }
+        return lines.filter { $0.characters != others[0] }
+    }
+
     /// One column of several, without their specks.
     init(merging columns: [PhraseColumn]) {
         self = columns.count == 1 ? columns[0] : PhraseColumn(columns.filter { !$0.isDirt }.flatMap(\.phrases))
@@ -95,6 +107,12 @@ struct PhraseColumn {
     /// Whether it could be a column of the page.
     var isWide: Bool { length >= Rules.shortestList && !isNumeric }
 
+    /// Without lone signs, unless it has nothing else. The baseline of a ditto mark or a dash cannot be measured.
+    var measuredLines: [Phrase] {
+        let spelt: [Phrase] = lines.filter { $0.characters.contains { $0.isLetter || $0.isNumber } }
+        return spelt.isEmpty ? lines : spelt
+    }
+
     /// Whether most lines have several names or numbers, unlike verse.
     var hasNames: Bool {
         lines.share { $0.words.count { $0.hasDigit || $0.text.first?.isUppercase == true } > 1 } >= Rules.most
@@ -102,7 +120,7 @@ struct PhraseColumn {
 
     /// Whether most lines have a year, or a number and a word.
     var isDated: Bool {
-        lines.share { $0.hasDigit && $0.characters.count >= Rules.shortestDate } >= Rules.most
+        stated.share { $0.hasDigit && $0.characters.count >= Rules.shortestDate } >= Rules.most
     }
 
     /// Whether sentences end in some of its lines and run on in the others, as in prose but not in a list.
@@ -148,6 +166,7 @@ struct PhraseColumn {
     /// Whether most lines of the shorter column stand on baselines of the other, and the rest beside empty cells.
     func isLevel(with other: PhraseColumn) -> Bool {
         guard lines.count <= other.lines.count else { return other.isLevel(with: self) }
+        let lines: [Phrase] = measuredLines
         let beside: [Phrase] = lines.filter { line in
             other.lines.contains { abs($0.baseline - line.baseline) < Rules.reach * min(pitch, other.pitch) }
         }

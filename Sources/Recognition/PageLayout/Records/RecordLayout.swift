@@ -153,6 +153,7 @@ package struct RecordLayout {
     private mutating func examine(_ columns: [PhraseColumn], among phrases: [Phrase]) -> [[Phrase]] {
         if joinCards(columns, among: phrases) { return [] }
         if Self.mayMixTwoLists(columns, areJoined: areReadAcross(columns)) { isAmbiguous = true }
+        if Cards.mayBePairs(columns), areReadAcross(columns) { isAmbiguous = true }
         if let edge = columns.indices.dropFirst().first(where: { columns[$0].isOutOfStep(with: columns[$0 - 1]) }),
             areReadAcross([columns[edge - 1], columns[edge]])
         {
@@ -213,7 +214,7 @@ package struct RecordLayout {
             return [columns[..<records.range.lowerBound], columns[records.range], columns[records.range.upperBound...]]
                 .map { $0.flatMap(\.phrases) }
         }
-        if records.mayWrap { isAmbiguous = true }
+        if records.mayWrap || records.hasMergedWord { isAmbiguous = true }
         if case let sections = records.sections, sections.count > 1 { return sections }
         let evidence: RecordRows.Evidence = records.evidence
         if evidence != .strong, needsReview(records) { isAmbiguous = true }

@@ -23,6 +23,8 @@ struct RecordRows {
         static let keyLengths: ClosedRange<Double> = 4...24
         static let longestAddress: Int = 5
         static let keyLineLimit: Int = 2
+        /// In the height of the lowest word of its line.
+        static let tallWord: Double = 1.5
         static let keyedShare: Double = 0.6
         /// In the usual distances between rows: a wider gap may end the records.
         static let sectionGap: Double = 1.8
@@ -155,6 +157,15 @@ struct RecordRows {
                     !row[$0].isEmpty
                         && (blocked.contains($0) || row[$0][0].words.count < above[$0].last?.words.count ?? 0)
                 } > 1
+        }
+    }
+
+    /// Whether an illegible word is higher than a row. Recognition then has merged it with the ditto marks around it.
+    var hasMergedWord: Bool {
+        let pitch: Double = fields.map(\.pitch).min() ?? .infinity
+        return fields.flatMap(\.lines).contains { line in
+            let limit: Double = max(pitch, Rules.tallWord * (line.words.map(\.box.height).min() ?? 0))
+            return line.words.contains { !$0.isLegible && $0.box.height > limit }
         }
     }
 
