@@ -106,8 +106,10 @@ private struct TypedPage {
         #expect(TypedPage(rows, seed: seed).across().words == words(cards.flatMap(\.self)))
     }
 
-    @Test func `one row of cards with two lines needs a review`() {
-        let rows = ["Anna Abbott|Bernd Harper", "3 Mill Street, Leeds|10 Church Street, York"]
+    @Test(arguments: [
+        ["Anna Abbott|Bernd Harper", "3 Mill Street, Leeds|Rose Cottage"], ["ABBOTT|HARPER", "3 May 1801|5 May 1801"],
+    ])
+    func `one row of cards with two lines needs a review`(rows: [String]) {
         #expect(TypedPage(rows, seed: 1).across().layout.isAmbiguous)
     }
 
@@ -126,7 +128,7 @@ private struct TypedPage {
         #expect(page.layout.isAmbiguous)
     }
 
-    @Test(arguments: ["do.", "same day", "eodem"])
+    @Test(arguments: ["do.", "same day", "eodem", "do.   do.   do."])
     func `a word may stand for the date above it`(ditto: String) {
         let rows = (0..<12).map {
             "\($0 % 3 == 0 ? "1\($0) May 1801" : ditto)|\(Self.grooms[$0 % 6])|\(Self.brides[$0 % 5])"

@@ -191,7 +191,12 @@ bool add_inverted_lines(PageText &text, ocr_survey &survey, StripReader &reader)
         // With room for punctuation, which is not among its pieces.
         const double margin = survey.ink.size / 8;
         const Area area{line->left - 6 * margin, line->top - margin, line->right + margin, line->bottom + margin};
-        (replace_by(text, reader.read(survey.grey(), {Snippet::turned(area, 2, survey.ink)})[0]) ? successes : failures) += 1;
+        Line inverted = reader.read(survey.grey(), {Snippet::turned(area, 2, survey.ink)})[0];
+        const double confidence = sureness(inverted.words).confidence();
+        // The page's reading may have missed an upright line, and digits also read as letters upside down.
+        const bool is_better =
+            confidence >= sure && confidence > sureness(reader.read(survey.grey(), {snippet_of(*line, survey.ink)})[0].words).confidence();
+        (is_better && replace_by(text, std::move(inverted)) ? successes : failures) += 1;
     }
     return successes > 0;
 }

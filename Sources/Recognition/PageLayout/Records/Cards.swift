@@ -67,14 +67,18 @@ struct Cards {
         return nil
     }
 
-    /// Whether each column has a name and one line of another kind. So have a table's headings and its only row.
-    static func mayBePairs(_ columns: [PhraseColumn]) -> Bool {
-        columns.count > 1
-            && columns.allSatisfy { column in
-                column.lines.count == 2 && column.isWide && column.uniformity < 1 && column.lines[0].words.count > 1
-                    && column.lines.map(\.pattern.first) == columns[0].lines.map(\.pattern.first)
-                    && !column.lines.contains(where: \.beginsInLowerCase)
+    /// Whether the columns may be one row of short cards: one of their rows has only names, or only dates. So may a table
+    /// with one row below its headings.
+    static func mayBeOneRow(_ columns: [PhraseColumn]) -> Bool {
+        let own: [PhraseColumn] = columns.filter(\.isSubstantial)
+        guard own.count > 1, own.allSatisfy({ $0.lines.count <= Rules.leastKinds }) else { return false }
+        return (0..<Rules.lineCounts.lowerBound).contains { row in
+            own.allSatisfy { column in
+                let line: Phrase = column.lines[row]
+                return line.words.count > 1 && !line.isLabel && line.pattern == own[0].lines[row].pattern
+                    && line.pattern.contains("A") && !line.pattern.contains("a")
             }
+        }
     }
 
     /// The columns with the lines that continue their first and last cards. A band ends within a card where a long line

@@ -18,7 +18,7 @@ struct PhraseBand {
 
     /// The columns of each band, from left to right. No phrase is in two bands.
     static func columns(among phrases: [Phrase]) -> [[PhraseColumn]] {
-        let rows: [[Phrase]] = Phrase.rows(of: phrases).map { row in
+        let spaced: [[Phrase]] = Phrase.rows(of: phrases).map { row in
             row.runs { run, next in
                 let last: Phrase = run[run.count - 1]
                 // A typewriter's comma leaves most of its width blank.
@@ -26,7 +26,24 @@ struct PhraseBand {
                 return next.box.left - last.box.right < room * next.words.characterWidth
             }.map(Phrase.init(joining:))
         }
+        let rows: [[Phrase]] = joiningDittos(in: spaced)
         return bands(in: rows[...]).map { $0.columns(of: rows) }
+    }
+
+    /// Makes one phrase of the equal marks that stand below the day, month and year of a date.
+    private static func joiningDittos(in rows: [[Phrase]]) -> [[Phrase]] {
+        var above: [Phrase] = []
+        return rows.map { row in
+            above = row.runs { run, next in
+                !next.hasDigit && next.characters == run[0].characters
+                    && above.contains { cell in
+                        (cell.hasDigit || cell.words.allSatisfy { Array($0.text) == next.characters })
+                            && cell.box.right > next.box.left - 2 * next.height && cell.box.left < run[0].box.right
+                            && cell.words.count > run.count
+                    }
+            }.map(Phrase.init(joining:))
+            return above
+        }
     }
 
     private static func bands(in rows: ArraySlice<[Phrase]>) -> [PhraseBand] {

@@ -153,7 +153,7 @@ package struct RecordLayout {
     private mutating func examine(_ columns: [PhraseColumn], among phrases: [Phrase]) -> [[Phrase]] {
         if joinCards(columns, among: phrases) { return [] }
         if Self.mayMixTwoLists(columns, areJoined: areReadAcross(columns)) { isAmbiguous = true }
-        if Cards.mayBePairs(columns), areReadAcross(columns) { isAmbiguous = true }
+        if Cards.mayBeOneRow(columns), areReadAcross(columns) { isAmbiguous = true }
         if let edge = columns.indices.dropFirst().first(where: { columns[$0].isOutOfStep(with: columns[$0 - 1]) }),
             areReadAcross([columns[edge - 1], columns[edge]])
         {
