@@ -435,21 +435,18 @@ class RecordTests(DocumentTest):
         (row,) = self.rows(self.write("in.pdf", pdf(drawing, size="595 842", font="Courier")))
         self.assertIn(" ".join(itertools.chain(*table[2:])), " ".join(row["text"].split()))
 
-    def test_dates_keep_their_rows_and_their_orientation_among_ditto_marks(self) -> None:
-        names = ["Abbott", "Baker", "Cooper", "Dunn", "Ellis", "Foster", "Gray", "Hill", "Irwin", "Jones", "King", "Lane"]
-
-        def register(marks: list[int]) -> tuple[bytes, list[str]]:
-            cells, rows = [], []
-            for row, name in enumerate(names):
-                dates = [(x, '"') for x in marks] if row % 4 else [(60, f"{3 + 2 * row} May 1801")]
-                own = [*dates, (200, f"Adam {name}"), (350, f"Mary {names[row - 5]}")]
-                cells += [f"BT /F 11 Tf {x} {700 - 18 * row} Td ({text}) Tj ET" for x, text in own]
-                rows.append(" ".join(text for _, text in own))
-            return pdf(" ".join(cells), size="612 792"), rows
-        document, rows = register([60, 78, 100])
-        self.assertEqual(self.ocr("run", self.write("in.pdf", document)).stdout.split(), " ".join(rows).split())
-        document, rows = register([60])
-        self.assertIn(rows[8], " ".join(self.ocr("run", self.write("in.png", png(document, 300)), *BETTER).stdout.split()))
+    def test_several_ditto_marks_below_a_date_stay_in_their_rows(self) -> None:
+        names = ["Abbott", "Baker", "Cooper", "Dunn", "Ellis", "Foster", "Gray", "Hill", "Irwin", "Jones", "King"]
+        expected = []
+        dittos = [(60, '"'), (78, '"'), (100, '"')], [(60, '" April'), (110, '"')]
+        for step, marks in itertools.product((4, 20), dittos):
+            cells = [(x, 700 - 18 * row, text) for row, name in enumerate(names) for x, text in (
+                *(marks if row % step else [(60, f"{3 + 2 * row} May 1801")]),
+                (200, f"Adam {name}"), (350, f"Mary {names[row * 5 % 11]}"))]
+            drawing = " ".join(f"BT /F 11 Tf {x} {y} Td ({text}) Tj ET" for x, y, text in sorted(cells))
+            self.write(f"in/{len(expected)}.pdf", pdf(drawing, size="612 792"))
+            expected.append(" ".join(text for _, _, text in cells).split())
+        self.assertEqual([row["text"].split() for row in self.rows("in")], expected)
 
     def test_the_letters_of_comb_fields_stay_in_their_rows(self) -> None:
         fields = [("Name:", "JO ANN SMITH"), ("Born:", "12031891"), ("Street:", "14 MILL LANE")]

@@ -26,7 +26,7 @@ struct Cards {
     /// Nil unless each of the columns consists of cards.
     init?(_ columns: [PhraseColumn]) {
         guard columns.allSatisfy({ !$0.isNumeric && $0.resembles(columns[0]) }) else { return nil }
-        let areWide: Bool = columns.allSatisfy(\.isWide)
+        let areWide: Bool = columns.contains(where: \.isWide)
         let areVaried: Bool = columns.allSatisfy { $0.uniformity <= Rules.uniformShare }
         for (gap, needsWording) in [(Rules.wideGap, true), (Rules.narrowGap, true), (Rules.wideGap, false)] {
             let all: [[[Phrase]]] = columns.map { $0.blocks(gap: gap) }
@@ -76,7 +76,7 @@ struct Cards {
             own.allSatisfy { column in
                 let line: Phrase = column.lines[row]
                 return line.words.count > 1 && !line.isLabel && line.pattern == own[0].lines[row].pattern
-                    && line.pattern.contains("A") && !line.pattern.contains("a")
+                    && line.pattern.contains("A") && (line.hasDigit || !line.pattern.contains("a"))
             }
         }
     }

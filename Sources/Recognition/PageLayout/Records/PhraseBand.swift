@@ -119,9 +119,20 @@ struct PhraseBand {
             }
             let hasOverrun: Bool =
                 rows[index].count > 1 && index + 1 < rows.endIndex && spans(adding: rows[index + 1]) != nil
-            guard hasOverrun || fillsColumns(rows[index]) else { return index - rows.startIndex }
+            guard hasOverrun || beginsColumns(rows[index]) || fillsColumns(rows[index]) else {
+                return index - rows.startIndex
+            }
         }
         return rows.count
+    }
+
+    /// Whether most phrases of a row, and not only its first, begin where established columns do.
+    private func beginsColumns(_ row: [Phrase]) -> Bool {
+        let count: Int = row.dropFirst().count { phrase in
+            let slack: Double = Self.alignment * phrase.words.characterWidth
+            return spans.contains { $0.count >= Self.leastPhrases && abs($0.left - phrase.box.left) < slack }
+        }
+        return count > 1 && 2 * count > row.count
     }
 
     /// Whether a row has only a space between two columns, as the longest entry of a list has.

@@ -123,6 +123,7 @@ package struct RecordLayout {
                 joinStaggered(Array(columns[(index - 1)...index]))
             }
             if depth == 0, isInterruptedByMargin(columns.flatMap(\.phrases), among: phrases) { isAmbiguous = true }
+            if columns.filter(\.isSubstantial).neighbours.contains(where: areLeftApart) { isAmbiguous = true }
             for (one, other) in columns.filter(\.isSubstantial).neighbours
             where !(isInRecords(one) && isInRecords(other))
                 && (one.hasEntries(pairedWith: other) || other.hasEntries(pairedWith: one))
@@ -141,6 +142,16 @@ package struct RecordLayout {
             let (last, next): (Int, Int) = (one.positions.max() ?? 0, other.positions[0])
             return last + 1 < next && (last + 1..<next).allSatisfy(outside.contains)
         }
+    }
+
+    /// Whether two lists have the same rows and will be read one after the other, although nothing shows that they are separate.
+    private func areLeftApart(_ one: PhraseColumn, _ other: PhraseColumn) -> Bool {
+        let pair: [PhraseColumn] = [one, other]
+        guard one.pairsOff(with: other), pair.allSatisfy({ $0.lines.count >= Rules.leastAmbiguousRows }),
+            pair.allSatisfy({ $0.hasNames && $0.isUniform && !$0.isRunningText }), !pair.allSatisfy(isInRecords)
+        else { return false }
+        return (pair.contains { $0.phrases.contains(where: isJoined) } || !areReadAcross(pair))
+            && !PhraseColumn.areSorted(pair.map(\.lines))
     }
 
     private func isJoined(_ phrase: Phrase) -> Bool { phrase.positions.contains { pieces[$0].record != nil } }
@@ -166,7 +177,7 @@ package struct RecordLayout {
             guard division.allSatisfy({ division.allSatisfy($0.resembles) }) else { continue }
             let fields: [[PhraseColumn]] = groups.map { $0.filter(\.isSubstantial) }
             // The dates of a register are on one side only, even if most of its rows leave them out.
-            let dated: Int = fields.count { $0.count > 1 && $0.contains { $0.hasValues && $0.isDated } }
+            let dated: Int = fields.count { $0.count > 1 && $0.contains(where: \.hasValues) }
             if dated == 1, fields.count(where: { $0.count > 1 }) == 1, division.allSatisfy(division[0].pairsOff) {
                 continue
             }
@@ -373,7 +384,12 @@ package struct RecordLayout {
         guard mayHaveRecords(columns) else { return false }
         for groups in Self.divisions(of: columns) {
             let division: [PhraseColumn] = groups.map(PhraseColumn.init(merging:))
-            guard let cards = Cards(division), !Self.haveKeys(columns) else { continue }
+            // Equal distances may also divide three cards into two and one.
+            let mergesCards: Bool =
+                Set(groups.map(\.count)).count > 1
+                && groups.contains { own in own.count > 1 && own.allSatisfy { $0.isSubstantial && own[0].resembles($0) }
+                }
+            guard !mergesCards, let cards = Cards(division), !Self.haveKeys(columns) else { continue }
             let whole: [PhraseColumn] = Cards.completing(
                 division, from: phrases.filter { !isJoined($0) && line(at: $0.positions[0]).table == nil })
             if !add(Cards(whole) ?? cards, among: phrases), !add(cards, among: phrases),
