@@ -136,6 +136,14 @@ private struct TypedPage {
         #expect(TypedPage(rows, seed: 1).words == words(rows))
     }
 
+    @Test(arguments: seeds)
+    func `descriptions that begin with a formula are no prose`(seed: UInt64) {
+        let rows = (0..<12).map {
+            "10\($0)|\(Self.brides[$0 % 6].prefix { $0 != " " })|\($0 % 2 == 0 ? "son" : "daughter") of \(Self.grooms[$0 % 5])"
+        }
+        #expect(TypedPage(rows, seed: seed).words == words(rows))
+    }
+
     @Test func `labels that are repeated across rows need a review`() {
         let rows = ["Name:|Tom Reed|Name:|Ann Webb", "Born:|1801|Born:|1804"]
         let found = [

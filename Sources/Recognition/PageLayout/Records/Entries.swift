@@ -29,6 +29,8 @@ struct Entries {
             return
         }
         func lead(_ starts: [Int]) -> Double {
+            // Further lines above the first key alone may be a heading.
+            guard starts.dropFirst() != level.dropFirst() else { return 0 }
             let leads: [Int] = zip(starts, level).filter { $0 != $1 }.map {
                 column.signsOfBeginning(at: $0) - column.signsOfBeginning(at: $1)
             }

@@ -12,6 +12,8 @@ struct PhraseColumn {
         static let continuedShare: Double = 0.2
         /// Of the lines of a field, those with one pattern.
         static let uniformShare: Double = 0.6
+        /// The words with which most descriptions of a register begin.
+        static let formulas: Int = 2
         static let narrowestGutter: Double = 4
         static let shortestDate: Int = 4
         static let longestAbbreviation: Int = 4
@@ -81,8 +83,13 @@ struct PhraseColumn {
             return abs(line.box.left - left) < slack
                 && above.box.right + min(line.words[0].box.width, 2 * line.height) + slack > right
         }
+        // Descriptions begin in lower case too, but with a formula such as "son of" or "daughter of".
+        let openings: [Int] = Dictionary(grouping: lines, by: \.words[0].text).values.map(\.count).sorted()
+        let isFormulaic: Bool =
+            lines.count >= Rules.leastEntries
+            && Double(openings.suffix(Rules.formulas).reduce(0, +)) >= Rules.most * Double(lines.count)
         isRunningText =
-            length >= Rules.shortestProse && lines.share { $0.box.right >= full } >= Rules.filledShare
+            !isFormulaic && length >= Rules.shortestProse && lines.share { $0.box.right >= full } >= Rules.filledShare
             && (lines.share(where: \.beginsInLowerCase) >= Rules.continuedShare || wrapped >= Rules.filledShare)
     }
 

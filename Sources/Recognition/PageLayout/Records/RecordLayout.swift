@@ -148,7 +148,9 @@ package struct RecordLayout {
     private func areLeftApart(_ one: PhraseColumn, _ other: PhraseColumn) -> Bool {
         let pair: [PhraseColumn] = [one, other]
         guard one.pairsOff(with: other), pair.allSatisfy({ $0.lines.count >= Rules.leastAmbiguousRows }),
-            pair.allSatisfy({ $0.hasNames && $0.isUniform && !$0.isRunningText }), !pair.allSatisfy(isInRecords)
+            pair.contains(where: { $0.isUniform && !$0.isRunningText && !$0.isNumeric }),
+            pair.contains(where: \.hasNames), !pair.contains(where: { $0.isRunningText && $0.hasSentences }),
+            !pair.allSatisfy(isInRecords)
         else { return false }
         return (pair.contains { $0.phrases.contains(where: isJoined) } || !areReadAcross(pair))
             && !PhraseColumn.areSorted(pair.map(\.lines))
