@@ -437,7 +437,7 @@ class RecordTests(DocumentTest):
 
     def test_several_ditto_marks_below_a_date_stay_in_their_rows(self) -> None:
         names = ["Abbott", "Baker", "Cooper", "Dunn", "Ellis", "Foster", "Gray", "Hill", "Irwin", "Jones", "King"]
-        expected = []
+        expected: list[list[str]] = []
         dittos = [(60, '"'), (78, '"'), (100, '"')], [(60, '" April'), (110, '"')]
         for step, marks in itertools.product((4, 20), dittos):
             cells = [(x, 700 - 18 * row, text) for row, name in enumerate(names) for x, text in (
