@@ -109,7 +109,7 @@ struct Margins {
     private func namesColumns(_ row: [Phrase]) -> Bool {
         row.count >= max(cellCount - (cellCount > 3 ? 1 : 0), 2)
             && row.allSatisfy { Self.overlaps($0, inner.joined()) >= Rules.leastRows }
-            && inner.share { cells in
+            && inner.filter { $0.count > 1 }.share { cells in
                 row.allSatisfy { Self.overlaps($0, cells) <= 1 } && cells.allSatisfy { Self.overlaps($0, row) <= 1 }
             } >= Rules.namedShare
     }
