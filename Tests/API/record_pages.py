@@ -18,6 +18,7 @@ MONTHS = ["January", "March", "April", "May", "June", "August", "October"]
 #: With the width that is allowed for a character, in ems.
 FONTS = {"Helvetica": 0.53, "Times-Roman": 0.48, "Courier": 0.6}
 MARGIN = 3
+SECOND_LINE = "late of Ely"
 
 
 class RecordPage:
@@ -70,6 +71,46 @@ class RecordPage:
         """Rows whose fields differ."""
         wide = ["date person person", "person person date", "person date person", "year person person name"]
         self.rows(self.chance.choice([*wide, "name date place", "person date", "name trade person"]))
+
+    def description(self, variety: int) -> str:
+        """A few words in lower case that resemble a line of prose, in one of up to three wordings."""
+        pick, name, place = self.chance.choice, self.field("name"), self.field("place")
+        kin, fate = pick(["son", "wife", "widow", "infant son", "relict"]), pick(["died", "drowned", "found dead"])
+        texts = [f"{kin} of {name} of {place}", f"{pick(TRADES)} of the parish of {place}", f"{fate} at {place}; poor"]
+        return pick(texts[:variety]) + pick([".", "", ""]) * (variety > 1)
+
+    def irregular(self) -> None:
+        """Rows of any fields, some of them sorted, blank or continued by `SECOND_LINE`, which `records` leaves out."""
+        pick, count, variety = self.chance.choice, self.chance.randint(4, 18), self.chance.randint(1, 3)
+        kinds = ["date", "year", "name", "person", "place", "trade", "description", "description", "number", "years"]
+        kinds = self.chance.sample(kinds, self.chance.randint(1, 3))
+        kinds.insert(pick([0, 1]), pick(["name", "person"]))
+        rows: list[list[list[str]]] = [[] for _ in range(count)]
+        for index, kind in enumerate(kinds):
+            blank, wrapped = pick([0, 0, 0.25]) * (index > 0), pick([0, 0.2]) * (kind in ("description", "person"))
+            for number, row in enumerate(rows):
+                made = {"description": self.description(variety), "number": str(pick(range(1, 90))),
+                        "years": str(1750 + 40 * index + 2 * number + pick([0, 1]))}
+                cell = [made.get(kind) or self.field(kind)]
+                if self.chance.random() < wrapped:
+                    cell = [cell[0].rstrip("."), SECOND_LINE]
+                row.append(cell * (self.chance.random() >= blank))
+        widths = (self.measure(["", *itertools.chain(*cells)]) for cells in zip(*rows, strict=True))
+        lefts = [0, *itertools.accumulate(width + self.chance.uniform(2, 7) for width in widths)]
+        tops = [0, *itertools.accumulate(max(map(len, row)) for row in rows)]
+        cells = list(itertools.product(range(count), range(len(kinds))))
+        for y, x in pick([cells, sorted(cells, key=lambda cell: cell[1])]):
+            for index, line in enumerate(rows[y][x]):
+                self.put(lefts[x], (tops[y] + index) * self.leading, line)
+        self.records = [" ".join(cell[0] for cell in row if cell) for row in rows]
+
+    def blocks(self) -> None:
+        """Cards with any fields, some of them left out."""
+        kinds = ["name", *self.chance.sample(["date", "year", "person", "place", "trade", "note", "name"], 4)]
+        del kinds[self.chance.randint(2, 5) :]
+        blank = self.chance.choice([0, 0.2])
+        cards = [kinds[:2] + [kind for kind in kinds[2:] if self.chance.random() >= blank] for _ in range(9)]
+        self.grid([[("", self.field(kind)) for kind in card] for card in cards], 0)
 
     def ledger(self) -> None:
         """Rows with an amount, below the names of their columns and perhaps between rules."""

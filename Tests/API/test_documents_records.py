@@ -10,7 +10,7 @@ import random
 import textwrap
 
 from documents import DocumentTest, pdf, png, stream, tool
-from record_pages import RecordPage
+from record_pages import SECOND_LINE, RecordPage
 
 BETTER = ("--quality", "better")
 SEEDS = range(1, 7 if os.environ.get("OCR_LONG") else 2)
@@ -48,6 +48,15 @@ class RecordTests(DocumentTest):
         wrong = [row for page, row in zip(pages, self.rows("in"), strict=True) if page.separated(row["text"])]
         self.assertEqual([row["text"] for row in wrong if "ambiguous" not in row.get("remark", "")], [])
         self.assertLess(len(wrong), 0.04 * len(pages))
+
+    def test_records_of_any_fields_stay_together_or_are_listed_for_review(self) -> None:
+        pages = [RecordPage(family, seed) for family in ("irregular", "blocks") for seed in range(40 * len(SEEDS))]
+        for number, page in enumerate(pages):
+            self.write(f"in/{number:03}.pdf", page.document())
+        rows = zip(pages, self.rows("in"), strict=True)
+        unflagged = [(page, row["text"]) for page, row in rows if "ambiguous" not in row.get("remark", "")]
+        self.assertEqual([text for page, text in unflagged if page.separated(text.replace(SECOND_LINE, ""))], [])
+        self.assertGreater(len(unflagged), 0.4 * len(pages))
 
     def test_descriptions_stay_in_their_rows_and_prose_out_of_a_table(self) -> None:
         seeds = range(4 * len(SEEDS))

@@ -45,6 +45,13 @@ private struct TypedPage {
         RecordLayout(LinePart.whole(lines), of: lines, isRightToLeft: isRightToLeft, findsTables: true)
     }
 
+    /// Whether the order that the page ends up with needs a review.
+    var needsReview: Bool { layout.isAmbiguous || failsCheck(layout.parts) }
+
+    func failsCheck(_ parts: [LinePart]) -> Bool {
+        OrderCheck(parts, of: lines, isRightToLeft: isRightToLeft).needsReview
+    }
+
     var words: [String] { layout.parts.flatMap { lines[$0.line].words[$0.words].map(\.text) } }
     var isUnchanged: Bool { layout.parts == LinePart.whole(lines) }
 }
@@ -59,6 +66,13 @@ private struct TypedPage {
     }
     static let prose = [
         "The parish kept its first register in", "a wooden chest where damp and the mice", "destroyed most of it.",
+    ]
+
+    static let sentences = [
+        "The parish kept its first register in", "a wooden chest where damp and the mice",
+        "destroyed most of it. The second one is", "kept in the vestry under lock and key",
+        "and may be seen on any weekday by those", "who ask the clerk for it in good time",
+        "and are willing to pay him a small fee",
     ]
 
     private func words(_ rows: [String]) -> [String] {
@@ -81,7 +95,7 @@ private struct TypedPage {
             "\($0 % step == 0 ? "\($0 + 1) May 1801" : "")|\(Self.grooms[$0 % 6])|\(Self.brides[$0 % 5])"
         }
         let page = TypedPage(rows, seed: seed)
-        #expect(page.words == words(rows) && !page.layout.isAmbiguous)
+        #expect(page.words == words(rows) && !page.needsReview)
         #expect(page.layout.parts.suffix(2).map { [$0.record?.row, $0.record?.column] } == [[11, 1], [11, 2]])
     }
 
@@ -110,7 +124,7 @@ private struct TypedPage {
         ["Anna Abbott|Bernd Harper", "3 Mill Street, Leeds|Rose Cottage"], ["ABBOTT|HARPER", "3 May 1801|5 May 1801"],
     ])
     func `one row of cards with two lines needs a review`(rows: [String]) {
-        #expect(TypedPage(rows, seed: 1).across().layout.isAmbiguous)
+        #expect(TypedPage(rows, seed: 1).across().needsReview)
     }
 
     @Test(arguments: seeds)
@@ -122,10 +136,10 @@ private struct TypedPage {
         for index in page.lines.indices where page.lines[index].words[0].text == "”" {
             page.lines[index].words[0].baseline -= 0.45 * page.lines[index].words[0].box.height
         }
-        #expect(page.words == words(rows) && !page.layout.isAmbiguous)
+        #expect(page.words == words(rows) && !page.needsReview)
         page.lines[0].words[0].box.bottom += 3 * page.lines[0].words[0].box.height
         page.lines[0].words[0].confidence = 0
-        #expect(page.layout.isAmbiguous)
+        #expect(page.needsReview)
     }
 
     @Test(arguments: ["do.", "same day", "eodem", "do.   do.   do."])
@@ -144,6 +158,24 @@ private struct TypedPage {
         #expect(TypedPage(rows, seed: seed).words == words(rows))
     }
 
+    @Test(arguments: seeds, ["continued overleaf", "burials continued"])
+    func `a note below a row is no part of its cell`(seed: UInt64, note: String) {
+        var rows = (0..<8).map {
+            "\($0 + 1) May 1801|\($0 % 4 == 3 ? "Eve Ash" : Self.brides[$0 % 6] + " and Wells")|York|4\($0)"
+        }
+        rows.insert("|" + note, at: note.hasPrefix("b") ? 4 : 8)
+        #expect(TypedPage(rows, seed: seed).words == words(rows))
+    }
+
+    @Test(arguments: seeds)
+    func `columns with common rows that are read apart need a review, unless one is prose`(seed: UInt64) {
+        let years = (0..<6).map { "\(1790 + 3 * $0)|\(1850 + 2 * $0 + $0 % 2)" }
+        let texts = zip(Self.grooms, ["son of a baker.", "drowned", "died of a fever.", "poor"]).map { "\($0)|\($1)" }
+        let prose = (0..<6).map { "\(Self.grooms[$0])|\(Self.sentences[$0])" }
+        let pages = [years, texts, prose].map { TypedPage($0, seed: seed) }
+        #expect(pages.map { $0.failsCheck(LinePart.whole($0.lines)) } == [true, true, false])
+    }
+
     @Test func `labels that are repeated across rows need a review`() {
         let rows = ["Name:|Tom Reed|Name:|Ann Webb", "Born:|1801|Born:|1804"]
         let found = [
@@ -157,14 +189,14 @@ private struct TypedPage {
     func `a sorted register in two columns is read column by column`(seed: UInt64) {
         let entries = (Self.grooms + Self.brides).sorted().map { "\($0)|3 May 1801" }
         let page = TypedPage(zip(entries, entries[6...]).map { "\($0)|\($1)" }, seed: seed)
-        #expect(page.words == words(entries) && !page.layout.isAmbiguous)
+        #expect(page.words == words(entries) && !page.needsReview)
     }
 
     @Test(arguments: seeds)
     func `similar columns of names stay apart, and are ambiguous unless they are sorted`(seed: UInt64) {
         let names = Self.grooms + Self.brides
         let pages = [names, names.sorted()].map { TypedPage(zip($0, $0[6...]).map { "\($0)|\($1)" }, seed: seed) }
-        #expect(pages.map(\.isUnchanged) == [true, true] && pages.map(\.layout.isAmbiguous) == [true, false])
+        #expect(pages.map(\.isUnchanged) == [true, true] && pages.map(\.needsReview) == [true, false])
     }
 
     @Test(arguments: seeds)
@@ -172,14 +204,14 @@ private struct TypedPage {
         let names = (Self.grooms + Self.brides).map { $0.split(separator: " ").prefix(2) }
         let pages = [names, names.sorted { $0[1] < $1[1] }].map { $0.map { $0.joined(separator: " ") } }
             .map { TypedPage(zip($0, $0[6...]).map { "\($0)|\($1)" }, seed: seed) }
-        #expect(pages.map(\.layout.isAmbiguous) == [true, false] && pages[1].isUnchanged)
+        #expect(pages.map(\.needsReview) == [true, false] && pages[1].isUnchanged)
     }
 
     @Test(arguments: seeds)
     func `prose is not joined to line numbers, names or other prose`(seed: UInt64) {
         for left in [Self.grooms, (1...9).map(String.init), (1...9).map { Self.prose[$0 % 3] }] {
             let page = TypedPage(left.enumerated().map { "\($1)|\(Self.prose[$0 % 3])" }, seed: seed)
-            #expect(page.isUnchanged && !page.layout.isAmbiguous)
+            #expect(page.isUnchanged && !page.needsReview)
         }
     }
 
@@ -191,18 +223,12 @@ private struct TypedPage {
 
     @Test(arguments: seeds)
     func `descriptions join their dates, but sentences that run on do not`(seed: UInt64) {
-        let sentences = [
-            "The parish kept its first register in", "a wooden chest where damp and the mice",
-            "destroyed most of it. The second one is", "kept in the vestry under lock and key",
-            "and may be seen on any weekday by those", "who ask the clerk for it in good time",
-            "and are willing to pay him a small fee",
-        ]
         let descriptions = (0..<7).map { "labourer and late servant of \(Self.grooms[$0 % 6])" }
-        let rows = [descriptions, sentences].map { texts in
+        let rows = [descriptions, Self.sentences].map { texts in
             texts.enumerated().map { "\($1)|\(Self.brides[$0 % 6])|\($0 + 1) May 1801" }
         }
         #expect(TypedPage(rows[0], seed: seed).words == words(rows[0]))
-        #expect(TypedPage(rows[1], seed: seed).words.starts(with: words(sentences)))
+        #expect(TypedPage(rows[1], seed: seed).words.starts(with: words(Self.sentences)))
     }
 
     @Test(arguments: seeds)
@@ -227,7 +253,7 @@ private struct TypedPage {
     func `common baselines alone join nothing, and need a review`(rows: [String]) {
         let page = TypedPage(rows.map { $0.replacing("|", with: "    |") }, seed: 1)
         #expect(page.words.starts(with: words(rows.map { String($0.prefix { $0 != "|" }) })))
-        #expect(page.layout.isAmbiguous && page.across().layout.isAmbiguous)
+        #expect(page.needsReview && page.across().needsReview)
     }
 
     @Test(arguments: [
@@ -238,7 +264,7 @@ private struct TypedPage {
         ["Tom Reed 1801|pear", "Sam Fox 1790|plum", "Eve Ash 1822|fig", "Ida Lee 1804|lime", "|date", "|apple"],
     ])
     func `numbers in a letterhead or in a shorter list need a review`(rows: [String]) {
-        #expect(TypedPage(rows, seed: 1).across().layout.isAmbiguous)
+        #expect(TypedPage(rows, seed: 1).across().needsReview)
     }
 
     @Test func `a few labels above other text need no review, but a few names do`() {
@@ -250,13 +276,13 @@ private struct TypedPage {
             page.lines += TypedPage(rows.map { _ in "" } + text, seed: 1).lines
             return page
         }
-        #expect(pages.map(\.layout.isAmbiguous) == [false, true])
+        #expect(pages.map(\.needsReview) == [false, true])
     }
 
     @Test func `names are joined to trades, but need a review`() {
         let rows = zip(Self.grooms, ["smith", "baker", "miller", "carter"]).map { "\($0)|\($1)" }
         let page = TypedPage(rows, seed: 1)
-        #expect(page.words == words(rows) && page.layout.isAmbiguous)
+        #expect(page.words == words(rows) && page.needsReview)
     }
 
     @Test func `the values of a table do not join the addresses above it`() {
@@ -297,14 +323,14 @@ private struct TypedPage {
             entry.enumerated().map { "\($0 == place ? date : "")|\($1)" }
         }
         let page = TypedPage(rows, seed: seed)
-        #expect(page.words == words(zip(dates, entries).flatMap { [$0] + $1 }) && !page.layout.isAmbiguous)
+        #expect(page.words == words(zip(dates, entries).flatMap { [$0] + $1 }) && !page.needsReview)
     }
 
     @Test(arguments: [false, true])
     func `two registers that were read as one table need a review`(areSorted: Bool) {
         let names = areSorted ? (Self.grooms + Self.brides).sorted() : Self.grooms + Self.brides
         let rows = zip(names, names[6...]).map { "\($0)|3 May 1801|\($1)|4 May 1802" }
-        #expect(TypedPage(rows, seed: 1).across(table: 1).layout.isAmbiguous)
+        #expect(TypedPage(rows, seed: 1).across(table: 1).needsReview)
     }
 
     @Test func `a date may be centred beside two cells of two lines`() {
@@ -338,7 +364,7 @@ private struct TypedPage {
         let pages = [rows, rows.filter { $0.contains("|") }].map { TypedPage($0, seed: 1).across(table: 1) }
         var misread = pages[1]
         misread.lines[0].words[0].confidence = 30
-        #expect((pages + [misread]).map(\.layout.isAmbiguous) == [true, false, true])
+        #expect((pages + [misread]).map(\.needsReview) == [true, false, true])
     }
 
     @Test func `a dewarped reading may lose neither a digit nor a table`() {
@@ -377,12 +403,12 @@ private struct TypedPage {
             ([560, 1_000, 180, 200, 250], true), ([560, 1_000], true), ([12, 14], true), ([1, 2, 3, 4, 5], false),
         ] {
             let page = TypedPage(values.map { "a small painting|\($0)" }, seed: 1)
-            let found = [page, page.across()].map { $0.lines.haveDetachedValues(in: LinePart.whole($0.lines)) }
+            let found = [page, page.across()].map { $0.failsCheck(LinePart.whole($0.lines)) }
             #expect(found == [areDetached, false])
         }
         for values in [["$20", "$15", "$10"], ["12€", "14€", "16€"], ["2 pm", "4 pm"]] {
             let page = TypedPage(values.map { "a small painting|\($0)" }, seed: 1)
-            #expect(page.lines.haveDetachedValues(in: LinePart.whole(page.lines)), "\(values)")
+            #expect(page.failsCheck(LinePart.whole(page.lines)), "\(values)")
         }
     }
 }

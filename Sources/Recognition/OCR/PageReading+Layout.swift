@@ -32,8 +32,7 @@ extension PageReading {
         let mayMixRows: Bool = records.parts.contains { $0.record != nil } && read.hasSeveralSkews
         hasAmbiguousLayout =
             mayMixRows || records.isAmbiguous || tilt?.isAmbiguous == true || read.contains(where: \.isOverprinted)
-            || drawn.isAmbiguous || levelled.haveDetachedValues(in: drawn.parts)
-            || levelled.haveDisorderedHeadings(in: drawn.parts)
+            || drawn.isAmbiguous || OrderCheck(drawn.parts, of: levelled, isRightToLeft: isRightToLeft).needsReview
             || FormFields(drawn.parts, of: levelled, isRightToLeft: isRightToLeft).areMispaired
             || followsRegions
                 && survey?.dividedInk?.hasUnstableOrder(ordered, of: lines, isRightToLeft: isRightToLeft) == true

@@ -12,10 +12,6 @@ private enum Rules {
     /// With so few it barely counts as a table, and needs this share of legible cells.
     static let fewRows: Int = 5
     static let clearShare: Double = 0.9
-    /// So many numbers in a row are a column, which belongs to the texts if this share of them stands beside one.
-    static let values: (count: Int, share: Double) = (2, 0.8)
-    /// Letters that a number may have beside it, as in "2 pm".
-    static let unitLength: Int = 3
 }
 
 extension PageInk {
@@ -59,56 +55,6 @@ extension [LayoutLine] {
                 && (Double(full) < Rules.firmShare * Double(rows.count)
                     || phrases.share { $0.legibleShare > 0.5 }
                         < (full <= Rules.fewRows ? Rules.clearShare : Rules.firmShare))
-        }
-    }
-
-    /// Whether a column of numbers is read apart from the texts on its rows, whatever analysis led to that.
-    ///
-    /// - Parameter parts: of these lines, in reading order.
-    package func haveDetachedValues(in parts: [LinePart]) -> Bool {
-        let phrases: [Phrase] = parts.filter { self[$0.line].isLevel && !$0.words.isEmpty }.map {
-            Phrase(Swift.Array(self[$0.line].words[$0.words]), position: 0, isRightToLeft: false)
-        }
-        func isValue(_ phrase: Phrase) -> Bool {
-            let (digits, letters) = (
-                phrase.characters.count(where: \.isNumber), phrase.characters.count(where: \.isLetter)
-            )
-            return digits > letters || digits > 0 && letters <= Rules.unitLength
-        }
-        // A value may be centred beside two lines.
-        func isBesideText(_ value: Phrase) -> Bool {
-            phrases.contains { abs($0.baseline - value.baseline) < value.height && !isValue($0) }
-        }
-        let columns: [[Phrase]] = phrases.runs { run, next in
-            let last: Phrase = run[run.count - 1]
-            return isValue(next) && isValue(last) && last.box.intersection(next.box).width > 0
-        }
-        return columns.contains { column in
-            // Line numbers and the scale of a chart are the multiples of one step: whole numbers, or falling ones.
-            let values: [Double] = column.map {
-                Double(String($0.characters.filter { $0.isNumber || $0 == "." })) ?? .nan
-            }
-            .map { (1_000 * $0).rounded() }
-            let steps: [Double] = values.neighbours.map { $0.remainder(dividingBy: $1 - $0) == 0 ? abs($1 - $0) : .nan }
-            let isScale: Bool =
-                steps.count > 1 && steps.contains { step in steps.share { $0 == step } >= Rules.values.share }
-                && column.flatMap(\.characters).allSatisfy { !$0.isCurrencySymbol && !$0.isLetter }
-                && (values[0] > values[1] || column.allSatisfy { $0.characters.dropLast().allSatisfy(\.isNumber) })
-            return column.count >= Rules.values.count && !isScale
-                && column.share(where: isBesideText) >= Rules.values.share
-        }
-    }
-
-    /// Whether turned lines that stand side by side, as the headings of columns do, are read in another order.
-    ///
-    /// - Parameter parts: of these lines, in reading order.
-    package func haveDisorderedHeadings(in parts: [LinePart]) -> Bool {
-        let boxes: [PageBox] = parts.filter {
-            !self[$0.line].isLevel && self[$0.line].words[$0.words].contains(where: \.isSubstantial)
-        }
-        .map { Phrase(Swift.Array(self[$0.line].words[$0.words]), position: 0, isRightToLeft: false).box }
-        return boxes.runs { $0[0].intersection($1).height > 0 }.contains { row in
-            Set(row.neighbours.map { $0.middle.x < $1.middle.x }).count > 1
         }
     }
 

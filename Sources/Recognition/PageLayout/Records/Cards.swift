@@ -67,20 +67,6 @@ struct Cards {
         return nil
     }
 
-    /// Whether the columns may be one row of short cards: one of their rows has only names, or only dates. So may a table
-    /// with one row below its headings.
-    static func mayBeOneRow(_ columns: [PhraseColumn]) -> Bool {
-        let own: [PhraseColumn] = columns.filter(\.isSubstantial)
-        guard own.count > 1, own.allSatisfy({ $0.lines.count <= Rules.leastKinds }) else { return false }
-        return (0..<Rules.lineCounts.lowerBound).contains { row in
-            own.allSatisfy { column in
-                let line: Phrase = column.lines[row]
-                return line.words.count > 1 && !line.isLabel && line.pattern == own[0].lines[row].pattern
-                    && line.pattern.contains("A") && (line.hasDigit || !line.pattern.contains("a"))
-            }
-        }
-    }
-
     /// The columns with the lines that continue their first and last cards. A band ends within a card where a long line
     /// closes the gap between two fields of another line.
     static func completing(_ columns: [PhraseColumn], from phrases: [Phrase]) -> [PhraseColumn] {

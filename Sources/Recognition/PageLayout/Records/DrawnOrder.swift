@@ -172,7 +172,7 @@ package struct DrawnOrder {
         else { return false }
         let count: Int = separated.count { above, line in
             line.words[0].text.first?.isUppercase != true
-                && above.box.right + line.words[0].box.width + line.height > column.right
+                && !above.hasRoom(for: line, before: column.right)
         }
         return count >= Rules.interleaved.count && Double(count) >= Rules.interleaved.share * Double(separated.count)
     }

@@ -34,6 +34,7 @@ struct Phrase {
     var hasDigit: Bool { words.contains(where: \.hasDigit) }
     var isLabel: Bool { words[words.count - 1].text.last == ":" }
     var beginsInLowerCase: Bool { words[0].text.first?.isLowercase == true }
+    var endsWithFullStop: Bool { words[words.count - 1].text.last == "." }
     /// Of its words, those that were read with some confidence.
     var legibleShare: Double { words.share(where: \.isLegible) }
 
@@ -53,6 +54,11 @@ struct Phrase {
     func continuesLine(after other: Phrase) -> Bool {
         isLevel(with: other)
             || box.left > other.box.right && box.intersection(other.box).height > max(box.height, other.box.height) / 2
+    }
+
+    /// Whether the first word of the next line would have fitted after it, so that it did not wrap.
+    func hasRoom(for next: Phrase, before edge: Double) -> Bool {
+        box.right + next.words[0].box.width + next.height < edge
     }
 
     private func isUnder(_ other: Phrase) -> Bool {

@@ -12,8 +12,9 @@ struct PhraseColumn {
         static let continuedShare: Double = 0.2
         /// Of the lines of a field, those with one pattern.
         static let uniformShare: Double = 0.6
-        /// The words with which most descriptions of a register begin.
-        static let formulas: Int = 2
+        /// Among the ends of its lines, the margin of running text; and the share of its sentences' lines that may end early.
+        static let edgeQuantile: Double = 0.9
+        static let earlyShare: Double = 0.3
         static let narrowestGutter: Double = 4
         static let shortestDate: Int = 4
         static let longestAbbreviation: Int = 4
@@ -83,14 +84,21 @@ struct PhraseColumn {
             return abs(line.box.left - left) < slack
                 && above.box.right + min(line.words[0].box.width, 2 * line.height) + slack > right
         }
-        // Descriptions begin in lower case too, but with a formula such as "son of" or "daughter of".
-        let openings: [Int] = Dictionary(grouping: lines, by: \.words[0].text).values.map(\.count).sorted()
-        let isFormulaic: Bool =
-            lines.count >= Rules.leastEntries
-            && Double(openings.suffix(Rules.formulas).reduce(0, +)) >= Rules.most * Double(lines.count)
         isRunningText =
-            !isFormulaic && length >= Rules.shortestProse && lines.share { $0.box.right >= full } >= Rules.filledShare
+            length >= Rules.shortestProse && lines.share { $0.box.right >= full } >= Rules.filledShare
             && (lines.share(where: \.beginsInLowerCase) >= Rules.continuedShare || wrapped >= Rules.filledShare)
+            && Self.flow(lines)
+    }
+
+    /// Whether lines end where the width demands it, whatever the words are. A list of descriptions also begins its lines
+    /// in lower case, but ends them early, with a full stop, or always with a name.
+    private static func flow(_ lines: [Phrase]) -> Bool {
+        let breaks: [(Phrase, Phrase)] = lines.neighbours.filter { $1.beginsInLowerCase }
+        guard breaks.count >= RecordRows.leastKeys else { return true }
+        let edge: Double = lines.map(\.box.right).quantile(Rules.edgeQuantile)
+        let early: Double = breaks.share { $0.hasRoom(for: $1, before: edge) || $0.endsWithFullStop }
+        let named: Double = breaks.share { above, _ in above.words.last?.text.first?.isUppercase == true }
+        return early < Rules.earlyShare && (named < Rules.most || breaks.count == RecordRows.leastKeys)
     }
 
     /// In any language, a ditto is the one short text without a digit that recurs below lines with digits.
@@ -141,6 +149,12 @@ struct PhraseColumn {
         return ending > 0 && ending < Rules.most
     }
 
+    /// Whether it is running text with sentences, none of which ends a line before a lower-case one.
+    var isProse: Bool {
+        isRunningText && hasSentences
+            && lines.neighbours.filter(\.0.endsWithFullStop).share(where: \.1.beginsInLowerCase) < 0.5
+    }
+
     var isUniform: Bool { uniformity >= Rules.uniformShare }
     var hasLabels: Bool { lines.share(where: \.isLabel) > 0.5 }
 
@@ -154,7 +168,7 @@ struct PhraseColumn {
     func signsOfBeginning(at index: Int) -> Int {
         let (line, above): (Phrase, Phrase?) = (lines[index], lines[..<index].last)
         return [
-            line.baseline - (above ?? line).baseline > Rules.paragraphGap * pitch, above?.characters.last == ".",
+            line.baseline - (above ?? line).baseline > Rules.paragraphGap * pitch, above?.endsWithFullStop == true,
             above?.characters.last != ",", !line.beginsInLowerCase,
         ].count { $0 }
     }
@@ -249,8 +263,7 @@ struct PhraseColumn {
             guard index > 0 else { return true }
             let (line, above) = (lines[index], lines[index - 1])
             return line.baseline - above.baseline > Rules.paragraphGap * pitch
-                || above.box.right + line.words[0].box.width + line.height < right
-                || above.characters.last == "."
+                || above.hasRoom(for: line, before: right) || above.endsWithFullStop
                 || (keys.hasNames || keys.isDated) && line.characters.first?.isUppercase == true
         } >= Rules.most
     }

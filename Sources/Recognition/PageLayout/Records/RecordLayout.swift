@@ -10,8 +10,6 @@ package struct RecordLayout {
     private enum Rules {
         /// Of columns within columns.
         static let depthLimit: Int = 4
-        /// By this share of their distance, the columns of a page may be out of step.
-        static let unevenness: Double = 0.15
         /// Of the words of records, unless many full rows show them.
         static let legibleShare: Double = 0.8
         /// Records that span regions cover so much of them.
@@ -123,7 +121,6 @@ package struct RecordLayout {
                 joinStaggered(Array(columns[(index - 1)...index]))
             }
             if depth == 0, isInterruptedByMargin(columns.flatMap(\.phrases), among: phrases) { isAmbiguous = true }
-            if columns.filter(\.isSubstantial).neighbours.contains(where: areLeftApart) { isAmbiguous = true }
             for (one, other) in columns.filter(\.isSubstantial).neighbours
             where !(isInRecords(one) && isInRecords(other))
                 && (one.hasEntries(pairedWith: other) || other.hasEntries(pairedWith: one))
@@ -144,18 +141,6 @@ package struct RecordLayout {
         }
     }
 
-    /// Whether two lists have the same rows and will be read one after the other, although nothing shows that they are separate.
-    private func areLeftApart(_ one: PhraseColumn, _ other: PhraseColumn) -> Bool {
-        let pair: [PhraseColumn] = [one, other]
-        guard one.pairsOff(with: other), pair.allSatisfy({ $0.lines.count >= Rules.leastAmbiguousRows }),
-            pair.contains(where: { $0.isUniform && !$0.isRunningText && !$0.isNumeric }),
-            pair.contains(where: \.hasNames), !pair.contains(where: { $0.isRunningText && $0.hasSentences }),
-            !pair.allSatisfy(isInRecords)
-        else { return false }
-        return (pair.contains { $0.phrases.contains(where: isJoined) } || !areReadAcross(pair))
-            && !PhraseColumn.areSorted(pair.map(\.lines))
-    }
-
     private func isJoined(_ phrase: Phrase) -> Bool { phrase.positions.contains { pieces[$0].record != nil } }
 
     private func isInRecords(_ column: PhraseColumn) -> Bool {
@@ -164,50 +149,19 @@ package struct RecordLayout {
 
     /// Adds the records that span all columns of a band, or else returns the parts that may have their own.
     private mutating func examine(_ columns: [PhraseColumn], among phrases: [Phrase]) -> [[Phrase]] {
-        if joinCards(columns, among: phrases) { return [] }
+        let isPlausible: Bool = mayHaveRecords(columns)
+        let divisions: [PageDivision] = isPlausible ? PageDivision.all(of: columns) : []
+        if joinCards(columns, dividedBy: divisions, among: phrases) { return [] }
         if Self.mayMixTwoLists(columns, areJoined: areReadAcross(columns)) { isAmbiguous = true }
-        if Cards.mayBeOneRow(columns), areReadAcross(columns) { isAmbiguous = true }
         if let edge = columns.indices.dropFirst().first(where: { columns[$0].isOutOfStep(with: columns[$0 - 1]) }),
             areReadAcross([columns[edge - 1], columns[edge]])
         {
             isAmbiguous = true
             return cut(into: [columns[..<edge], columns[edge...]].map { PhraseColumn($0.flatMap(\.phrases)) })
         }
-        guard mayHaveRecords(columns) else { return columns.map(\.phrases) }
-        for groups in Self.divisions(of: columns) {
-            let division: [PhraseColumn] = groups.map(PhraseColumn.init(merging:))
-            guard division.allSatisfy({ division.allSatisfy($0.resembles) }) else { continue }
-            let fields: [[PhraseColumn]] = groups.map { $0.filter(\.isSubstantial) }
-            // The dates of a register are on one side only, even if most of its rows leave them out.
-            let dated: Int = fields.count { $0.count > 1 && $0.contains(where: \.hasValues) }
-            if dated == 1, fields.count(where: { $0.count > 1 }) == 1, division.allSatisfy(division[0].pairsOff) {
-                continue
-            }
-            let areRegisters: Bool = fields.allSatisfy { own in
-                own.contains(where: \.hasValues) && own.contains { !$0.hasValues && !$0.isRunningText }
-                    && own.map(\.hasValues) == fields[0].map(\.hasValues) && own[0].lines.count >= RecordRows.leastKeys
-            }
-            guard !PhraseColumn.areSorted(division.map(\.lines)) || division[0].isNumeric else {
-                if areRegisters, areDisorderedByTables(division) { isAmbiguous = true }
-                return cut(into: division)
-            }
-            if areRegisters, division.allSatisfy(division[0].isLevel) { isAmbiguous = true }
-            // Most, because spaces that line up give a column of the page more fields than the others.
-            let haveSameFields: Bool = fields.contains { one in
-                fields.share { $0.elementsEqual(one) { $0.resembles($1) } } > 0.5
-            }
-            guard haveSameFields else { continue }
-            let pairOff: Bool = division.allSatisfy(division[0].pairsOff)
-            if pairOff, division[0].lines.count >= Rules.leastAmbiguousRows,
-                !areInTables(division.flatMap(\.phrases)),
-                division.allSatisfy({ $0.hasNames && !$0.isRunningText && !$0.isNumeric })
-            {
-                isAmbiguous = true
-            }
-            if fields.allSatisfy({ $0.count == 1 }), needsReview(unrelated: division) { isAmbiguous = true }
-            guard division.allSatisfy(\.isWide) || !pairOff && !division[0].isNumeric else { continue }
-            return fields.allSatisfy { $0.contains(where: \.isRunningText) }
-                ? cut(into: division) : division.map(\.phrases)
+        guard isPlausible else { return columns.map(\.phrases) }
+        for division in divisions {
+            if let parts = separate(division) { return parts }
         }
         guard let records = columns.indices.lazy.compactMap({ RecordRows(columns, key: $0) }).first else {
             if needsReview(unrelated: columns.filter(\.isSubstantial)) { isAmbiguous = true }
@@ -235,6 +189,29 @@ package struct RecordLayout {
         if Self.mayMixTwoLists(columns, areJoined: true) { isAmbiguous = true }
         add(records)
         return []
+    }
+
+    /// The phrases of each of its columns, if they are columns of the page.
+    private mutating func separate(_ division: PageDivision) -> [[Phrase]]? {
+        let columns: [PhraseColumn] = division.columns
+        guard columns.allSatisfy({ columns.allSatisfy($0.resembles) }), !division.cutsRegister else { return nil }
+        guard !PhraseColumn.areSorted(columns.map(\.lines)) || columns[0].isNumeric else {
+            if division.hasRegisters, areDisorderedByTables(columns) { isAmbiguous = true }
+            return cut(into: columns)
+        }
+        if division.hasRegisters, columns.allSatisfy(columns[0].isLevel) { isAmbiguous = true }
+        guard division.hasSameFields else { return nil }
+        let pairOff: Bool = columns.allSatisfy(columns[0].pairsOff)
+        if pairOff, areReadAcross(columns), columns[0].lines.count >= Rules.leastAmbiguousRows,
+            !areInTables(columns.flatMap(\.phrases)),
+            columns.allSatisfy({ $0.hasNames && !$0.isRunningText && !$0.isNumeric })
+        {
+            isAmbiguous = true
+        }
+        if division.fields.allSatisfy({ $0.count == 1 }), needsReview(unrelated: columns) { isAmbiguous = true }
+        guard columns.allSatisfy(\.isWide) || !pairOff && !columns[0].isNumeric else { return nil }
+        return division.fields.allSatisfy { $0.contains(where: \.isRunningText) }
+            ? cut(into: columns) : columns.map(\.phrases)
     }
 
     /// Whether rows are a date and a text, twice, and are joined or too few to be found as records. Rows tell that also
@@ -336,30 +313,6 @@ package struct RecordLayout {
         return !texts.isEmpty && columns.contains { key in texts.allSatisfy { Entries(of: $0, keyedBy: key) != nil } }
     }
 
-    /// The ways in which these may form the columns of a page: each alone, or in groups at equal distances.
-    private static func divisions(of columns: [PhraseColumn]) -> [[[PhraseColumn]]] {
-        let main: [Int] = columns.indices.filter { columns[$0].isSubstantial }
-        guard let first = main.first, let last = main.last, first < last else { return [] }
-        var starts: [[Int]] = [main]
-        for second in main.dropFirst() where columns[second].left > columns[first].left {
-            func step(_ x: Double) -> Double {
-                (x - columns[first].left) / (columns[second].left - columns[first].left)
-            }
-            let count = Int(min(step(columns[last].right) + 1 - Rules.unevenness, Double(main.count)))
-            let found: [Int] = (0..<max(count, 0)).compactMap { number in
-                func offset(_ index: Int) -> Double { abs(step(columns[index].left) - Double(number)) }
-                return main.filter { offset($0) < Rules.unevenness }.min { offset($0) < offset($1) }
-            }
-            if count > 1, found.count == count, !starts.contains(found) { starts.append(found.sorted()) }
-        }
-        return starts.map { starts in
-            // A number or a mark that begins the first group begins the others too.
-            let haveMarks: Bool = starts.neighbours.allSatisfy { !main.contains($1 - 1) } && first == 1
-            let edges: [Int] = starts.dropFirst().map { haveMarks ? $0 - 1 : $0 }
-            return ([0] + edges + [columns.count]).neighbours.map { Array(columns[$0..<$1]) }
-        }
-    }
-
     private static func areConsecutive(_ positions: [Int]) -> Bool { positions.neighbours.allSatisfy { $1 == $0 + 1 } }
 
     /// Whether most rows of some phrases lie within a table already.
@@ -382,18 +335,13 @@ package struct RecordLayout {
     }
 
     /// Returns whether the columns are cards. The page needs a review if they cannot be brought together.
-    private mutating func joinCards(_ columns: [PhraseColumn], among phrases: [Phrase]) -> Bool {
-        guard mayHaveRecords(columns) else { return false }
-        for groups in Self.divisions(of: columns) {
-            let division: [PhraseColumn] = groups.map(PhraseColumn.init(merging:))
-            // Equal distances may also divide three cards into two and one.
-            let mergesCards: Bool =
-                Set(groups.map(\.count)).count > 1
-                && groups.contains { own in own.count > 1 && own.allSatisfy { $0.isSubstantial && own[0].resembles($0) }
-                }
-            guard !mergesCards, let cards = Cards(division), !Self.haveKeys(columns) else { continue }
+    private mutating func joinCards(
+        _ columns: [PhraseColumn], dividedBy divisions: [PageDivision], among phrases: [Phrase]
+    ) -> Bool {
+        for division in divisions where !division.isLopsided {
+            guard let cards = Cards(division.columns), !Self.haveKeys(columns) else { continue }
             let whole: [PhraseColumn] = Cards.completing(
-                division, from: phrases.filter { !isJoined($0) && line(at: $0.positions[0]).table == nil })
+                division.columns, from: phrases.filter { !isJoined($0) && line(at: $0.positions[0]).table == nil })
             if !add(Cards(whole) ?? cards, among: phrases), !add(cards, among: phrases),
                 !cards.blocks.allSatisfy({ Self.areConsecutive($0.flatMap(\.positions)) })
             {

@@ -30,6 +30,8 @@ struct RecordRows {
         static let sectionGap: Double = 1.8
         /// In the distances between the lines of a cell: a wider gap ends a record.
         static let recordGap: Double = 1.15
+        /// From so many lines per key, the cells of a column are broken by hand rather than by its width.
+        static let usualBreaks: Double = 1.33
     }
 
     /// Among the columns that were given.
@@ -43,7 +45,7 @@ struct RecordRows {
         guard key.isSubstantial, !key.isRunningText else { return nil }
         func belongs(_ column: PhraseColumn) -> Bool {
             // Descriptions resemble prose, which does not have one line for each date.
-            if column.isRunningText, !column.hasSentences, column.pairsOff(with: key),
+            if column.isRunningText, !column.isProse, column.pairsOff(with: key),
                 column.lines.count > Rules.longestAddress,
                 all.contains(where: {
                     $0.isDated && $0.hasValues && $0.length <= Rules.keyLengths.upperBound && $0.pairsOff(with: column)
@@ -111,9 +113,11 @@ struct RecordRows {
         else { return nil }
         // A whole key below another line, such as the name of the column, begins an entry too.
         let whole: [String] = keys.filter { $0.count == 1 }.map { $0[0].pattern }
-        return zip(blocks, keys).map { block, keys in min(block[0].box.top, keys.first?.box.top ?? .infinity) }
-            + keys.flatMap { $0.dropFirst() }.filter { line in 2 * whole.count { $0 == line.pattern } > keys.count }
-            .map { $0.baseline - $0.height / 2 }
+        let further: [Phrase] = keys.flatMap { $0.dropFirst() }.filter { line in
+            2 * whole.count { $0 == line.pattern } > keys.count
+        }
+        let tops: [Double] = zip(blocks, keys).map { min($0[0].box.top, $1.first?.box.top ?? .infinity) }
+        return tops + further.map { (line: Phrase) -> Double in line.baseline - line.height / 2 }
     }
 
     /// The columns, without notes and specks.
@@ -230,7 +234,7 @@ struct RecordRows {
             let amounts: [Phrase] = zip(columns, cells).dropFirst(key + 1).filter(\.0.isNumeric).flatMap(\.1)
             if hasEntries && cells.count(where: { $0.count > Rules.longestAddress }) <= 1
                 || paragraphs != nil && tall.count == 1 && amounts.allSatisfy({ $0.isLevel(with: amounts[0]) })
-                || tall.allSatisfy({ wraps(cells[$0], in: columns[$0]) })
+                || tall.allSatisfy({ wraps(cells[$0], inColumn: $0) })
             {
                 return [cells]
             }
@@ -255,10 +259,16 @@ struct RecordRows {
         return blocks.map { $0[0] - pitch / 2 }
     }
 
-    private func wraps(_ lines: [Phrase], in column: PhraseColumn) -> Bool {
-        column.isRunningText
+    /// Whether some lines are one cell. A note or a subheading in lower case follows a line that had room for its first word.
+    private func wraps(_ lines: [Phrase], inColumn index: Int) -> Bool {
+        let column: PhraseColumn = columns[index]
+        let edge: Double = columns[(index + 1)...].first(where: \.isSubstantial)?.left ?? column.right
+        let areBreaksUsual: Bool = Double(column.lines.count) >= Rules.usualBreaks * Double(columns[key].lines.count)
+        return column.isRunningText
             || lines.neighbours.allSatisfy { above, line in
-                line.beginsInLowerCase && !lines[0].beginsInLowerCase || above.characters.last == ","
+                let isFull: Bool = !column.isNumeric && !above.hasRoom(for: line, before: edge - line.height)
+                return line.beginsInLowerCase && !lines[0].beginsInLowerCase && (isFull || areBreaksUsual)
+                    || above.characters.last == ","
             }
     }
 }

@@ -1,0 +1,146 @@
+// Checks a page's final reading order for records that it separates (docs/internals/workers.md#records). It does not
+// depend on how that order came about: columns with common rows count as related unless something shows that they are not.
+
+/// The lines of a page in the order in which they are read.
+package struct OrderCheck {
+    private enum Rules {
+        /// Fewer lines of two blocks are level by chance, and more lines of a card show its wording.
+        static let leastRows: Int = 3
+        /// In widths of a character, by which the lines of a card miss its margin.
+        static let alignment: Double = 0.5
+        /// A row with longer cells is rather several rows that were merged.
+        static let longestCell: Int = 5
+        /// So many numbers in a row are a column, which belongs to the texts if this share of them stands beside one.
+        static let values: (count: Int, share: Double) = (2, 0.8)
+        /// Letters that a number may have beside it, as in "2 pm".
+        static let unitLength: Int = 3
+    }
+
+    private let parts: [LinePart]
+    private let lines: [LayoutLine]
+    /// The phrases that are read in succession at one height.
+    private let rows: [[Phrase]]
+
+    /// - Parameter parts: of `lines`, in reading order.
+    package init(_ parts: [LinePart], of lines: [LayoutLine], isRightToLeft: Bool) {
+        (self.parts, self.lines) = (parts, lines)
+        rows = parts.enumerated().filter { lines[$1.line].isLevel }.flatMap { position, part in
+            lines[part.line].words.phrases(in: part.words).map {
+                Phrase(Array(lines[part.line].words[$0]), position: position, isRightToLeft: isRightToLeft)
+            }
+        }.runs { $1.continuesLine(after: $0[$0.count - 1]) }
+    }
+
+    /// Whether a person should check the order.
+    package var needsReview: Bool { maySeparateRows || mayMixCards || hasDetachedValues || hasDisorderedHeadings }
+
+    /// Whether two columns that are read one after the other may be the fields of rows.
+    private var maySeparateRows: Bool {
+        let passes: [[Phrase]] = rows.map(Phrase.init(joining:)).runs { $1.baseline > $0[$0.count - 1].baseline }
+            .filter { $0.count >= Rules.leastRows }
+        return passes.indices.contains { index in passes[..<index].contains { mayBeFields($0, passes[index]) } }
+    }
+
+    /// Whether blocks that are read across may be one row of short cards: one of their first rows has only names, or only
+    /// dates. So may a table with one row below its headings.
+    private var mayMixCards: Bool {
+        let blocks: [[[Phrase]]] = rows.runs { block, row in
+            row.allSatisfy { phrase in
+                block[0].contains { abs($0.box.left - phrase.box.left) < Rules.alignment * phrase.words.characterWidth }
+            } && row[0].baseline > block[block.count - 1][0].baseline
+        }
+        return blocks.contains { block in
+            let full: [[Phrase]] = block.filter { $0.count > 1 }
+            return (2...Rules.leastRows).contains(full.count)
+                && full.prefix(2).contains { row in
+                    row.allSatisfy {
+                        $0.words.count > 1 && !$0.isLabel && $0.pattern == row[0].pattern && $0.pattern.contains("A")
+                            && ($0.hasDigit || !$0.pattern.contains("a"))
+                    }
+                }
+        }
+    }
+
+    /// Whether a column of numbers is read apart from the texts on its rows.
+    private var hasDetachedValues: Bool {
+        let phrases: [Phrase] = parts.filter { lines[$0.line].isLevel && !$0.words.isEmpty }.map {
+            Phrase(Array(lines[$0.line].words[$0.words]), position: 0, isRightToLeft: false)
+        }
+        func isValue(_ phrase: Phrase) -> Bool {
+            let (digits, letters) = (
+                phrase.characters.count(where: \.isNumber), phrase.characters.count(where: \.isLetter)
+            )
+            return digits > letters || digits > 0 && letters <= Rules.unitLength
+        }
+        // A value may be centred beside two lines.
+        func isBesideText(_ value: Phrase) -> Bool {
+            phrases.contains { abs($0.baseline - value.baseline) < value.height && !isValue($0) }
+        }
+        let columns: [[Phrase]] = phrases.runs { run, next in
+            let last: Phrase = run[run.count - 1]
+            return isValue(next) && isValue(last) && last.box.intersection(next.box).width > 0
+        }
+        return columns.contains { column in
+            // Line numbers and the scale of a chart are the multiples of one step: whole numbers, or falling ones.
+            let values: [Double] = column.map {
+                Double(String($0.characters.filter { $0.isNumber || $0 == "." })) ?? .nan
+            }
+            .map { (1_000 * $0).rounded() }
+            let steps: [Double] = values.neighbours.map { $0.remainder(dividingBy: $1 - $0) == 0 ? abs($1 - $0) : .nan }
+            let isScale: Bool =
+                steps.count > 1 && steps.contains { step in steps.share { $0 == step } >= Rules.values.share }
+                && column.flatMap(\.characters).allSatisfy { !$0.isCurrencySymbol && !$0.isLetter }
+                && (values[0] > values[1] || column.allSatisfy { $0.characters.dropLast().allSatisfy(\.isNumber) })
+            return column.count >= Rules.values.count && !isScale
+                && column.share(where: isBesideText) >= Rules.values.share
+        }
+    }
+
+    /// Whether turned lines that stand side by side, as the headings of columns do, are read in another order.
+    private var hasDisorderedHeadings: Bool {
+        let boxes: [PageBox] = parts.filter {
+            !lines[$0.line].isLevel && lines[$0.line].words[$0.words].contains(where: \.isSubstantial)
+        }
+        .map { Phrase(Array(lines[$0.line].words[$0.words]), position: 0, isRightToLeft: false).box }
+        return boxes.runs { $0[0].intersection($1).height > 0 }.contains { row in
+            Set(row.neighbours.map { $0.middle.x < $1.middle.x }).count > 1
+        }
+    }
+
+    /// Whether two passes down the page have common rows, and nothing shows that they are separate.
+    private func mayBeFields(_ first: [Phrase], _ second: [Phrase]) -> Bool {
+        let sides: [[Phrase]] = [Self.lines(of: first, beside: second), Self.lines(of: second, beside: first)]
+        guard sides.allSatisfy({ $0.count >= Rules.leastRows }), !areOneRecord(sides) else { return false }
+        let pair: [PhraseColumn] = sides.map(PhraseColumn.init)
+        return pair.allSatisfy(\.isSubstantial) && pair[0].isLevel(with: pair[1]) && !Self.areSeparate(pair)
+    }
+
+    /// From the first to the last that has a line of the other pass at its height.
+    private static func lines(of pass: [Phrase], beside other: [Phrase]) -> [Phrase] {
+        let level: [Int] = pass.indices.filter { index in
+            other.contains { $0.box.intersection(pass[index].box).height > 0 }
+        }
+        guard let first = level.first, let last = level.last else { return [] }
+        return Array(pass[first...last])
+    }
+
+    /// Whether they are cells of one row.
+    private func areOneRecord(_ sides: [[Phrase]]) -> Bool {
+        func row(of line: Phrase) -> [Int]? {
+            let part: LinePart = parts[line.positions[0]]
+            if let record = part.record { return [0, record.block, record.row] }
+            return lines[part.line].table.map { [1, $0, lines[part.line].cell?.row ?? 0] }
+        }
+        let rows: Set<[Int]?> = Set(sides.joined().map(row))
+        return rows.count == 1 && !rows.contains(nil) && sides.contains { $0.count <= Rules.longestCell }
+    }
+
+    /// Whether they are prose, verse, the halves of a sorted list or cards.
+    private static func areSeparate(_ pair: [PhraseColumn]) -> Bool {
+        pair.allSatisfy(\.isRunningText) || pair.contains(where: \.isProse)
+            || !pair.contains { $0.hasNames || $0.hasValues }
+            || !pair.contains(where: \.isNumeric) && pair[0].resembles(pair[1])
+                && PhraseColumn.areSorted(pair.map(\.lines))
+            || Cards(pair)?.areCertain == true
+    }
+}
