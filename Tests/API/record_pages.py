@@ -75,7 +75,7 @@ class RecordPage:
     def description(self, variety: int) -> str:
         """A few words in lower case that resemble a line of prose, in one of up to three wordings."""
         pick, name, place = self.chance.choice, self.field("name"), self.field("place")
-        kin, fate = pick(["son", "wife", "widow", "infant son", "relict"]), pick(["died", "drowned", "found dead"])
+        kin, fate = pick(["son", "dau.", "wife", "wid.", "infant son"]), pick(["died", "drowned", "found dead"])
         texts = [f"{kin} of {name} of {place}", f"{pick(TRADES)} of the parish of {place}", f"{fate} at {place}; poor"]
         return pick(texts[:variety]) + pick([".", "", ""]) * (variety > 1)
 

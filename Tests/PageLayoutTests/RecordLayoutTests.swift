@@ -168,12 +168,21 @@ private struct TypedPage {
     }
 
     @Test(arguments: seeds)
-    func `columns with common rows that are read apart need a review, unless one is prose`(seed: UInt64) {
-        let years = (0..<6).map { "\(1790 + 3 * $0)|\(1850 + 2 * $0 + $0 % 2)" }
-        let texts = zip(Self.grooms, ["son of a baker.", "drowned", "died of a fever.", "poor"]).map { "\($0)|\($1)" }
-        let prose = (0..<6).map { "\(Self.grooms[$0])|\(Self.sentences[$0])" }
-        let pages = [years, texts, prose].map { TypedPage($0, seed: seed) }
-        #expect(pages.map { $0.failsCheck(LinePart.whole($0.lines)) } == [true, true, false])
+    func `columns with common rows that are read apart need a review, unless prose runs on`(seed: UInt64) {
+        let years = (0..<6).map { "\(1790 + 3 * $0) John Upton|\(1850 + 2 * $0) Ann Webb" }
+        let abbreviated = (0..<6).map { "\($0 + 1)|\($0 % 2 == 0 ? "son" : "dau.") of \(Self.grooms[$0]), farmer" }
+        let names = Self.sentences.indices.map { "\(Self.grooms[$0 % 6])|\(Self.sentences[$0])" }
+        let inset = Self.sentences.indices.map { "\($0 < 4 ? Self.grooms[$0] : "")|\(Self.sentences[$0])" }
+        let numbered = Self.sentences.enumerated().map { "\($0 + 1)|\($1)" }
+        let pages = [years, abbreviated, names, inset, numbered].map { TypedPage($0, seed: seed) }
+        #expect(pages.map { $0.failsCheck(LinePart.whole($0.lines)) } == [true, true, true, false, false])
+    }
+
+    @Test(arguments: seeds)
+    func `a footer is no part of the last row, even if it has no room on the line above`(seed: UInt64) {
+        let rows =
+            (0..<8).map { "\($0 + 1) May 1801|\(Self.grooms[$0 % 6])|\(Self.brides[$0 % 5])" } + ["|transcribed below"]
+        #expect(TypedPage(rows, seed: seed).words == words(rows))
     }
 
     @Test func `labels that are repeated across rows need a review`() {
@@ -211,7 +220,7 @@ private struct TypedPage {
     func `prose is not joined to line numbers, names or other prose`(seed: UInt64) {
         for left in [Self.grooms, (1...9).map(String.init), (1...9).map { Self.prose[$0 % 3] }] {
             let page = TypedPage(left.enumerated().map { "\($1)|\(Self.prose[$0 % 3])" }, seed: seed)
-            #expect(page.isUnchanged && !page.needsReview)
+            #expect(page.isUnchanged && !page.layout.isAmbiguous)
         }
     }
 
@@ -398,13 +407,10 @@ private struct TypedPage {
         #expect(page.words.sorted() == words(rows).sorted())
     }
 
-    @Test func `prices apart from their rows are noticed, but line numbers are not`() {
-        for (values, areDetached) in [
-            ([560, 1_000, 180, 200, 250], true), ([560, 1_000], true), ([12, 14], true), ([1, 2, 3, 4, 5], false),
-        ] {
+    @Test func `prices apart from their rows are noticed`() {
+        for values in [[560, 1_000, 180, 200, 250], [560, 1_000], [12, 14], [1, 2, 3, 4, 5]] {
             let page = TypedPage(values.map { "a small painting|\($0)" }, seed: 1)
-            let found = [page, page.across()].map { $0.failsCheck(LinePart.whole($0.lines)) }
-            #expect(found == [areDetached, false])
+            #expect([page, page.across()].map { $0.failsCheck(LinePart.whole($0.lines)) } == [true, false])
         }
         for values in [["$20", "$15", "$10"], ["12€", "14€", "16€"], ["2 pm", "4 pm"]] {
             let page = TypedPage(values.map { "a small painting|\($0)" }, seed: 1)

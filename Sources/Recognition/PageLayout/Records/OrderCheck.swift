@@ -8,6 +8,13 @@ package struct OrderCheck {
         static let leastRows: Int = 3
         /// In widths of a character, by which the lines of a card miss its margin.
         static let alignment: Double = 0.5
+        /// In line pitches, within a text; and its lines beyond a column that are more than the end of a cell.
+        static let paragraphGap: Double = 1.5
+        static let overhang: Int = 2
+        /// In line pitches: the padding of a cell adds more.
+        static let rowGap: Double = 1.2
+        /// Fewer lines of verse have names.
+        static let namedShare: Double = 0.5
         /// A row with longer cells is rather several rows that were merged.
         static let longestCell: Int = 5
         /// So many numbers in a row are a column, which belongs to the texts if this share of them stands beside one.
@@ -37,7 +44,7 @@ package struct OrderCheck {
     /// Whether two columns that are read one after the other may be the fields of rows.
     private var maySeparateRows: Bool {
         let passes: [[Phrase]] = rows.map(Phrase.init(joining:)).runs { $1.baseline > $0[$0.count - 1].baseline }
-            .filter { $0.count >= Rules.leastRows }
+            .filter { $0.count > 1 }
         return passes.indices.contains { index in passes[..<index].contains { mayBeFields($0, passes[index]) } }
     }
 
@@ -110,9 +117,13 @@ package struct OrderCheck {
     /// Whether two passes down the page have common rows, and nothing shows that they are separate.
     private func mayBeFields(_ first: [Phrase], _ second: [Phrase]) -> Bool {
         let sides: [[Phrase]] = [Self.lines(of: first, beside: second), Self.lines(of: second, beside: first)]
-        guard sides.allSatisfy({ $0.count >= Rules.leastRows }), !areOneRecord(sides) else { return false }
+        guard sides.allSatisfy({ $0.count > 1 }), sides.contains(where: { $0.count >= Rules.leastRows }),
+            !areOneRecord(sides)
+        else { return false }
         let pair: [PhraseColumn] = sides.map(PhraseColumn.init)
-        return pair.allSatisfy(\.isSubstantial) && pair[0].isLevel(with: pair[1]) && !Self.areSeparate(pair)
+        return pair.allSatisfy(\.isSubstantial) && (pair[0].isLevel(with: pair[1]) || Self.shareGaps(pair))
+            && !Self.areSeparate(pair)
+            && !Self.isProse(pair[0], in: first, beside: pair[1]) && !Self.isProse(pair[1], in: second, beside: pair[0])
     }
 
     /// From the first to the last that has a line of the other pass at its height.
@@ -135,12 +146,41 @@ package struct OrderCheck {
         return rows.count == 1 && !rows.contains(nil) && sides.contains { $0.count <= Rules.longestCell }
     }
 
-    /// Whether they are prose, verse, the halves of a sorted list or cards.
+    /// Whether a part of a pass is prose that cannot be a field: it has line numbers, or runs on above or below the other column.
+    private static func isProse(_ column: PhraseColumn, in pass: [Phrase], beside other: PhraseColumn) -> Bool {
+        let numbers: [Int] = other.lines.compactMap { Int(String($0.characters)) }
+        if numbers.count == other.lines.count, Set(numbers.neighbours.map { $1 - $0 }).count == 1 {
+            return column.isProse
+        }
+        let own: Set<[Int]> = Set(column.lines.map(\.positions))
+        let text: [Phrase] = pass.runs { $1.baseline - $0[$0.count - 1].baseline < Rules.paragraphGap * column.pitch }
+            .filter { $0.contains { own.contains($0.positions) } }.flatMap(\.self)
+        let beyond: Int = text.count { !own.contains($0.positions) && $0.beginsInLowerCase }
+        return beyond >= Rules.overhang && column.isRunningText && PhraseColumn(text).isProse
+    }
+
+    /// Whether they are two cards, or sorted ones. Other cards in common rows may as well be cells of several lines.
+    private static func areCards(_ pair: [PhraseColumn]) -> Bool {
+        guard let cards = Cards(pair), cards.areCertain else { return false }
+        return cards.blocks.count == pair.count || PhraseColumn.areSorted(pair.map { $0.blocks().map { $0[0] } })
+    }
+
+    /// Whether space across both divides them into rows, each with lines of both.
+    private static func shareGaps(_ pair: [PhraseColumn]) -> Bool {
+        let pitch: Double = pair.flatMap(\.lines.neighbours).map { $1.baseline - $0.baseline }.min() ?? 0
+        let rows: [[(baseline: Double, side: Int)]] = pair.indices
+            .flatMap { side in pair[side].lines.map { (baseline: $0.baseline, side: side) } }.sorted { $0 < $1 }
+            .runs { $1.baseline - $0[$0.count - 1].baseline < Rules.rowGap * pitch }
+        return rows.count > 1 && rows.allSatisfy { Set($0.map(\.side)).count == pair.count }
+    }
+
+    /// Whether both are prose, or they are verse, plain words, the halves of a sorted list or cards.
     private static func areSeparate(_ pair: [PhraseColumn]) -> Bool {
-        pair.allSatisfy(\.isRunningText) || pair.contains(where: \.isProse)
-            || !pair.contains { $0.hasNames || $0.hasValues }
+        pair.allSatisfy(\.isRunningText)
+            || !pair.contains { $0.lines.share(where: \.hasNames) >= Rules.namedShare || $0.hasValues }
+                && (pair.allSatisfy(\.isWide) || !shareGaps(pair))
             || !pair.contains(where: \.isNumeric) && pair[0].resembles(pair[1])
                 && PhraseColumn.areSorted(pair.map(\.lines))
-            || Cards(pair)?.areCertain == true
+            || areCards(pair)
     }
 }

@@ -129,9 +129,7 @@ struct PhraseColumn {
     }
 
     /// Whether most lines have several names or numbers, unlike verse.
-    var hasNames: Bool {
-        lines.share { $0.words.count { $0.hasDigit || $0.text.first?.isUppercase == true } > 1 } >= Rules.most
-    }
+    var hasNames: Bool { lines.share(where: \.hasNames) >= Rules.most }
 
     /// Whether most lines have a year, or a number and a word.
     var isDated: Bool {
@@ -149,10 +147,10 @@ struct PhraseColumn {
         return ending > 0 && ending < Rules.most
     }
 
-    /// Whether it is running text with sentences, none of which ends a line before a lower-case one.
+    /// Whether it is running text in which most full stops are followed by a capital, unlike those of abbreviations.
     var isProse: Bool {
-        isRunningText && hasSentences
-            && lines.neighbours.filter(\.0.endsWithFullStop).share(where: \.1.beginsInLowerCase) < 0.5
+        let following: [LayoutLine.Word] = lines.flatMap(\.words).neighbours.filter { $0.0.text.last == "." }.map(\.1)
+        return isRunningText && hasSentences && following.share { $0.text.first?.isLowercase == true } < 0.5
     }
 
     var isUniform: Bool { uniformity >= Rules.uniformShare }
@@ -282,5 +280,12 @@ struct PhraseColumn {
         return words.contains { Set($0.dropFirst()).count > 1 }
             && keys.flatMap(\.neighbours).share { $0 <= $1 } >= Rules.most
             && keys.neighbours.allSatisfy { $0[$0.count * 3 / 4] < $1[$1.count / 4] }
+            && areContinuous(keys.map { $0.map(\.0).filter { $0 > 0 } })
+    }
+
+    /// Whether the numbers of each list go on from those before it. Years of birth and of death ascend too, but with a leap.
+    private static func areContinuous(_ numbers: [[Int]]) -> Bool {
+        guard let step = numbers.flatMap(\.neighbours).map({ $1 - $0 }).max() else { return true }
+        return numbers.neighbours.allSatisfy { ($1.first ?? 0) - ($0.last ?? .max) <= step }
     }
 }

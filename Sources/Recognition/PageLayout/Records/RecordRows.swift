@@ -259,9 +259,12 @@ struct RecordRows {
         return blocks.map { $0[0] - pitch / 2 }
     }
 
-    /// Whether some lines are one cell. A note or a subheading in lower case follows a line that had room for its first word.
+    /// Whether some lines are one cell. A note in lower case is none: it follows a line that had room for its first word, or
+    /// the last row of a column that never wraps.
     private func wraps(_ lines: [Phrase], inColumn index: Int) -> Bool {
         let column: PhraseColumn = columns[index]
+        let isLast: Bool = lines.last?.positions == column.lines.last?.positions
+        if isLast, column.lines.count - lines.count < columns[key].lines.count, lines.count == 2 { return false }
         let edge: Double = columns[(index + 1)...].first(where: \.isSubstantial)?.left ?? column.right
         let areBreaksUsual: Bool = Double(column.lines.count) >= Rules.usualBreaks * Double(columns[key].lines.count)
         return column.isRunningText
