@@ -168,14 +168,24 @@ private struct TypedPage {
     }
 
     @Test(arguments: seeds)
-    func `columns with common rows that are read apart need a review, unless prose runs on`(seed: UInt64) {
-        let years = (0..<6).map { "\(1790 + 3 * $0) John Upton|\(1850 + 2 * $0) Ann Webb" }
-        let abbreviated = (0..<6).map { "\($0 + 1)|\($0 % 2 == 0 ? "son" : "dau.") of \(Self.grooms[$0]), farmer" }
-        let names = Self.sentences.indices.map { "\(Self.grooms[$0 % 6])|\(Self.sentences[$0])" }
-        let inset = Self.sentences.indices.map { "\($0 < 4 ? Self.grooms[$0] : "")|\(Self.sentences[$0])" }
-        let numbered = Self.sentences.enumerated().map { "\($0 + 1)|\($1)" }
-        let pages = [years, abbreviated, names, inset, numbered].map { TypedPage($0, seed: seed) }
-        #expect(pages.map { $0.failsCheck(LinePart.whole($0.lines)) } == [true, true, true, false, false])
+    func `columns with common rows that are read apart need a review, unless they are prose or verse`(seed: UInt64) {
+        func texts(_ text: (Int) -> String) -> [String] { (0..<7).map(text) }
+        let (names, prose) = (texts { Self.grooms[$0 % 6] }, Self.sentences)
+        let descriptions = texts { "\(["son", "dau.", "wid."][$0 % 3]) of Wm. \(names[$0]), farmer" }
+        let verse = ["The mill is still, the lamps are low", "And by the weir the willows grow"]
+        let suspect = [
+            (texts { "\(1790 + 3 * $0) John Upton" }, texts { "\(1850 + 2 * $0) Ann Webb" }),
+            (texts { "\($0 + 1)" }, descriptions), (names, prose), (Array(names[..<4]) + ["", "", ""], prose),
+            (texts { $0 % 3 == 2 ? "" : "\($0 + 1 - $0 / 3)" }, prose),
+            (["Walker", "Abbott", "Turner", "Hughes", "Norris", "Baxter"], texts { _ in "died of a low fever" }),
+        ]
+        let separate = [
+            (texts { "\($0 + 1)" }, prose), (prose, prose), (texts { verse[$0 % 2] }, texts { verse[$0 % 2] }),
+        ]
+        for (number, columns) in (suspect + separate).enumerated() {
+            let page = TypedPage(zip(columns.0, columns.1).map { "\($0)|\($1)" }, seed: seed)
+            #expect(page.failsCheck(LinePart.whole(page.lines)) == (number < suspect.count), "\(number)")
+        }
     }
 
     @Test(arguments: seeds)

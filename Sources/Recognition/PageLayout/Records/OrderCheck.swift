@@ -8,13 +8,12 @@ package struct OrderCheck {
         static let leastRows: Int = 3
         /// In widths of a character, by which the lines of a card miss its margin.
         static let alignment: Double = 0.5
-        /// In line pitches, within a text; and its lines beyond a column that are more than the end of a cell.
-        static let paragraphGap: Double = 1.5
-        static let overhang: Int = 2
         /// In line pitches: the padding of a cell adds more.
         static let rowGap: Double = 1.2
         /// Fewer lines of verse have names.
         static let namedShare: Double = 0.5
+        /// The lines of a block of plain words, such as the labels of a form, whose order does not matter.
+        static let fewWords: Int = 4
         /// A row with longer cells is rather several rows that were merged.
         static let longestCell: Int = 5
         /// So many numbers in a row are a column, which belongs to the texts if this share of them stands beside one.
@@ -45,7 +44,12 @@ package struct OrderCheck {
     private var maySeparateRows: Bool {
         let passes: [[Phrase]] = rows.map(Phrase.init(joining:)).runs { $1.baseline > $0[$0.count - 1].baseline }
             .filter { $0.count > 1 }
-        return passes.indices.contains { index in passes[..<index].contains { mayBeFields($0, passes[index]) } }
+        let boxes: [PageBox] = passes.map(\.box)
+        return passes.indices.contains { second in
+            (0..<second).contains {
+                boxes[$0].intersection(boxes[second]).height > 0 && mayBeFields(passes[$0], passes[second])
+            }
+        }
     }
 
     /// Whether blocks that are read across may be one row of short cards: one of their first rows has only names, or only
@@ -123,7 +127,6 @@ package struct OrderCheck {
         let pair: [PhraseColumn] = sides.map(PhraseColumn.init)
         return pair.allSatisfy(\.isSubstantial) && (pair[0].isLevel(with: pair[1]) || Self.shareGaps(pair))
             && !Self.areSeparate(pair)
-            && !Self.isProse(pair[0], in: first, beside: pair[1]) && !Self.isProse(pair[1], in: second, beside: pair[0])
     }
 
     /// From the first to the last that has a line of the other pass at its height.
@@ -146,17 +149,12 @@ package struct OrderCheck {
         return rows.count == 1 && !rows.contains(nil) && sides.contains { $0.count <= Rules.longestCell }
     }
 
-    /// Whether a part of a pass is prose that cannot be a field: it has line numbers, or runs on above or below the other column.
-    private static func isProse(_ column: PhraseColumn, in pass: [Phrase], beside other: PhraseColumn) -> Bool {
-        let numbers: [Int] = other.lines.compactMap { Int(String($0.characters)) }
-        if numbers.count == other.lines.count, Set(numbers.neighbours.map { $1 - $0 }).count == 1 {
-            return column.isProse
-        }
-        let own: Set<[Int]> = Set(column.lines.map(\.positions))
-        let text: [Phrase] = pass.runs { $1.baseline - $0[$0.count - 1].baseline < Rules.paragraphGap * column.pitch }
-            .filter { $0.contains { own.contains($0.positions) } }.flatMap(\.self)
-        let beyond: Int = text.count { !own.contains($0.positions) && $0.beginsInLowerCase }
-        return beyond >= Rules.overhang && column.isRunningText && PhraseColumn(text).isProse
+    /// Whether numbers count the lines of some prose, in even steps and at even distances.
+    private static func areLineNumbers(_ column: PhraseColumn, of text: PhraseColumn) -> Bool {
+        let numbers: [Int] = column.lines.compactMap { Int(String($0.characters)) }
+        let distances: [Double] = column.lines.neighbours.map { $1.baseline - $0.baseline }
+        return numbers.count == column.lines.count && Set(numbers.neighbours.map { $1 - $0 }).count == 1
+            && distances.allSatisfy { $0 < Rules.rowGap * column.pitch } && text.isProse
     }
 
     /// Whether they are two cards, or sorted ones. Other cards in common rows may as well be cells of several lines.
@@ -174,13 +172,17 @@ package struct OrderCheck {
         return rows.count > 1 && rows.allSatisfy { Set($0.map(\.side)).count == pair.count }
     }
 
-    /// Whether both are prose, or they are verse, plain words, the halves of a sorted list or cards.
+    /// Whether they are two columns of prose, lines and their numbers, or one kind of text: verse, a few words, a sorted
+    /// list or cards.
     private static func areSeparate(_ pair: [PhraseColumn]) -> Bool {
-        pair.allSatisfy(\.isRunningText)
-            || !pair.contains { $0.lines.share(where: \.hasNames) >= Rules.namedShare || $0.hasValues }
-                && (pair.allSatisfy(\.isWide) || !shareGaps(pair))
-            || !pair.contains(where: \.isNumeric) && pair[0].resembles(pair[1])
-                && PhraseColumn.areSorted(pair.map(\.lines))
+        let (one, other): (PhraseColumn, PhraseColumn) = (pair[0], pair[1])
+        if pair.allSatisfy(\.isRunningText) || areLineNumbers(one, of: other) || areLineNumbers(other, of: one) {
+            return true
+        }
+        guard one.resembles(other), !pair.contains(where: \.isNumeric) else { return false }
+        let arePlain: Bool = !pair.contains { $0.lines.share(where: \.hasNames) >= Rules.namedShare || $0.hasValues }
+        let areFew: Bool = pair.allSatisfy { $0.lines.count <= Rules.fewWords } && !shareGaps(pair)
+        return arePlain && (areFew || pair.allSatisfy(\.isWide)) || PhraseColumn.areSorted(pair.map(\.lines))
             || areCards(pair)
     }
 }

@@ -138,19 +138,21 @@ struct PhraseColumn {
 
     /// Whether sentences end in some of its lines and run on in the others, as in prose but not in a list.
     var hasSentences: Bool {
-        let ending: Double = lines.share { line in
-            line.words.contains {
-                ($0.text.count > Rules.longestAbbreviation || $0.text.first?.isUppercase == false) && !$0.hasDigit
-                    && $0.text.unicodeScalars.contains(where: \.properties.isSentenceTerminal)
-            }
-        }
+        let ending: Double = lines.share { $0.words.contains(where: Self.endsSentence) }
         return ending > 0 && ending < Rules.most
     }
 
-    /// Whether it is running text in which most full stops are followed by a capital, unlike those of abbreviations.
+    /// Whether it is running text whose lines begin with varied words, and whose sentences begin with capitals. Descriptions
+    /// repeat their first words, and have the full stops of abbreviations.
     var isProse: Bool {
-        let following: [LayoutLine.Word] = lines.flatMap(\.words).neighbours.filter { $0.0.text.last == "." }.map(\.1)
-        return isRunningText && hasSentences && following.share { $0.text.first?.isLowercase == true } < 0.5
+        let next: [LayoutLine.Word] = lines.flatMap(\.words).neighbours.filter { Self.endsSentence($0.0) }.map(\.1)
+        return isRunningText && hasSentences && next.share { $0.text.first?.isLowercase == true } < 0.5
+            && 2 * Set(lines.map(\.words[0].text)).count > lines.count
+    }
+
+    private static func endsSentence(_ word: LayoutLine.Word) -> Bool {
+        (word.text.count > Rules.longestAbbreviation + 1 || word.text.first?.isUppercase == false) && !word.hasDigit
+            && word.text.unicodeScalars.contains(where: \.properties.isSentenceTerminal)
     }
 
     var isUniform: Bool { uniformity >= Rules.uniformShare }

@@ -264,7 +264,10 @@ struct RecordRows {
     private func wraps(_ lines: [Phrase], inColumn index: Int) -> Bool {
         let column: PhraseColumn = columns[index]
         let isLast: Bool = lines.last?.positions == column.lines.last?.positions
-        if isLast, column.lines.count - lines.count < columns[key].lines.count, lines.count == 2 { return false }
+        let isOpen: Bool = lines.first?.characters.last == "," && lines.last?.beginsInLowerCase == true
+        if isLast, !isOpen, column.lines.count - lines.count < columns[key].lines.count, lines.count == 2 {
+            return false
+        }
         let edge: Double = columns[(index + 1)...].first(where: \.isSubstantial)?.left ?? column.right
         let areBreaksUsual: Bool = Double(column.lines.count) >= Rules.usualBreaks * Double(columns[key].lines.count)
         return column.isRunningText
