@@ -176,6 +176,8 @@ private struct TypedPage {
         let suspect = [
             (texts { "\(1790 + 3 * $0) John Upton" }, texts { "\(1850 + 2 * $0) Ann Webb" }),
             (texts { "\($0 + 1)" }, descriptions), (names, prose), (Array(names[..<4]) + ["", "", ""], prose),
+            (texts { ($0 % 3 == 0 ? "van " : "Old ") + names[$0] + " Moor" }, prose),
+            (texts { _ in "parish.clerk@records.example.org" }, prose),
             (texts { $0 % 3 == 2 ? "" : "\($0 + 1 - $0 / 3)" }, prose),
             (["Walker", "Abbott", "Turner", "Hughes", "Norris", "Baxter"], texts { _ in "died of a low fever" }),
         ]

@@ -176,13 +176,15 @@ package struct OrderCheck {
     /// list or cards.
     private static func areSeparate(_ pair: [PhraseColumn]) -> Bool {
         let (one, other): (PhraseColumn, PhraseColumn) = (pair[0], pair[1])
-        if pair.allSatisfy(\.isRunningText) || areLineNumbers(one, of: other) || areLineNumbers(other, of: one) {
-            return true
+        if areLineNumbers(one, of: other) || areLineNumbers(other, of: one) { return true }
+        func isPlain(_ column: PhraseColumn) -> Bool {
+            column.lines.share(where: \.hasNames) < Rules.namedShare && !column.hasValues
         }
+        guard one.hasWords(like: other) else { return false }
+        if pair.allSatisfy({ $0.isProse || $0.isRunningText && isPlain($0) }) { return true }
         guard one.resembles(other), !pair.contains(where: \.isNumeric) else { return false }
-        let arePlain: Bool = !pair.contains { $0.lines.share(where: \.hasNames) >= Rules.namedShare || $0.hasValues }
         let areFew: Bool = pair.allSatisfy { $0.lines.count <= Rules.fewWords } && !shareGaps(pair)
-        return arePlain && (areFew || pair.allSatisfy(\.isWide)) || PhraseColumn.areSorted(pair.map(\.lines))
-            || areCards(pair)
+        return pair.allSatisfy(isPlain) && (areFew || pair.allSatisfy(\.isWide))
+            || PhraseColumn.areSorted(pair.map(\.lines)) || areCards(pair)
     }
 }

@@ -142,11 +142,13 @@ struct PhraseColumn {
         return ending > 0 && ending < Rules.most
     }
 
-    /// Whether it is running text whose lines begin with varied words, and whose sentences begin with capitals. Descriptions
+    /// Whether it is running text of varied, mostly lower-case words, whose sentences begin with capitals. Descriptions
     /// repeat their first words, and have the full stops of abbreviations.
     var isProse: Bool {
-        let next: [LayoutLine.Word] = lines.flatMap(\.words).neighbours.filter { Self.endsSentence($0.0) }.map(\.1)
+        let words: [LayoutLine.Word] = lines.flatMap(\.words)
+        let next: [LayoutLine.Word] = words.neighbours.filter { Self.endsSentence($0.0) }.map(\.1)
         return isRunningText && hasSentences && next.share { $0.text.first?.isLowercase == true } < 0.5
+            && words.share { $0.text.first?.isUppercase == true } < 0.5
             && 2 * Set(lines.map(\.words[0].text)).count > lines.count
     }
 
@@ -182,6 +184,14 @@ struct PhraseColumn {
         min(length, other.length) >= Rules.lengthRatio * max(length, other.length)
             && zip(traits, other.traits).allSatisfy { abs($0 - $1) < Rules.contrast }
             && (pattern == other.pattern || min(uniformity, other.uniformity) < Rules.most)
+    }
+
+    /// Whether their words are about as long, unlike those of a text and a list of addresses or identifiers.
+    func hasWords(like other: PhraseColumn) -> Bool {
+        let lengths: [Double] = [self, other].map { column in
+            Double(column.lines.flatMap(\.characters).count) / Double(column.lines.flatMap(\.words).count)
+        }
+        return min(lengths[0], lengths[1]) >= Rules.lengthRatio * max(lengths[0], lengths[1])
     }
 
     /// Whether most lines of the shorter column stand on baselines of the other, and the rest beside empty cells.
