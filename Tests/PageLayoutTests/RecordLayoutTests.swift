@@ -168,22 +168,21 @@ private struct TypedPage {
     }
 
     @Test(arguments: seeds)
-    func `columns with common rows that are read apart need a review, unless they are prose or verse`(seed: UInt64) {
+    func `columns with common rows that are read apart need a review, unless they are prose`(seed: UInt64) {
         func texts(_ text: (Int) -> String) -> [String] { (0..<7).map(text) }
         let (names, prose) = (texts { Self.grooms[$0 % 6] }, Self.sentences)
         let descriptions = texts { "\(["son", "dau.", "wid."][$0 % 3]) of Wm. \(names[$0]), farmer" }
-        let verse = ["The mill is still, the lamps are low", "And by the weir the willows grow"]
         let suspect = [
             (texts { "\(1790 + 3 * $0) John Upton" }, texts { "\(1850 + 2 * $0) Ann Webb" }),
             (texts { "\($0 + 1)" }, descriptions), (names, prose), (Array(names[..<4]) + ["", "", ""], prose),
             (texts { ($0 % 3 == 0 ? "van " : "Old ") + names[$0] + " Moor" }, prose),
             (texts { _ in "parish.clerk@records.example.org" }, prose),
+            (texts { _ in "widow of the late miller" }, texts { "died of a fever in the night|7\($0)" }),
+            (texts { _ in "Featherstonehaugh" }, texts { _ in "Northampton" }),
             (texts { $0 % 3 == 2 ? "" : "\($0 + 1 - $0 / 3)" }, prose),
             (["Walker", "Abbott", "Turner", "Hughes", "Norris", "Baxter"], texts { _ in "died of a low fever" }),
         ]
-        let separate = [
-            (texts { "\($0 + 1)" }, prose), (prose, prose), (texts { verse[$0 % 2] }, texts { verse[$0 % 2] }),
-        ]
+        let separate = [(texts { "\($0 + 1)" }, prose), (prose, prose)]
         for (number, columns) in (suspect + separate).enumerated() {
             let page = TypedPage(zip(columns.0, columns.1).map { "\($0)|\($1)" }, seed: seed)
             #expect(page.failsCheck(LinePart.whole(page.lines)) == (number < suspect.count), "\(number)")
@@ -288,7 +287,7 @@ private struct TypedPage {
         #expect(TypedPage(rows, seed: 1).across().needsReview)
     }
 
-    @Test func `a few labels above other text need no review, but a few names do`() {
+    @Test func `a few labels above other text are not taken for records, but a few names may be`() {
         let text = ["", ""] + (1...9).map { _ in Self.prose.joined(separator: " ") }
         let labels = ["Age|Height", "Eyes|Skin", "Hair|Weight", "Class|Level"]
         let names = zip(Self.grooms, ["smith", "baker", "miller", "carter"]).map { "\($0)|\($1)" }
@@ -297,7 +296,7 @@ private struct TypedPage {
             page.lines += TypedPage(rows.map { _ in "" } + text, seed: 1).lines
             return page
         }
-        #expect(pages.map(\.needsReview) == [false, true])
+        #expect(pages.map(\.layout.isAmbiguous) == [false, true])
     }
 
     @Test func `names are joined to trades, but need a review`() {

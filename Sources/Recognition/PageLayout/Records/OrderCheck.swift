@@ -10,10 +10,6 @@ package struct OrderCheck {
         static let alignment: Double = 0.5
         /// In line pitches: the padding of a cell adds more.
         static let rowGap: Double = 1.2
-        /// Fewer lines of verse have names.
-        static let namedShare: Double = 0.5
-        /// The lines of a block of plain words, such as the labels of a form, whose order does not matter.
-        static let fewWords: Int = 4
         /// A row with longer cells is rather several rows that were merged.
         static let longestCell: Int = 5
         /// So many numbers in a row are a column, which belongs to the texts if this share of them stands beside one.
@@ -172,19 +168,14 @@ package struct OrderCheck {
         return rows.count > 1 && rows.allSatisfy { Set($0.map(\.side)).count == pair.count }
     }
 
-    /// Whether they are two columns of prose, lines and their numbers, or one kind of text: verse, a few words, a sorted
-    /// list or cards.
+    /// Whether they are two columns of prose, lines and their numbers, or the halves of a sorted list or of a sheet of cards.
+    /// Verse and lists of plain words cannot be told from rows.
     private static func areSeparate(_ pair: [PhraseColumn]) -> Bool {
         let (one, other): (PhraseColumn, PhraseColumn) = (pair[0], pair[1])
-        if areLineNumbers(one, of: other) || areLineNumbers(other, of: one) { return true }
-        func isPlain(_ column: PhraseColumn) -> Bool {
-            column.lines.share(where: \.hasNames) < Rules.namedShare && !column.hasValues
+        if pair.allSatisfy(\.isProse) || areLineNumbers(one, of: other) || areLineNumbers(other, of: one) {
+            return true
         }
-        guard one.hasWords(like: other) else { return false }
-        if pair.allSatisfy({ $0.isProse || $0.isRunningText && isPlain($0) }) { return true }
-        guard one.resembles(other), !pair.contains(where: \.isNumeric) else { return false }
-        let areFew: Bool = pair.allSatisfy { $0.lines.count <= Rules.fewWords } && !shareGaps(pair)
-        return pair.allSatisfy(isPlain) && (areFew || pair.allSatisfy(\.isWide))
-            || PhraseColumn.areSorted(pair.map(\.lines)) || areCards(pair)
+        return one.resembles(other) && !pair.contains(where: \.isNumeric)
+            && (PhraseColumn.areSorted(pair.map(\.lines)) || areCards(pair))
     }
 }

@@ -34,8 +34,6 @@ struct Phrase {
     var hasDigit: Bool { words.contains(where: \.hasDigit) }
     var isLabel: Bool { words[words.count - 1].text.last == ":" }
     var beginsInLowerCase: Bool { words[0].text.first?.isLowercase == true }
-    /// Whether it has several names or numbers.
-    var hasNames: Bool { words.count { $0.hasDigit || $0.text.first?.isUppercase == true } > 1 }
     var endsWithFullStop: Bool { words[words.count - 1].text.last == "." }
     /// Of its words, those that were read with some confidence.
     var legibleShare: Double { words.share(where: \.isLegible) }

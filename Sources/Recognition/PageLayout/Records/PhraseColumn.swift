@@ -129,7 +129,9 @@ struct PhraseColumn {
     }
 
     /// Whether most lines have several names or numbers, unlike verse.
-    var hasNames: Bool { lines.share(where: \.hasNames) >= Rules.most }
+    var hasNames: Bool {
+        lines.share { $0.words.count { $0.hasDigit || $0.text.first?.isUppercase == true } > 1 } >= Rules.most
+    }
 
     /// Whether most lines have a year, or a number and a word.
     var isDated: Bool {
@@ -143,12 +145,12 @@ struct PhraseColumn {
     }
 
     /// Whether it is running text of varied, mostly lower-case words, whose sentences begin with capitals. Descriptions
-    /// repeat their first words, and have the full stops of abbreviations.
+    /// repeat their first words, have the full stops of abbreviations, or end with another field.
     var isProse: Bool {
         let words: [LayoutLine.Word] = lines.flatMap(\.words)
         let next: [LayoutLine.Word] = words.neighbours.filter { Self.endsSentence($0.0) }.map(\.1)
         return isRunningText && hasSentences && next.share { $0.text.first?.isLowercase == true } < 0.5
-            && words.share { $0.text.first?.isUppercase == true } < 0.5
+            && words.share { $0.text.first?.isUppercase == true } < 0.5 && lines.share { $0.positions.count > 1 } < 0.5
             && 2 * Set(lines.map(\.words[0].text)).count > lines.count
     }
 
@@ -184,14 +186,6 @@ struct PhraseColumn {
         min(length, other.length) >= Rules.lengthRatio * max(length, other.length)
             && zip(traits, other.traits).allSatisfy { abs($0 - $1) < Rules.contrast }
             && (pattern == other.pattern || min(uniformity, other.uniformity) < Rules.most)
-    }
-
-    /// Whether their words are about as long, unlike those of a text and a list of addresses or identifiers.
-    func hasWords(like other: PhraseColumn) -> Bool {
-        let lengths: [Double] = [self, other].map { column in
-            Double(column.lines.flatMap(\.characters).count) / Double(column.lines.flatMap(\.words).count)
-        }
-        return min(lengths[0], lengths[1]) >= Rules.lengthRatio * max(lengths[0], lengths[1])
     }
 
     /// Whether most lines of the shorter column stand on baselines of the other, and the rest beside empty cells.
