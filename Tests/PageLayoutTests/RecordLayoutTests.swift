@@ -172,6 +172,7 @@ private struct TypedPage {
         func texts(_ text: (Int) -> String) -> [String] { (0..<7).map(text) }
         let (names, prose) = (texts { Self.grooms[$0 % 6] }, Self.sentences)
         let descriptions = texts { "\(["son", "dau.", "wid."][$0 % 3]) of Wm. \(names[$0]), farmer" }
+        let sorted = ["Abbott", "Ackroyd", "Adams", "Allen", "Archer", "Baker", "Barnes"].map { $0 + " John" }
         let suspect = [
             (texts { "\(1790 + 3 * $0) John Upton" }, texts { "\(1850 + 2 * $0) Ann Webb" }),
             (texts { "\($0 + 1)" }, descriptions), (names, prose), (Array(names[..<4]) + ["", "", ""], prose),
@@ -179,6 +180,8 @@ private struct TypedPage {
             (texts { _ in "parish.clerk@records.example.org" }, prose),
             (texts { _ in "widow of the late miller" }, texts { "died of a fever in the night|7\($0)" }),
             (texts { _ in "Featherstonehaugh" }, texts { _ in "Northampton" }),
+            (sorted, texts { ["Wootton Bassett", "Market Harborough", "Saffron Walden"][$0 * $0 % 5 % 3] }),
+            (sorted, texts { "St \(Self.brides[$0 % 6].prefix(8))" }),
             (texts { $0 % 3 == 2 ? "" : "\($0 + 1 - $0 / 3)" }, prose),
             (["Walker", "Abbott", "Turner", "Hughes", "Norris", "Baxter"], texts { _ in "died of a low fever" }),
         ]
