@@ -182,6 +182,9 @@ private struct TypedPage {
             (texts { _ in "Featherstonehaugh" }, texts { _ in "Northampton" }),
             (sorted, texts { ["Wootton Bassett", "Market Harborough", "Saffron Walden"][$0 * $0 % 5 % 3] }),
             (sorted, texts { "St \(Self.brides[$0 % 6].prefix(8))" }),
+            (sorted, texts { $0 < 6 ? "Present Member" : "Retired Member" }),
+            (texts { "Born 180\($0) Ashford" }, texts { "Died 186\($0) Dover" }),
+            (sorted.map { "Mr " + $0 }, sorted.map { "Mrs " + $0 }),
             (texts { $0 % 3 == 2 ? "" : "\($0 + 1 - $0 / 3)" }, prose),
             (["Walker", "Abbott", "Turner", "Hughes", "Norris", "Baxter"], texts { _ in "died of a low fever" }),
         ]

@@ -60,6 +60,8 @@ package struct LinePart: Hashable, Sendable {
         package var row: Int
         /// In a table, from 0.
         package var column: Int?
+        /// Whether its wording shows the block to be one card.
+        var isCard: Bool = false
     }
 
     package var line: Int

@@ -58,7 +58,7 @@ struct Cards {
             guard areWide && areCards || needsWording && !mayBeTable && Self.shareShape(beside + below) else {
                 continue
             }
-            let runAcross: Bool = isGrid && !PhraseColumn.areSorted(cards.map { $0.map { $0[0] } })
+            let runAcross: Bool = isGrid && !SortedLists.areOne(cards.map { $0.map { $0[0] } })
             let numbered: [(offset: Int, element: [Phrase])] = all.flatMap { $0.enumerated() }
             blocks = (runAcross ? numbered.sorted { $0.offset < $1.offset } : numbered).map(\.element)
             areCertain = needsWording

@@ -118,7 +118,7 @@ package struct OrderCheck {
     private func mayBeFields(_ first: [Phrase], _ second: [Phrase]) -> Bool {
         let sides: [[Phrase]] = [Self.lines(of: first, beside: second), Self.lines(of: second, beside: first)]
         guard sides.allSatisfy({ $0.count > 1 }), sides.contains(where: { $0.count >= Rules.leastRows }),
-            !areOneRecord(sides)
+            !areOneRecord(sides), !sides.allSatisfy(isOneCard)
         else { return false }
         let pair: [PhraseColumn] = sides.map(PhraseColumn.init)
         return pair.allSatisfy(\.isSubstantial) && (pair[0].isLevel(with: pair[1]) || Self.shareGaps(pair))
@@ -132,6 +132,11 @@ package struct OrderCheck {
         }
         guard let first = level.first, let last = level.last else { return [] }
         return Array(pass[first...last])
+    }
+
+    private func isOneCard(_ side: [Phrase]) -> Bool {
+        let records: Set<LinePart.Record?> = Set(side.map { parts[$0.positions[0]].record })
+        return records.count == 1 && records.allSatisfy { $0?.isCard == true }
     }
 
     /// Whether they are cells of one row.
@@ -153,10 +158,10 @@ package struct OrderCheck {
             && distances.allSatisfy { $0 < Rules.rowGap * column.pitch } && text.isProse
     }
 
-    /// Whether they are two cards, or sorted ones. Other cards in common rows may as well be cells of several lines.
-    private static func areCards(_ pair: [PhraseColumn]) -> Bool {
-        guard let cards = Cards(pair), cards.areCertain else { return false }
-        return cards.blocks.count == pair.count || PhraseColumn.areSorted(pair.map { $0.blocks().map { $0[0] } })
+    /// Whether they are the halves of a sorted list of cards or paragraphs. A few ascend by chance.
+    private static func areSortedEntries(_ pair: [PhraseColumn]) -> Bool {
+        let heads: [[Phrase]] = pair.map { $0.blocks().map { $0[0] } }
+        return heads.allSatisfy { $0.count >= Rules.leastRows } && SortedLists.areOne(heads)
     }
 
     /// Whether space across both divides them into rows, each with lines of both.
@@ -168,7 +173,7 @@ package struct OrderCheck {
         return rows.count > 1 && rows.allSatisfy { Set($0.map(\.side)).count == pair.count }
     }
 
-    /// Whether they are two columns of prose, lines and their numbers, or the halves of a sorted list or of a sheet of cards.
+    /// Whether they are two columns of prose, lines and their numbers, or the halves of a sorted list of lines or entries.
     /// Verse and lists of plain words cannot be told from rows.
     private static func areSeparate(_ pair: [PhraseColumn]) -> Bool {
         let (one, other): (PhraseColumn, PhraseColumn) = (pair[0], pair[1])
@@ -176,6 +181,6 @@ package struct OrderCheck {
             return true
         }
         return one.resembles(other) && !pair.contains(where: \.isNumeric)
-            && (PhraseColumn.areSorted(pair.map(\.lines)) || areCards(pair))
+            && (SortedLists.areOne(pair.map(\.lines)) || areSortedEntries(pair))
     }
 }

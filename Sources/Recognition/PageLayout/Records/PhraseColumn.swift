@@ -271,35 +271,4 @@ struct PhraseColumn {
                 || (keys.hasNames || keys.isDated) && line.characters.first?.isUppercase == true
         } >= Rules.most
     }
-
-    /// Whether each list is sorted by its first or last words, and continues the one before it.
-    static func areSorted(_ lists: [[Phrase]]) -> Bool {
-        let byFirst: [[String]] = lists.map { lines in
-            let words: [String] = lines.map(\.words[0].text)
-            // A word that begins nearly all lines, such as a title, says nothing about their order.
-            return Set(words.dropFirst()).count > 1 ? words : lines.map { $0.words.map(\.text).joined(separator: " ") }
-        }
-        let byLast: [[String]] = lists.map { $0.map { $0.words[$0.words.count - 1].text } }
-        // Last words that repeat, or are numbers, are places or years rather than surnames.
-        let areSurnames: Bool = byLast.allSatisfy { 2 * Set($0.filter { $0.first?.isLetter == true }).count > $0.count }
-        return areSorted(words: byFirst) || areSurnames && areSorted(words: byLast)
-    }
-
-    private static func areSorted(words: [[String]]) -> Bool {
-        let keys: [[(Int, String)]] = words.map { $0.map { (Int($0.prefix(while: \.isNumber)) ?? 0, $0.lowercased()) } }
-        func ascends(_ list: [(Int, String)]) -> Bool {
-            // The first line may be a heading.
-            let steps: [Bool] = list.dropFirst(list.count > Rules.leastEntries ? 1 : 0).neighbours.filter { $0 != $1 }
-                .map { $0 < $1 }
-            return steps.share { $0 } >= Rules.most
-        }
-        return keys.allSatisfy(ascends) && keys.neighbours.allSatisfy { $0[$0.count * 3 / 4] < $1[$1.count / 4] }
-            && areContinuous(keys.map { $0.map(\.0).filter { $0 > 0 } })
-    }
-
-    /// Whether the numbers of each list go on from those before it. Years of birth and of death ascend too, but with a leap.
-    private static func areContinuous(_ numbers: [[Int]]) -> Bool {
-        guard let step = numbers.flatMap(\.neighbours).map({ $1 - $0 }).max() else { return true }
-        return numbers.neighbours.allSatisfy { ($1.first ?? 0) - ($0.last ?? .max) <= step }
-    }
 }

@@ -195,7 +195,7 @@ package struct RecordLayout {
     private mutating func separate(_ division: PageDivision) -> [[Phrase]]? {
         let columns: [PhraseColumn] = division.columns
         guard columns.allSatisfy({ columns.allSatisfy($0.resembles) }), !division.cutsRegister else { return nil }
-        guard !PhraseColumn.areSorted(columns.map(\.lines)) || columns[0].isNumeric else {
+        guard !SortedLists.areOne(columns.map(\.lines)) || columns[0].isNumeric else {
             if division.hasRegisters, areDisorderedByTables(columns) { isAmbiguous = true }
             return cut(into: columns)
         }
@@ -358,7 +358,7 @@ package struct RecordLayout {
         guard cards.areCertain || !positions.allSatisfy(Self.areConsecutive) && !areInTables(cards.blocks.joined())
         else { return true }
         let joined: [JoinedLine] = cards.blocks.enumerated().flatMap { number, lines in
-            lines.map { ($0.positions, LinePart.Record(block: positions[number][0], row: 0)) }
+            lines.map { ($0.positions, LinePart.Record(block: positions[number][0], row: 0, isCard: cards.areCertain)) }
         }
         // A table of the cards may have taken in the page's margins, which then become lines.
         let (own, box): (Set<Int>, PageBox) = (Set(positions.joined()), cards.blocks.flatMap(\.self).box)
