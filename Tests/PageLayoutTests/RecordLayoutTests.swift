@@ -185,10 +185,13 @@ private struct TypedPage {
             (sorted, texts { $0 < 6 ? "Present Member" : "Retired Member" }),
             (texts { "Born 180\($0) Ashford" }, texts { "Died 186\($0) Dover" }),
             (sorted.map { "Mr " + $0 }, sorted.map { "Mrs " + $0 }),
+            (texts { "1871-03-1\($0) Ellen Owen" }, texts { "1871-09-1\($0) Leeds Union" }),
+            (texts { "0\(6 + $0 / 2):\($0 % 2 * 3)5 Leeds Road" }, texts { "\(10 + $0 / 2):\($0 % 2 * 3)2 Bury Park" }),
             (texts { $0 % 3 == 2 ? "" : "\($0 + 1 - $0 / 3)" }, prose),
             (["Walker", "Abbott", "Turner", "Hughes", "Norris", "Baxter"], texts { _ in "died of a low fever" }),
         ]
-        let separate = [(texts { "\($0 + 1)" }, prose), (prose, prose)]
+        let numbered = (texts { "\($0 + 1) \(names[$0])" }, texts { "\($0 + 8) \(names[$0])" })
+        let separate = [(texts { "\($0 + 1)" }, prose), (prose, prose), numbered]
         for (number, columns) in (suspect + separate).enumerated() {
             let page = TypedPage(zip(columns.0, columns.1).map { "\($0)|\($1)" }, seed: seed)
             #expect(page.failsCheck(LinePart.whole(page.lines)) == (number < suspect.count), "\(number)")

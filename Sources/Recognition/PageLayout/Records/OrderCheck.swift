@@ -161,7 +161,7 @@ package struct OrderCheck {
     /// Whether they are the halves of a sorted list of cards or paragraphs. A few ascend by chance.
     private static func areSortedEntries(_ pair: [PhraseColumn]) -> Bool {
         let heads: [[Phrase]] = pair.map { $0.blocks().map { $0[0] } }
-        return heads.allSatisfy { $0.count >= Rules.leastRows } && SortedLists.areOne(heads)
+        return heads.allSatisfy { $0.count >= Rules.leastRows } && SortedLists.areCertainlyOne(heads)
     }
 
     /// Whether space across both divides them into rows, each with lines of both.
@@ -181,6 +181,6 @@ package struct OrderCheck {
             return true
         }
         return one.resembles(other) && !pair.contains(where: \.isNumeric)
-            && (SortedLists.areOne(pair.map(\.lines)) || areSortedEntries(pair))
+            && (SortedLists.areCertainlyOne(pair.map(\.lines)) || areSortedEntries(pair))
     }
 }

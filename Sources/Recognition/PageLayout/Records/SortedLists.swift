@@ -25,6 +25,14 @@ enum SortedLists {
         return areOne(sortedBy: byFirst) || areSurnames && areOne(sortedBy: byLast)
     }
 
+    /// Whether they are one alphabetical or numbered list. Dates, times and codes prove nothing, because the fields of a
+    /// chronological register all ascend.
+    static func areCertainlyOne(_ columns: [[Phrase]]) -> Bool {
+        let numbers: [Int] = columns.joined().compactMap { Int($0.words[0].text.prefix(while: \.isNumber)) }
+        let areNumbered: Bool = numbers.neighbours.share { $1 - $0 == 1 } >= ascendingShare
+        return (areNumbered || 2 * numbers.count < columns.joined().count) && areOne(columns)
+    }
+
     private static func areOne(sortedBy words: [[String]]) -> Bool {
         let keys: [[Key]] = words.map { $0.map { (Int($0.prefix(while: \.isNumber)) ?? 0, $0.lowercased()) } }
         return keys.allSatisfy(ascends) && keys.neighbours.allSatisfy(continues)
