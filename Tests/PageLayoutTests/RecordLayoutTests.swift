@@ -187,11 +187,12 @@ private struct TypedPage {
             (sorted.map { "Mr " + $0 }, sorted.map { "Mrs " + $0 }),
             (texts { "1871-03-1\($0) Ellen Owen" }, texts { "1871-09-1\($0) Leeds Union" }),
             (texts { "0\(6 + $0 / 2):\($0 % 2 * 3)5 Leeds Road" }, texts { "\(10 + $0 / 2):\($0 % 2 * 3)2 Bury Park" }),
+            (texts { "A10\($0) \(names[$0])" }, texts { "A21\($0) \(names[$0])" }),
+            (texts { "\($0 + 1) March \(names[$0])" }, texts { "\($0 + 8) March \(names[$0])" }),
             (texts { $0 % 3 == 2 ? "" : "\($0 + 1 - $0 / 3)" }, prose),
             (["Walker", "Abbott", "Turner", "Hughes", "Norris", "Baxter"], texts { _ in "died of a low fever" }),
         ]
-        let numbered = (texts { "\($0 + 1) \(names[$0])" }, texts { "\($0 + 8) \(names[$0])" })
-        let separate = [(texts { "\($0 + 1)" }, prose), (prose, prose), numbered]
+        let separate = [(texts { "\($0 + 1)" }, prose), (prose, prose), (Array(sorted[..<3]), Array(sorted[3...]))]
         for (number, columns) in (suspect + separate).enumerated() {
             let page = TypedPage(zip(columns.0, columns.1).map { "\($0)|\($1)" }, seed: seed)
             #expect(page.failsCheck(LinePart.whole(page.lines)) == (number < suspect.count), "\(number)")

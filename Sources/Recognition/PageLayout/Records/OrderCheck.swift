@@ -158,10 +158,10 @@ package struct OrderCheck {
             && distances.allSatisfy { $0 < Rules.rowGap * column.pitch } && text.isProse
     }
 
-    /// Whether they are the halves of a sorted list of cards or paragraphs. A few ascend by chance.
+    /// Whether they are the halves of an alphabetical list of cards or paragraphs. A few ascend by chance.
     private static func areSortedEntries(_ pair: [PhraseColumn]) -> Bool {
         let heads: [[Phrase]] = pair.map { $0.blocks().map { $0[0] } }
-        return heads.allSatisfy { $0.count >= Rules.leastRows } && SortedLists.areCertainlyOne(heads)
+        return heads.allSatisfy { $0.count >= Rules.leastRows } && SortedLists.areAlphabetical(heads)
     }
 
     /// Whether space across both divides them into rows, each with lines of both.
@@ -173,7 +173,7 @@ package struct OrderCheck {
         return rows.count > 1 && rows.allSatisfy { Set($0.map(\.side)).count == pair.count }
     }
 
-    /// Whether they are two columns of prose, lines and their numbers, or the halves of a sorted list of lines or entries.
+    /// Whether they are two columns of prose, lines and their numbers, or the halves of an alphabetical list of lines or entries.
     /// Verse and lists of plain words cannot be told from rows.
     private static func areSeparate(_ pair: [PhraseColumn]) -> Bool {
         let (one, other): (PhraseColumn, PhraseColumn) = (pair[0], pair[1])
@@ -181,6 +181,6 @@ package struct OrderCheck {
             return true
         }
         return one.resembles(other) && !pair.contains(where: \.isNumeric)
-            && (SortedLists.areCertainlyOne(pair.map(\.lines)) || areSortedEntries(pair))
+            && (SortedLists.areAlphabetical(pair.map(\.lines)) || areSortedEntries(pair))
     }
 }

@@ -25,12 +25,17 @@ enum SortedLists {
         return areOne(sortedBy: byFirst) || areSurnames && areOne(sortedBy: byLast)
     }
 
-    /// Whether they are one alphabetical or numbered list. Dates, times and codes prove nothing, because the fields of a
-    /// chronological register all ascend.
-    static func areCertainlyOne(_ columns: [[Phrase]]) -> Bool {
-        let numbers: [Int] = columns.joined().compactMap { Int($0.words[0].text.prefix(while: \.isNumber)) }
-        let areNumbered: Bool = numbers.neighbours.share { $1 - $0 == 1 } >= ascendingShare
-        return (areNumbered || 2 * numbers.count < columns.joined().count) && areOne(columns)
+    /// Whether they are one list by the words before their first digit. Numbers prove nothing, because the dates, times
+    /// and codes of a chronological register all ascend.
+    static func areAlphabetical(_ columns: [[Phrase]]) -> Bool {
+        let names: [[Phrase]] = columns.map { lines in
+            lines.filter { !$0.words[0].hasDigit }.map { line in
+                var name: Phrase = line
+                name.words = Array(line.words.prefix { !$0.hasDigit })
+                return name
+            }
+        }
+        return zip(names, columns).allSatisfy { Double($0.count) >= ascendingShare * Double($1.count) } && areOne(names)
     }
 
     private static func areOne(sortedBy words: [[String]]) -> Bool {
