@@ -191,8 +191,9 @@ private struct TypedPage {
             (texts { "\($0 + 1) March \(names[$0])" }, texts { "\($0 + 8) March \(names[$0])" }),
             (texts { $0 % 3 == 2 ? "" : "\($0 + 1 - $0 / 3)" }, prose),
             (["Walker", "Abbott", "Turner", "Hughes", "Norris", "Baxter"], texts { _ in "died of a low fever" }),
+            (Array(sorted[..<3]), Array(sorted[3...])),
         ]
-        let separate = [(texts { "\($0 + 1)" }, prose), (prose, prose), (Array(sorted[..<3]), Array(sorted[3...]))]
+        let separate = [(texts { "\($0 + 1)" }, prose), (prose, prose)]
         for (number, columns) in (suspect + separate).enumerated() {
             let page = TypedPage(zip(columns.0, columns.1).map { "\($0)|\($1)" }, seed: seed)
             #expect(page.failsCheck(LinePart.whole(page.lines)) == (number < suspect.count), "\(number)")

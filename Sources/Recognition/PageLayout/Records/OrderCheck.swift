@@ -158,12 +158,6 @@ package struct OrderCheck {
             && distances.allSatisfy { $0 < Rules.rowGap * column.pitch } && text.isProse
     }
 
-    /// Whether they are the halves of an alphabetical list of cards or paragraphs. A few ascend by chance.
-    private static func areSortedEntries(_ pair: [PhraseColumn]) -> Bool {
-        let heads: [[Phrase]] = pair.map { $0.blocks().map { $0[0] } }
-        return heads.allSatisfy { $0.count >= Rules.leastRows } && SortedLists.areAlphabetical(heads)
-    }
-
     /// Whether space across both divides them into rows, each with lines of both.
     private static func shareGaps(_ pair: [PhraseColumn]) -> Bool {
         let pitch: Double = pair.flatMap(\.lines.neighbours).map { $1.baseline - $0.baseline }.min() ?? 0
@@ -173,14 +167,9 @@ package struct OrderCheck {
         return rows.count > 1 && rows.allSatisfy { Set($0.map(\.side)).count == pair.count }
     }
 
-    /// Whether they are two columns of prose, lines and their numbers, or the halves of an alphabetical list of lines or entries.
-    /// Verse and lists of plain words cannot be told from rows.
+    /// Whether they are two columns of prose, or lines and their numbers. Verse and lists cannot be told from rows, not even
+    /// sorted ones: the fields of a register may ascend too.
     private static func areSeparate(_ pair: [PhraseColumn]) -> Bool {
-        let (one, other): (PhraseColumn, PhraseColumn) = (pair[0], pair[1])
-        if pair.allSatisfy(\.isProse) || areLineNumbers(one, of: other) || areLineNumbers(other, of: one) {
-            return true
-        }
-        return one.resembles(other) && !pair.contains(where: \.isNumeric)
-            && (SortedLists.areAlphabetical(pair.map(\.lines)) || areSortedEntries(pair))
+        pair.allSatisfy(\.isProse) || areLineNumbers(pair[0], of: pair[1]) || areLineNumbers(pair[1], of: pair[0])
     }
 }

@@ -17,7 +17,7 @@ struct PhraseColumn {
         static let earlyShare: Double = 0.3
         static let narrowestGutter: Double = 4
         static let shortestDate: Int = 4
-        static let longestAbbreviation: Int = 4
+        static let longestAbbreviation: Int = 5
         static let shortestList: Double = 11
         /// Different fields differ by so much in some trait, or one is so much shorter.
         static let contrast: Double = 0.7
@@ -147,15 +147,16 @@ struct PhraseColumn {
     /// Whether it is running text of varied, mostly lower-case words, whose sentences begin with capitals. Descriptions
     /// repeat their first words, have the full stops of abbreviations, or end with another field.
     var isProse: Bool {
+        guard isRunningText, hasSentences else { return false }
         let words: [LayoutLine.Word] = lines.flatMap(\.words)
         let next: [LayoutLine.Word] = words.neighbours.filter { Self.endsSentence($0.0) }.map(\.1)
-        return isRunningText && hasSentences && next.share { $0.text.first?.isLowercase == true } < 0.5
+        return next.share { $0.text.first?.isLowercase == true } < 0.5
             && words.share { $0.text.first?.isUppercase == true } < 0.5 && lines.share { $0.positions.count > 1 } < 0.5
             && 2 * Set(lines.map(\.words[0].text)).count > lines.count
     }
 
     private static func endsSentence(_ word: LayoutLine.Word) -> Bool {
-        (word.text.count > Rules.longestAbbreviation + 1 || word.text.first?.isUppercase == false) && !word.hasDigit
+        (word.text.count > Rules.longestAbbreviation || word.text.first?.isUppercase == false) && !word.hasDigit
             && word.text.unicodeScalars.contains(where: \.properties.isSentenceTerminal)
     }
 

@@ -25,19 +25,6 @@ enum SortedLists {
         return areOne(sortedBy: byFirst) || areSurnames && areOne(sortedBy: byLast)
     }
 
-    /// Whether they are one list by the words before their first digit. Numbers prove nothing, because the dates, times
-    /// and codes of a chronological register all ascend.
-    static func areAlphabetical(_ columns: [[Phrase]]) -> Bool {
-        let names: [[Phrase]] = columns.map { lines in
-            lines.filter { !$0.words[0].hasDigit }.map { line in
-                var name: Phrase = line
-                name.words = Array(line.words.prefix { !$0.hasDigit })
-                return name
-            }
-        }
-        return zip(names, columns).allSatisfy { Double($0.count) >= ascendingShare * Double($1.count) } && areOne(names)
-    }
-
     private static func areOne(sortedBy words: [[String]]) -> Bool {
         let keys: [[Key]] = words.map { $0.map { (Int($0.prefix(while: \.isNumber)) ?? 0, $0.lowercased()) } }
         return keys.allSatisfy(ascends) && keys.neighbours.allSatisfy(continues)
