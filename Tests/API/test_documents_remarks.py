@@ -166,3 +166,13 @@ class RemarkTests(DocumentTest):
         until("the sink has the PDF", lambda: any(sink.rglob("*.pdf")))
         (warnings,) = sink.rglob("pdf-warnings/*.txt")
         self.assertRegex(warnings.read_text(), "in.pdf: page 1 keeps its hidden text")
+
+    def test_black_text_on_another_black_may_be_a_redaction(self) -> None:
+        line = "BT /F 12 Tf 12 40 Td (Paid to ) Tj {} (Miller) Tj ET".format
+        suspect = [("0 g", "0 0 0 1 k"), ("0 0 0 1 k", "0 g"), ("0.1 g", "0.2 g")]
+        legible = [("0 g", "1 g"), ("0.4 g", "0 g"), ("1 g", "0.9 g")]
+        for number, (bar, ink) in enumerate(suspect + legible):
+            self.write(f"in/{number}.pdf", pdf(f"q {bar} 51 35 36 16 re f Q {line(ink)}"))
+        found = [(row["text"].split(), "may be redacted: 1" in row.get("remark", "")) for row in self.rows("in")]
+        words = ["Paid", "to", "Miller"]
+        self.assertEqual(found, [(words, True)] * len(suspect) + [(words, False)] * len(legible))

@@ -81,6 +81,7 @@ extension PDFDocument {
             ("parts of words that were covered and typed again", givenCount - pieces.count),
             ("form fields whose clipped text was left out, because it meets other text", cutFieldCount),
             ("words whose sign does not show, and may be wrong", pieces.unseenSignCount),
+            ("words that are black on black, and may be redacted", visible.count { ink.isBlackOnBlack($0.pageBox) }),
             ("words on a curve, which may be divided or out of order", visible.curvedCount),
             ("slanted lines, which may be out of order", visible.slantedCount),
             ("words kept although other text or a line crosses them", crossedCount),
