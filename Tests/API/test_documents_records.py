@@ -7,9 +7,11 @@ import json
 import math
 import os
 import random
+import re
 import textwrap
 
 from documents import DocumentTest, pdf, png, stream, tool
+from PIL import ImageFont
 from record_pages import SECOND_LINE, RecordPage
 
 BETTER = ("--quality", "better")
@@ -489,3 +491,19 @@ class RecordTests(DocumentTest):
         self.assertEqual(job["ambiguous_pages"], [1])
         across = self.ocr("run", document, "--psm", "6")
         self.assertEqual((page.separated(across.stdout), "to review" in across.stderr), ([], False))
+
+    def test_a_word_stays_in_its_own_cell(self) -> None:
+        rows = [("Mary", "3 Jan 1851"), ("Jane", "7 Mar 1851"), ("Clara", "13 Jun 1851")] * 2
+        widths = map(ImageFont.truetype("DejaVuSans.ttf", 1000).getlength, map(chr, range(32, 127)))
+        font = f"DejaVuSans/Encoding/WinAnsiEncoding/FirstChar 32/LastChar 126/Widths[{' '.join(map(str, widths))}]"
+        for seed in range(8):
+            chance = random.Random(seed)
+            x, y = 14 + chance.random(), 136 + chance.random()
+            cells = " ".join(
+                f"BT /F 12 Tf {x} {y - 21 * row} Td ({name}) Tj 80 0 Td ({date}) Tj ET"
+                f" 10 {130 - 21 * row} 80 21 re 90 {130 - 21 * row} 100 21 re S"
+                for row, (name, date) in enumerate(rows)
+            )
+            self.write(f"in/{seed}.png", png(pdf(f"0.75 w {cells}", size="200 170", font=font), 200))
+        for result in self.rows("in", *BETTER):
+            self.assertEqual(re.findall("Mary|Jane|Clara", result["text"]), [name for name, _ in rows], result["text"])

@@ -186,16 +186,4 @@ struct DecodedPage: ~Copyable {
 
     /// 0xRRGGBB of one pixel.
     func pixel(_ x: Int, _ y: Int) -> UInt32 { image.map { ocr_image_pixel($0, Int32(x), Int32(y)) } ?? 0 }
-
-    /// The pixels of a grey page in an area, column by column.
-    func greys(in area: PageBox) -> [[UInt8]] {
-        let box: PageBox = area.intersection(PageBox(left: 0, top: 0, right: Double(width), bottom: Double(height)))
-        guard box.area > 0 else { return [] }
-        var rowByteCount: Int = 0
-        let rows: UnsafeMutablePointer<UInt8> = ocr_image_grey_rows(image, &rowByteCount)
-        // Leptonica stores the first of four pixels in the highest byte of a machine word.
-        return (Int(box.left)..<Int(box.right)).map { x in
-            (Int(box.top)..<Int(box.bottom)).map { rows[$0 * rowByteCount + (x ^ 3)] }
-        }
-    }
 }

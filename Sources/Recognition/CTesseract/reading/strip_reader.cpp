@@ -22,6 +22,16 @@ struct Place {
     int left = 0, top = 0, columns = 0, rows = 0;
 };
 
+// Tesseract may extend a word's box over the words after it, whose snippet it would then join. Their order is reliable.
+std::vector<Word> with_separate_boxes(std::vector<Word> words) {
+    for (size_t index = 1; index < words.size(); index++) {
+        Word &word = words[index - 1];
+        const Word &next = words[index];
+        if (!word.is_right_to_left && word.box.left < next.box.left && next.box.middle().x < word.box.right) word.box.right = next.box.left;
+    }
+    return words;
+}
+
 }  // namespace
 
 Snippet Snippet::of(const Phrase &phrase, double size, const Ink &ink) {
@@ -71,7 +81,7 @@ std::vector<Line> StripReader::read_apart(Pix *grey, const std::vector<Snippet> 
     monitor.recognise(api);
     bool has_joined = false;
     page_text(api, mends_fraktur).each_line([&](const Line &line, const Block &) {
-        for (Word word : line.words) {
+        for (Word word : with_separate_boxes(line.words)) {
             const auto covers = [&](const Place &place) { return word.box.left <= place.left + place.columns / 2 && word.box.right >= place.left + place.columns / 2; };
             has_joined = has_joined || std::count_if(places.begin(), places.end(), covers) > 1;
             size_t index = 0;

@@ -174,7 +174,7 @@ extension ExistingText {
         var area: PageBox = box.grown(box.height, box.height).intersection(rendering.sheet)
         guard area.area > 0 else { return nil }
         let part: DecodedPage = try ink.withoutText(in: &area)
-        return WordBackground(of: box) { part.greys(in: $0.mapped(.shift(-area.left, -area.top))) }
+        return WordBackground(of: box) { Self.greys(in: $0.mapped(.shift(-area.left, -area.top)), of: part) }
     }
 
     /// Reads each row of some marks by itself, unless it is black on white.
@@ -190,7 +190,7 @@ extension ExistingText {
         where rest.imageShare > 0 || group.width > 2 * group.height {
             var area: PageBox = group.grown(2, 2).intersection(rendering.sheet)
             let part: DecodedPage = try ink.withoutText(in: &area)
-            guard var tint = TintedLine(in: part.greys(in: area.mapped(.shift(-area.left, -area.top)))) else {
+            guard var tint = TintedLine(in: Self.greys(in: area.mapped(.shift(-area.left, -area.top)), of: part)) else {
                 continue
             }
             guard emptyCount < Self.tintedLineLimit else {
@@ -272,6 +272,19 @@ extension ExistingText {
         return hasRepeats ? lines : nil
     }
 
+    /// Column by column.
+    private static func greys(in area: PageBox, of part: borrowing DecodedPage) -> [[UInt8]] {
+        let box: PageBox = area.intersection(
+            PageBox(left: 0, top: 0, right: Double(part.width), bottom: Double(part.height)))
+        guard box.area > 0 else { return [] }
+        var rowByteCount: Int = 0
+        let rows: UnsafeMutablePointer<UInt8> = ocr_image_grey_rows(part.image, &rowByteCount)
+        // Leptonica stores the first of four pixels in the highest byte of a machine word.
+        return (Int(box.left)..<Int(box.right)).map { x in
+            (Int(box.top)..<Int(box.bottom)).map { rows[$0 * rowByteCount + (x ^ 3)] }
+        }
+    }
+
     private static func read(_ part: borrowing DecodedPage, to toPage: PageMap, with engine: Engine, _ job: PageJob)
         throws(Failure) -> [PositionedLine]
     {
@@ -279,7 +292,7 @@ extension ExistingText {
             part.shared(), of: part, number: job.number, profile: job.profile,
             remaining: ProcessorClock.now.duration(to: job.deadline), pass: ocr_look()
         ).lines()
-        return WordFragments.resolved(in: lines) { part.greys(in: $0) }.map { line in
+        return WordFragments.resolved(in: lines) { greys(in: $0, of: part) }.map { line in
             var words: [PositionedWord] = line.words
             for index in words.indices { words[index].box = words[index].box.mapped(toPage) }
             return PositionedLine(words: words, box: line.box.mapped(toPage), quarterTurns: line.quarterTurns)

@@ -15,8 +15,6 @@ final class TextInk {
     private static let overhang: (along: Double, across: Double) = (0.06, 0.25)
     /// More marks are a picture, in which anything may be text.
     private static let markLimit: Int = 2_000
-    /// In grey levels. The black ink of CMYK is rendered as 32.
-    private static let lightestBlack: Int = 48
     private static var noMemory: Failure { Failure(.outOfMemory, "no memory to compare the renderings of the page") }
 
     /// - Throws: `outOfMemory`.
@@ -33,12 +31,6 @@ final class TextInk {
     /// The grey levels by which the text in a box differs from its ground. The count may stop at `enough`.
     func contrast(in box: PageBox, upTo enough: Int) -> Int {
         Int(ocr_text_ink_contrast(handle, ocr_box(box), Int32(enough)))
-    }
-
-    /// Whether the text in a box is black on another black, as where a redaction mixes CMYK and RGB.
-    func isBlackOnBlack(_ box: PageBox) -> Bool {
-        contrast(in: box, upTo: Self.lightestBlack) < Self.lightestBlack
-            && bare.greys(in: box).joined().share { $0 < Self.lightestBlack } > 0.5
     }
 
     /// Whether the page has other marks in a box, such as the letters of a scan.
