@@ -201,6 +201,25 @@ private struct TypedPage {
     }
 
     @Test(arguments: seeds)
+    func `a sorted list or a grid of cards that is read across needs a review`(seed: UInt64) {
+        let list = ["Abbott|Hill", "Adams|Hughes", "Allen|Hunt", "Baker|Irwin", "Cole|James", "Green|Kemp"]
+        let cards = (0..<3).flatMap { ["\(Self.grooms[$0])|\(Self.brides[$0])", "180\($0)-1871|181\($0)-1874"] }
+        let register = (0..<6).map { "\(Self.grooms[$0])|180\($0)-1871" }
+        let found = [list, cards, register].map { TypedPage($0, seed: seed).across() }
+        #expect(found.map { $0.failsCheck(LinePart.whole($0.lines)) } == [true, true, false])
+    }
+
+    @Test(arguments: seeds)
+    func `a grid of names above their years is read card by card`(seed: UInt64) {
+        let names = (Self.grooms + Self.brides).map { String($0.dropLast(8)) }
+        let cards = (0..<9).map { [names[$0], "180\($0)-1871"] }
+        let rows = stride(from: 0, to: 9, by: 3).flatMap { first in
+            (0..<2).map { line in cards[first..<first + 3].map { $0[line] }.joined(separator: "|") } + [""]
+        }
+        #expect(TypedPage(rows, seed: seed).across().words == words(cards.flatMap(\.self)))
+    }
+
+    @Test(arguments: seeds)
     func `a footer is no part of the last row, even if it has no room on the line above`(seed: UInt64) {
         let rows =
             (0..<8).map { "\($0 + 1) May 1801|\(Self.grooms[$0 % 6])|\(Self.brides[$0 % 5])" } + ["|transcribed below"]

@@ -12,8 +12,9 @@ struct Cards {
         static let coveredShare: Double = 0.6
         /// By so much a line resembles one on the next card more than any on its own.
         static let lead: Double = 0.12
-        /// Runs of lines that begin alike: a name, a street with its number, and a town.
-        static let leastKinds: Int = 3
+        /// Runs of lines that begin alike: a name, a street with its number, and a town. In a grid of several rows, a
+        /// name and its years are enough.
+        static let leastKinds: (row: Int, grid: Int) = (3, 2)
         /// More lines of a table's column have one pattern.
         static let uniformShare: Double = 0.75
     }
@@ -55,7 +56,9 @@ struct Cards {
                 ? Self.shareWording(beside) && (below.isEmpty ? areVaried && !mayBeTable : Self.shareWording(below))
                 : isGrid && areVaried && below.count >= columns.count
                     && !columns.contains(where: \.isLoose)
-            guard areWide && areCards || needsWording && !mayBeTable && Self.shareShape(beside + below) else {
+            let kinds: Int = isGrid && below.count >= columns.count ? Rules.leastKinds.grid : Rules.leastKinds.row
+            guard areWide && areCards || needsWording && !mayBeTable && Self.shareShape(beside + below, kinds: kinds)
+            else {
                 continue
             }
             let runAcross: Bool = isGrid && !SortedLists.areOne(cards.map { $0.map { $0[0] } })
@@ -121,13 +124,13 @@ struct Cards {
     }
 
     /// Whether pairs of blocks have the same kinds of lines in the same order, as addresses do. A table's column has one kind.
-    private static func shareShape(_ pairs: [([Phrase], [Phrase])]) -> Bool {
+    private static func shareShape(_ pairs: [([Phrase], [Phrase])], kinds: Int) -> Bool {
         func shape(_ lines: [Phrase]) -> [Character?] {
             lines.map(\.pattern.first).runs { $0[0] == $1 }.map { $0[0] }
         }
         return pairs.share { one, other in
             [one, other].allSatisfy { $0.count < 2 * shape($0).count && !$0.contains(where: \.beginsInLowerCase) }
-                && shape(one).count >= Rules.leastKinds && shape(one) == shape(other)
+                && shape(one).count >= kinds && shape(one) == shape(other)
         } >= Rules.uniformShare
     }
 

@@ -6,6 +6,8 @@ package struct OrderCheck {
     private enum Rules {
         /// Fewer lines of two blocks are level by chance, and more lines of a card show its wording.
         static let leastRows: Int = 3
+        /// Fewer lines are sorted by chance.
+        static let shortestList: Int = 5
         /// In widths of a character, by which the lines of a card miss its margin.
         static let alignment: Double = 0.5
         /// In line pitches: the padding of a cell adds more.
@@ -34,7 +36,9 @@ package struct OrderCheck {
     }
 
     /// Whether a person should check the order.
-    package var needsReview: Bool { maySeparateRows || mayMixCards || hasDetachedValues || hasDisorderedHeadings }
+    package var needsReview: Bool {
+        maySeparateRows || mayMixCards || mayCrossColumns || hasDetachedValues || hasDisorderedHeadings
+    }
 
     /// Whether two columns that are read one after the other may be the fields of rows.
     private var maySeparateRows: Bool {
@@ -66,6 +70,33 @@ package struct OrderCheck {
                     }
                 }
         }
+    }
+
+    /// Whether lines that are read across belong together downwards rather than sideways.
+    private var mayCrossColumns: Bool {
+        rows.filter { $0.count > 1 }.runs { $1[0].baseline > $0[$0.count - 1][0].baseline }.contains { block in
+            block.count > Rules.leastRows && (Self.areFields(block) || Self.isOneList(block))
+        }
+    }
+
+    /// Whether rows of words alternate with rows of numbers, so that each is one field of several records.
+    private static func areFields(_ rows: [[Phrase]]) -> Bool {
+        rows.neighbours.count { above, below in
+            guard above.count == below.count, below.allSatisfy(\.hasDigit) else { return false }
+            return above.allSatisfy { !$0.hasDigit && $0.pattern == above[0].pattern }
+        } > 1
+    }
+
+    /// Whether the words of one sorted column continue in another.
+    private static func isOneList(_ rows: [[Phrase]]) -> Bool {
+        let width = Int(rows.map { Double($0.count) }.quantile(0.5))
+        let full: [[Phrase]] = rows.filter { $0.count == width }
+        let columns: [[Phrase]] = (0..<width).map { index in full.map { $0[index] } }
+        let texts: [[Phrase]] = columns.filter { $0.share(where: \.words[0].hasDigit) < 0.5 }
+        return full.count >= Rules.shortestList
+            && texts.indices.contains { first in
+                texts[(first + 1)...].contains { SortedLists.areOne([texts[first], $0]) }
+            }
     }
 
     /// Whether a column of numbers is read apart from the texts on its rows.

@@ -100,7 +100,7 @@ extension [LayoutLine.Word] {
 
 extension Collection {
     /// Of the elements, those that pass a test; 0 without any.
-    package func share(where test: (Element) -> Bool) -> Double {
+    func share(where test: (Element) -> Bool) -> Double {
         Double(count(where: test)) / Double(Swift.max(count, 1))
     }
 
