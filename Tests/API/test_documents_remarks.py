@@ -167,12 +167,12 @@ class RemarkTests(DocumentTest):
         (warnings,) = sink.rglob("pdf-warnings/*.txt")
         self.assertRegex(warnings.read_text(), "in.pdf: page 1 keeps its hidden text")
 
-    def test_black_text_on_another_black_may_be_a_redaction(self) -> None:
-        line = "BT /F 12 Tf 12 40 Td (Paid to ) Tj {} (Miller) Tj ET".format
-        suspect = [("0 g", "0 0 0 1 k"), ("0 0 0 1 k", "0 g"), ("0.1 g", "0.2 g")]
-        legible = [("0 g", "1 g"), ("0.4 g", "0 g"), ("1 g", "0.9 g")]
-        for number, (bar, ink) in enumerate(suspect + legible):
-            self.write(f"in/{number}.pdf", pdf(f"q {bar} 51 35 36 16 re f Q {line(ink)}"))
-        found = [(row["text"].split(), "may be redacted: 1" in row.get("remark", "")) for row in self.rows("in")]
-        words = ["Paid", "to", "Miller"]
-        self.assertEqual(found, [(words, True)] * len(suspect) + [(words, False)] * len(legible))
+    def test_black_text_on_another_black_is_left_out_with_a_remark(self) -> None:
+        line = "BT /F 12 Tf 12 40 Td (Paid to ) Tj {} (Miller{}) Tj ET".format
+        blacks = [("0 g", "0 0 0 1 k"), ("0 0 0 1 k", "0 g"), ("0.1 g", "0.2 g")]
+        cases = [(colours, rest, rest) for colours in blacks for rest in ("", "-1841")]
+        cases += [(colours, "", "Miller") for colours in (("0 g", "1 g"), ("0.3 g", "0 g"), ("0 g", "0 0 0.6 rg"))]
+        for number, ((bar, ink), rest, _) in enumerate(cases):
+            self.write(f"in/{number}.pdf", pdf(f"q {bar} 51 35 30.3 16 re f Q {line(ink, rest)}"))
+        found = [(row["text"].split(), "left out as covered" in row.get("remark", "")) for row in self.rows("in")]
+        self.assertEqual(found, [(f"Paid to {shown}".split(), shown != "Miller") for _, _, shown in cases])

@@ -19,6 +19,9 @@ typedef struct ocr_box {
 // The difference between the renderings of a page with its text and without.
 typedef struct ocr_text_ink ocr_text_ink;
 
+// Text and ground up to this level are the same black. CMYK black is rendered as 32, and #333 as 51.
+#define OCR_LIGHTEST_BLACK 55
+
 // Of two grey images of one size, which are not consumed. Null if out of memory.
 ocr_text_ink *ocr_text_ink_create(const ocr_image *with_text, const ocr_image *without_text);
 void ocr_text_ink_free(ocr_text_ink *ink);

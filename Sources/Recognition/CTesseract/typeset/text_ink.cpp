@@ -39,7 +39,8 @@ struct ocr_text_ink {
         const auto *second = reinterpret_cast<const uint8_t *>(pixGetData(without_text));
         auto *__restrict grey = reinterpret_cast<uint8_t *>(pixGetData(text.get()));
         for (size_t index = 0; index < count; index++) {
-            grey[index] = static_cast<uint8_t>(~(std::max(first[index], second[index]) - std::min(first[index], second[index])));
+            const uint8_t light = std::max(first[index], second[index]), dark = std::min(first[index], second[index]);
+            grey[index] = static_cast<uint8_t>(light <= OCR_LIGHTEST_BLACK ? 255 : ~(light - dark));
         }
     }
 

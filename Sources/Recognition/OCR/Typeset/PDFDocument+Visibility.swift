@@ -81,7 +81,6 @@ extension PDFDocument {
             ("parts of words that were covered and typed again", givenCount - pieces.count),
             ("form fields whose clipped text was left out, because it meets other text", cutFieldCount),
             ("words whose sign does not show, and may be wrong", pieces.unseenSignCount),
-            ("words that are black on black, and may be redacted", visible.count { ink.isBlackOnBlack($0.pageBox) }),
             ("words on a curve, which may be divided or out of order", visible.curvedCount),
             ("slanted lines, which may be out of order", visible.slantedCount),
             ("words kept although other text or a line crosses them", crossedCount),
@@ -266,8 +265,12 @@ extension PDFDocument {
         }
     }
 
-    /// Of two colours, in the channel in which they differ most.
+    /// Of two colours, in the channel in which they differ most. All blacks count as one.
     private static func distance(_ one: UInt32, _ other: UInt32) -> Int {
+        func isBlack(_ colour: UInt32) -> Bool {
+            max(colour >> 8 & 0xFF, colour >> 16 & 0xFF, colour >> 24) <= OCR_LIGHTEST_BLACK
+        }
+        guard !isBlack(one) || !isBlack(other) else { return 0 }
         func apart(_ shift: UInt32) -> Int { abs(Int(one >> shift & 0xFF) - Int(other >> shift & 0xFF)) }
         return max(apart(8), apart(16), apart(24))
     }
