@@ -214,7 +214,7 @@ private struct TypedPage {
         let names = (Self.grooms + Self.brides).map { String($0.dropLast(8)) }
         let cards = (0..<9).map { [names[$0], "180\($0)-1871"] }
         let rows = stride(from: 0, to: 9, by: 3).flatMap { first in
-            (0..<2).map { line in cards[first..<first + 3].map { $0[line] }.joined(separator: "|") } + [""]
+            (0..<2).map { line in cards[first..<first + 3].map { $0[line] }.joined(separator: "|") } + ["", ""]
         }
         #expect(TypedPage(rows, seed: seed).across().words == words(cards.flatMap(\.self)))
     }
@@ -236,25 +236,25 @@ private struct TypedPage {
     }
 
     @Test(arguments: seeds)
-    func `a sorted register in two columns is read column by column`(seed: UInt64) {
+    func `a sorted register in two columns is read column by column, with a review`(seed: UInt64) {
         let entries = (Self.grooms + Self.brides).sorted().map { "\($0)|3 May 1801" }
         let page = TypedPage(zip(entries, entries[6...]).map { "\($0)|\($1)" }, seed: seed)
-        #expect(page.words == words(entries) && !page.needsReview)
+        #expect(page.words == words(entries) && page.needsReview)
     }
 
     @Test(arguments: seeds)
-    func `similar columns of names stay apart, and are ambiguous unless they are sorted`(seed: UInt64) {
+    func `similar columns of names stay apart, and need a review even if they are sorted`(seed: UInt64) {
         let names = Self.grooms + Self.brides
         let pages = [names, names.sorted()].map { TypedPage(zip($0, $0[6...]).map { "\($0)|\($1)" }, seed: seed) }
-        #expect(pages.map(\.isUnchanged) == [true, true] && pages.map(\.needsReview) == [true, false])
+        #expect(pages.map(\.isUnchanged) == [true, true] && pages.map(\.needsReview) == [true, true])
     }
 
     @Test(arguments: seeds)
-    func `short names are ambiguous, unless they are sorted by surname`(seed: UInt64) {
+    func `short names need a review, and stay apart if they are sorted by surname`(seed: UInt64) {
         let names = (Self.grooms + Self.brides).map { $0.split(separator: " ").prefix(2) }
         let pages = [names, names.sorted { $0[1] < $1[1] }].map { $0.map { $0.joined(separator: " ") } }
             .map { TypedPage(zip($0, $0[6...]).map { "\($0)|\($1)" }, seed: seed) }
-        #expect(pages.map(\.needsReview) == [true, false] && pages[1].isUnchanged)
+        #expect(pages.map(\.needsReview) == [true, true] && pages[1].isUnchanged)
     }
 
     @Test(arguments: seeds)
