@@ -201,12 +201,13 @@ private struct TypedPage {
     }
 
     @Test(arguments: seeds)
-    func `a sorted list or a grid of cards that is read across needs a review`(seed: UInt64) {
+    func `a sorted or numbered list, or a grid of cards, that is read across needs a review`(seed: UInt64) {
         let list = ["Abbott|Hill", "Adams|Hughes", "Allen|Hunt", "Baker|Irwin", "Cole|James", "Green|Kemp"]
         let cards = (0..<3).flatMap { ["\(Self.grooms[$0])|\(Self.brides[$0])", "180\($0)-1871|181\($0)-1874"] }
         let register = (0..<6).map { "\(Self.grooms[$0])|180\($0)-1871" }
-        let found = [list, cards, register].map { TypedPage($0, seed: seed).across() }
-        #expect(found.map { $0.failsCheck(LinePart.whole($0.lines)) } == [true, true, false])
+        let numbered = (0..<6).map { ". \(Self.grooms[$0])|\($0 + 11). \(Self.brides[$0])" }
+        let found = [list, numbered, cards, register].map { TypedPage($0, seed: seed).across() }
+        #expect(found.map { $0.failsCheck(LinePart.whole($0.lines)) } == [true, true, true, false])
     }
 
     @Test(arguments: seeds)

@@ -75,7 +75,8 @@ package struct OrderCheck {
     /// Whether lines that are read across belong together downwards rather than sideways.
     private var mayCrossColumns: Bool {
         rows.filter { $0.count > 1 }.runs { $1[0].baseline > $0[$0.count - 1][0].baseline }.contains { block in
-            block.count > Rules.leastRows && (Self.areFields(block) || Self.isOneList(block))
+            block.count > Rules.leastRows
+                && (Self.areFields(block) || Self.isOneList(block) || Self.hasInnerItems(block))
         }
     }
 
@@ -85,6 +86,19 @@ package struct OrderCheck {
             guard above.count == below.count, below.allSatisfy(\.hasDigit) else { return false }
             return above.allSatisfy { !$0.hasDigit && $0.pattern == above[0].pattern }
         } > 1
+    }
+
+    /// Whether the items of a numbered list begin within the rows, so that the text before them is another column.
+    private static func hasInnerItems(_ rows: [[Phrase]]) -> Bool {
+        let numbers: [Set<Int>] = rows.map { row in
+            let words: [String] = row.dropFirst().flatMap(\.words).map(\.text)
+            let ordinals: [String] = words.neighbours.filter {
+                $0.last?.isPunctuation == true && $1.first?.isLetter == true
+            }.map(\.0)
+            return Set(ordinals.compactMap { Int($0.trimmingPrefix(while: \.isPunctuation).dropLast()) })
+        }
+        return numbers.neighbours.count { above, below in above.contains { below.contains($0 &+ 1) } }
+            >= Rules.leastRows
     }
 
     /// Whether the words of one sorted column continue in another.
