@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 
 from api_nodes import until
 from documents import DocumentTest, archive, image, pdf, pixels, png, scanned, stream, tool, typeset
@@ -176,3 +177,11 @@ class RemarkTests(DocumentTest):
             self.write(f"in/{number}.pdf", pdf(f"q {bar} 51 35 30.3 16 re f Q {line(ink, rest)}"))
         found = [(row["text"].split(), "left out as covered" in row.get("remark", "")) for row in self.rows("in")]
         self.assertEqual(found, [(f"Paid to {shown}".split(), shown != "Miller") for _, _, shown in cases])
+
+    def test_white_text_on_a_solid_glyph_is_kept(self) -> None:
+        shapes = "/Font<</F<</Subtype/Type1/BaseFont/Helvetica>>/S<</Subtype/Type1/BaseFont/ZapfDingbats>>>>"
+        grounds = {"47": "/S 30 Tf 78 27 Td (n)", "3": "/S 24 Tf 77 29 Td (l)", "2466": "/S 24 Tf -2 Tc 78 29 Td (nnn)"}
+        for value, ground in grounds.items():
+            label = f"BT /F 12 Tf 12 33 Td (North gate) Tj 1 g 71 0 Td ({value}) Tj ET"
+            self.write(f"in/{value}.pdf", pdf(f"q BT {ground} Tj ET Q {label}", resources=shapes))
+        self.assertEqual([re.findall(r"\d+", row["text"]) for row in self.rows("in")], [["2466"], ["3"], ["47"]])

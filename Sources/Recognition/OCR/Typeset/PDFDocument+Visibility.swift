@@ -18,6 +18,8 @@ struct PaintedText {
 extension PDFDocument {
     /// Levels by which a pixel must change to be seen.
     private static let leastContrast: Int = 12
+    /// No letter fills this share of a square whose side is this share of the font's size.
+    private static let solidGround: (share: Double, side: Double) = (0.9, 0.5)
     /// Renderings that tell overlapping runs apart. Further runs share the last.
     private static let layerLimit: Int = 8
     /// Of a font's size, by which a word must overlap another to lend it ink.
@@ -195,14 +197,18 @@ extension PDFDocument {
                 try copy.colours(region, ofPage: 1)
             }
         }
-        func hasPixel(in box: PageBox, where matches: (Int) -> Bool) -> Bool {
+        func pixels(in box: PageBox) -> [Range<Int>] {
             let own: PageBox = box.intersection(area)
-            guard own.area > 0 else { return false }
+            guard own.area > 0 else { return [] }
             let (width, height) = (Int(region.width), Int(region.height))
             let (left, top) = (Int(scale * own.left) - Int(region.left), Int(scale * own.top) - Int(region.top))
-            return (top..<min(top + Int(scale * own.height) + 1, height)).contains { row in
-                (left..<min(left + Int(scale * own.width) + 1, width)).contains { matches(row * width + $0) }
+            let right: Int = min(left + Int(scale * own.width) + 1, width)
+            return (top..<min(top + Int(scale * own.height) + 1, height)).map {
+                ($0 * width + left)..<($0 * width + right)
             }
+        }
+        func hasPixel(in box: PageBox, where matches: (Int) -> Bool) -> Bool {
+            pixels(in: box).contains { $0.contains(where: matches) }
         }
         let (whole, bare) = (try rendered(without: .icon), try rendered(without: [.painted, .icon]))
         let inGrey: [TypesetWord] = pieces
@@ -215,8 +221,19 @@ extension PDFDocument {
                         && Self.distance(whole[$0], bare[$0]) - Self.distance(others[$0], bare[$0]) >= contrast
                 }
             }
+            // Where the other text is a solid shape, such as a bar or a badge, that shape is the ground.
+            func isKnockedOut(_ core: PageBox, size: Double) -> Bool {
+                guard layer != nil,
+                    hasPixel(in: core, where: { Self.distance(whole[$0], others[$0]) >= 2 * Self.leastContrast })
+                else { return false }
+                let side: Double = Self.solidGround.side * size
+                let box: PageBox = core.grown(max(side - core.width, 0) / 2, max(side - core.height, 0) / 2)
+                let around: [Int] = Array(pixels(in: box).joined())
+                let filled: Int = around.count { Self.distance(others[$0], bare[$0]) >= Self.leastContrast }
+                return Double(filled) >= Self.solidGround.share * Double(around.count)
+            }
             for index in suspects {
-                let glyphs: [TypesetWord.Glyph] = pieces[index].glyphs
+                let (glyphs, size): ([TypesetWord.Glyph], Double) = (pieces[index].glyphs, pieces[index].size)
                 // The thin letters of a word that is just seen have less contrast than the others.
                 let box: PageBox = pieces[index].pageBox
                 let isFaint: Bool = hasInk(box, from: Self.leastContrast) && !hasInk(box, from: 2 * Self.leastContrast)
@@ -224,6 +241,7 @@ extension PDFDocument {
                     let glyph: TypesetWord.Glyph = glyphs[position]
                     guard glyph.run.flatMap({ layers[$0] }) == layer else { return glyph.isSeen }
                     return layer == nil && glyph.isSeen || hasInk(core, from: Self.leastContrast / (isFaint ? 2 : 1))
+                        || isKnockedOut(core, size: size)
                 }
             }
         }

@@ -72,7 +72,10 @@ struct UnseenText {
                 words.append(Word(typeset: word, isPainted: isPainted, ground: .covered))
                 continue
             }
-            let above: [TypesetWord] = visible.filter { $0.pageBox.intersection(box).area > box.area / 2 }
+            let above: [TypesetWord] = visible.filter {
+                $0.pageBox.intersection(box).area > box.area / 2
+                    && (!isPainted || $0.scalars.contains(where: \.isAlphanumeric))
+            }
             // A watermark is much larger than the words that it crosses.
             if above.contains(where: { $0.size < 2 * word.size }) { continue }
             let picture: WordPicture? = WordPicture(of: word, in: greys, scale: scale)
