@@ -205,9 +205,11 @@ private struct TypedPage {
         let list = ["Abbott|Hill", "Adams|Hughes", "Allen|Hunt", "Baker|Irwin", "Cole|James", "Green|Kemp"]
         let cards = (0..<3).flatMap { ["\(Self.grooms[$0])|\(Self.brides[$0])", "180\($0)-1871|181\($0)-1874"] }
         let register = (0..<6).map { "\(Self.grooms[$0])|180\($0)-1871" }
-        let numbered = (0..<6).map { ". \(Self.grooms[$0])|\($0 + 11). \(Self.brides[$0])" }
-        let found = [list, numbered, cards, register].map { TypedPage($0, seed: seed).across() }
-        #expect(found.map { $0.failsCheck(LinePart.whole($0.lines)) } == [true, true, true, false])
+        let numbered = ["1#.", "No. 10#", "(#)", "A1#"].map { label in
+            (0..<6).map { ". \(Self.grooms[$0])|\(label.replacing("#", with: "\($0)")) \(Self.brides[$0])" }
+        }
+        let found = ([register, list, cards] + numbered).map { TypedPage($0, seed: seed).across() }
+        #expect(found.map { $0.failsCheck(LinePart.whole($0.lines)) } == found.indices.map { $0 > 0 })
     }
 
     @Test(arguments: seeds)

@@ -88,25 +88,23 @@ package struct OrderCheck {
         } > 1
     }
 
-    /// Whether the items of a numbered list begin within the rows, so that the text before them is another column.
+    /// Whether numbers count up within the rows, each before a text, so that they may begin the items of another column.
     private static func hasInnerItems(_ rows: [[Phrase]]) -> Bool {
         let numbers: [Set<Int>] = rows.map { row in
-            let words: [String] = row.dropFirst().flatMap(\.words).map(\.text)
-            let ordinals: [String] = words.neighbours.filter {
-                $0.last?.isPunctuation == true && $1.first?.isLetter == true
-            }.map(\.0)
-            return Set(ordinals.compactMap { Int($0.trimmingPrefix(while: \.isPunctuation).dropLast()) })
+            let words: [LayoutLine.Word] = row.dropFirst().flatMap(\.words).filter { $0.isSubstantial || $0.hasDigit }
+            let labels: [LayoutLine.Word] = words.neighbours.filter { !$1.hasDigit }.map(\.0)
+            return Set(labels.compactMap { Int($0.text.filter(\.isNumber)) })
         }
-        return numbers.neighbours.count { above, below in above.contains { below.contains($0 &+ 1) } }
-            >= Rules.leastRows
+        let steps: Int = numbers.neighbours.count { above, below in above.contains { below.contains($0 &+ 1) } }
+        return steps >= max(Rules.leastRows, numbers.count { !$0.isEmpty } / 2)
     }
 
-    /// Whether the words of one sorted column continue in another.
+    /// Whether one sorted column of texts continues in another.
     private static func isOneList(_ rows: [[Phrase]]) -> Bool {
         let width = Int(rows.map { Double($0.count) }.quantile(0.5))
         let full: [[Phrase]] = rows.filter { $0.count == width }
         let columns: [[Phrase]] = (0..<width).map { index in full.map { $0[index] } }
-        let texts: [[Phrase]] = columns.filter { $0.share(where: \.words[0].hasDigit) < 0.5 }
+        let texts: [[Phrase]] = columns.filter { !PhraseColumn($0).isNumeric }
         return full.count >= Rules.shortestList
             && texts.indices.contains { first in
                 texts[(first + 1)...].contains { SortedLists.areOne([texts[first], $0]) }
