@@ -229,6 +229,17 @@ private struct TypedPage {
         #expect(TypedPage(rows, seed: seed).words == words(rows))
     }
 
+    @Test(arguments: seeds, 0..<4)
+    func `values above their labels need a review at any distance`(seed: UInt64, distance: Int) {
+        let fields = [("Diagnosis:", "Asthma"), ("Allergies:", "Penicillin"), ("Kin:", "Mary Baker")]
+        let rows = fields.flatMap { label, value in
+            (0..<7).map { "\($0 == distance ? label : "")|\($0 == 0 ? value : "")" }
+        }
+        let page = TypedPage(rows, seed: seed).across()
+        let form = FormFields(LinePart.whole(page.lines), of: page.lines, isRightToLeft: seed % 3 == 0)
+        #expect(form.areMispaired == (distance > 0))
+    }
+
     @Test func `labels that are repeated across rows need a review`() {
         let rows = ["Name:|Tom Reed|Name:|Ann Webb", "Born:|1801|Born:|1804"]
         let found = [
