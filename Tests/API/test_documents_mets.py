@@ -104,6 +104,20 @@ class METSTests(DocumentTest):
                 self.assertEqual(ran.stderr.count(message), 1, ran.stderr)
                 joined.unlink()
 
+    def test_a_manifest_that_is_a_failed_job_itself_is_joined(self) -> None:
+        pages = [self.write(f"{name}.png", image(name)) for name in ("anchor", "barrel")]
+        manifests = {"m.xml": mets({"A": ["anchor.png", "barrel.png"]}), "a.csv": b"source\nanchor.png\nbarrel.png\n"}
+        for name, content in manifests.items():
+            with self.subTest(name):
+                batch = ("--batch", f"{self.batch[1]}-{name}")
+                self.write("list", "\n".join(map(str, ["source", self.write(name, content), *pages])).encode())
+                self.ocr("submit", "--manifest", "list", *batch, status=int(name == "m.xml"))
+                self.assertIn("1 failed", self.ocr("wait", *batch, status=1).stdout)
+                ran = self.ocr("export", *batch, "--format", "text", "--join", name, "-o", f"out-{name}", status=2)
+                [joined] = (self.folder / f"out-{name}").rglob("*.txt")
+                self.assertEqual(words_in(joined.read_text()), ["anchor", "barrel"])
+                self.assertIn("1 failed", ran.stdout + ran.stderr)
+
     def test_whatever_may_have_pages_is_read_or_reported(self) -> None:
         for name in "anchor", "barrel":
             self.write(f"{name}.png", image(name))

@@ -140,9 +140,10 @@ final class DocumentStage: @unchecked Sendable {
     private func close(_ document: (name: SourceReference, rows: RecordBuffer), _ forward: Forward) async throws {
         let (name, rows) = document
         var sources: [HeldSource] = rows.sources
-        let isJoined: Bool = sources.first?.source != name
+        // The manifest itself may be a source too, which has the name of its document.
+        let isJoined: Bool = name == listed?.name || sources.first?.source != name
         if let listed, name == listed.name {
-            joined = Set(sources.map(\.source))
+            joined.formUnion(sources.map(\.source))
             var feed: SourceFeed = listed.feed
             if feed.book?.hasFileGroups == true {
                 // The batch decides, because a server may answer differently today than at the submission.
@@ -154,7 +155,7 @@ final class DocumentStage: @unchecked Sendable {
             for other in sources where positions[other.source] == nil {
                 let own = RecordBuffer()
                 for index in other.rows { try own.add(try rows.record(index)) }
-                try await close((other.source, own), forward)
+                try await pass(own.sources, of: (other.source, own), isJoined: false, forward)
             }
             sources = sources.flatMap { source in
                 (positions[source.source] ?? []).map { (position: $0, source: source) }
@@ -171,6 +172,15 @@ final class DocumentStage: @unchecked Sendable {
                 context.report(.warning(HumanText.printable(text)))
             }
         }
+        try await pass(sources, of: document, isJoined: isJoined, forward)
+    }
+
+    /// Passes on the rows of a document in the order of `sources`, with its PDF.
+    private func pass(
+        _ sources: [HeldSource], of document: (name: SourceReference, rows: RecordBuffer), isJoined: Bool,
+        _ forward: Forward
+    ) async throws {
+        let (name, rows) = document
         let (pdf, failures) = makesPDFs ? try await assemble(name, rows, sources) : (nil, [:])
         if let missingPDF, let (source, failure) = failures.min(by: { $0.key < $1.key }) {
             throw OperationError(
