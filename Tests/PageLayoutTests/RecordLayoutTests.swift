@@ -232,12 +232,15 @@ private struct TypedPage {
     @Test(arguments: seeds, 0..<4)
     func `values above their labels need a review at any distance`(seed: UInt64, distance: Int) {
         let fields = [("Diagnosis:", "Asthma"), ("Allergies:", "Penicillin"), ("Kin:", "Mary Baker")]
-        let rows = fields.flatMap { label, value in
-            (0..<7).map { "\($0 == distance ? label : "")|\($0 == 0 ? value : "")" }
+        for tall in [0..<3, 0..<1, 1..<2, 2..<3] {
+            let rows = fields.enumerated().flatMap { number, field in
+                let row = tall.contains(number) ? distance : 0
+                return (0..<7).map { "\($0 == row ? field.0 : "")|\($0 == 0 ? field.1 : "")" }
+            }
+            let page = TypedPage(rows, seed: seed).across()
+            let form = FormFields(LinePart.whole(page.lines), of: page.lines, isRightToLeft: seed % 3 == 0)
+            #expect(form.areMispaired == (distance > 0), "\(tall)")
         }
-        let page = TypedPage(rows, seed: seed).across()
-        let form = FormFields(LinePart.whole(page.lines), of: page.lines, isRightToLeft: seed % 3 == 0)
-        #expect(form.areMispaired == (distance > 0))
     }
 
     @Test func `labels that are repeated across rows need a review`() {

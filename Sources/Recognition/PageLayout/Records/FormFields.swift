@@ -63,7 +63,7 @@ package struct FormFields {
     /// Whether a value is read before its label or after another. Labels without a colon may be any short text, so
     /// several values must be read as a list, or miss theirs alike, as when they are printed onto a form.
     package var areMispaired: Bool {
-        guard !areReadAcross, !haveDistantValues else { return true }
+        guard !areReadAcross, !hasDistantValue else { return true }
         var fields: [Field] = []
         for value in phrases where !value.isLabel && !value.pattern.isEmpty && value.legibleShare > 0.5 {
             guard let label = label(of: value) else { continue }
@@ -98,13 +98,16 @@ package struct FormFields {
         return repeated.neighbours.contains { !$0.isEmpty && !$1.isEmpty && $0 != $1 }
     }
 
-    /// Whether two labels of a column each follow a text on their right that is beside no label, as in tall fields.
-    private var haveDistantValues: Bool {
-        let late: [Phrase] = phrases.neighbours.filter { value, label in
-            label.isLabel && !value.isLabel && value.box.left > label.box.right && self.label(of: value) == nil
-                && !phrases.contains { $0.isLevel(with: label) && $0.isAligned(with: value) }
-        }.map(\.1)
-        return late.indices.contains { late[..<$0].contains(where: late[$0].isAligned) }
+    /// Whether a label of a column has no value, and follows a text on its right that has no label, as in a tall field.
+    private var hasDistantValue: Bool {
+        phrases.neighbours.contains { value, own in
+            own.isLabel && !value.isLabel && value.box.left > own.box.right
+                && !phrases.contains { $0.isLevel(with: value) && $0.box.right < value.box.left }
+                && phrases[own.positions[0]...].dropFirst().prefix(1).allSatisfy {
+                    $0.isLabel || !$0.isLevel(with: own)
+                }
+                && neighbours(of: own).contains(where: \.isLabel)
+        }
     }
 
     /// Whether another label of a field's column is read before its value, and has none. Cards side by side are even.
