@@ -243,6 +243,15 @@ private struct TypedPage {
         }
     }
 
+    @Test(arguments: ["Supplier:", "2. Supplier:", "Supplier: (if known)"])
+    func `a value that begins above its label needs a review, unlike one that wraps`(label: String) {
+        let centred = ["Site North|", "|", "|Brook Dental", "\(label)|14 Mill Lane", "|Leeds"]
+        let wrapped = ["Site:|North Gate", "|Brook Dental", "|", "\(label)|14 Mill Lane", "|Leeds"]
+        let found = [centred, wrapped].map { TypedPage($0, seed: 1).across() }
+            .map { FormFields(LinePart.whole($0.lines), of: $0.lines, isRightToLeft: false).areMispaired }
+        #expect(found == [true, false])
+    }
+
     @Test func `labels that are repeated across rows need a review`() {
         let rows = ["Name:|Tom Reed|Name:|Ann Webb", "Born:|1801|Born:|1804"]
         let found = [

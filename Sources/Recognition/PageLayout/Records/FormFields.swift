@@ -11,6 +11,8 @@ package struct FormFields {
         /// In those heights too: by which values are printed too high or low, and by which that differs between them.
         static let shift: Range<Double> = 0.2..<1.2
         static let variation: Double = 0.1
+        /// In the distances between the lines of a value: a wider one begins another field.
+        static let fieldGap: Double = 1.15
     }
 
     private struct Field {
@@ -63,7 +65,7 @@ package struct FormFields {
     /// Whether a value is read before its label or after another. Labels without a colon may be any short text, so
     /// several values must be read as a list, or miss theirs alike, as when they are printed onto a form.
     package var areMispaired: Bool {
-        guard !areReadAcross, !hasDistantValue else { return true }
+        guard !areReadAcross, !hasDistantValue, !hasEarlyLines else { return true }
         var fields: [Field] = []
         for value in phrases where !value.isLabel && !value.pattern.isEmpty && value.legibleShare > 0.5 {
             guard let label = label(of: value) else { continue }
@@ -107,6 +109,30 @@ package struct FormFields {
                     $0.isLabel || !$0.isLevel(with: own)
                 }
                 && neighbours(of: own).contains(where: \.isLabel)
+        }
+    }
+
+    /// Whether a value begins above its label: lines with nothing on their left are set off from the text above them,
+    /// and begin where the value of the next label does, or would.
+    private var hasEarlyLines: Bool {
+        let rows: [Phrase] = phrases.runs { $1.continuesLine(after: $0[$0.count - 1]) }.map(Phrase.init(joining:))
+        return rows.indices.dropFirst().contains { index in
+            let (above, row): (Phrase, Phrase) = (rows[index - 1], rows[index])
+            let edge: Double = above.words[0].box.left
+            let (labels, values): ([LayoutLine.Word], [LayoutLine.Word]) = (
+                row.words.filter { $0.text.last == ":" && $0.isSubstantial && $0.box.right < edge },
+                row.words.filter { $0.box.right > edge }
+            )
+            guard let label = labels.last, above.baseline < row.baseline,
+                !above.words.contains(where: { $0.text.last == ":" }),
+                values.first.map({ abs($0.box.left - edge) < Rules.alignment * row.height })
+                    ?? (edge - label.box.right < Rules.offset * row.height)
+            else { return false }
+            let block: [Phrase] = rows[..<index].reversed().prefix { $0.isAligned(with: above) }
+            let steps: [Double] = rows[max(index - block.count - 1, 0)...index].neighbours.map {
+                $1.baseline - $0.baseline
+            }
+            return block.count == index || steps[0] < 0 || steps[0] > Rules.fieldGap * steps[1]
         }
     }
 

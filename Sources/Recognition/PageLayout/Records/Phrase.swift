@@ -100,9 +100,7 @@ extension [LayoutLine.Word] {
 
 extension Collection {
     /// Of the elements, those that pass a test; 0 without any.
-    func share(where test: (Element) -> Bool) -> Double {
-        Double(count(where: test)) / Double(Swift.max(count, 1))
-    }
+    func share(where test: (Element) -> Bool) -> Double { Double(count(where: test)) / Double(Swift.max(count, 1)) }
 
     /// Each element with the next.
     var neighbours: [(Element, Element)] { Array(zip(self, dropFirst())) }
