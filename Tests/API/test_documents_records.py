@@ -10,8 +10,9 @@ import random
 import re
 import textwrap
 
-from documents import DocumentTest, pdf, png, stream, tool
 from PIL import ImageFont
+
+from documents import DocumentTest, pdf, png, stream, tool
 from record_pages import SECOND_LINE, RecordPage
 
 BETTER = ("--quality", "better")
