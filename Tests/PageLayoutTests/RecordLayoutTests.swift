@@ -243,13 +243,28 @@ private struct TypedPage {
         }
     }
 
-    @Test(arguments: ["Supplier:", "2. Supplier:", "Supplier: (if known)"])
-    func `a value that begins above its label needs a review, unlike one that wraps`(label: String) {
-        let centred = ["Site North|", "|", "|Brook Dental", "\(label)|14 Mill Lane", "|Leeds"]
+    @Test(arguments: ["Supplier:", "2. Supplier:", "Supplier: (if known)", "Supplier", "Who sent it?"], seeds)
+    func `a value that begins above its label needs a review, unlike one that wraps`(label: String, seed: UInt64) {
+        let centred = ["Site|North Gate", "|", "|Brook Dental", "\(label)|14 Mill Lane", "|Leeds"]
         let wrapped = ["Site:|North Gate", "|Brook Dental", "|", "\(label)|14 Mill Lane", "|Leeds"]
-        let found = [centred, wrapped].map { TypedPage($0, seed: 1).across() }
-            .map { FormFields(LinePart.whole($0.lines), of: $0.lines, isRightToLeft: false).areMispaired }
+        let found = [centred, wrapped].map { TypedPage($0, seed: seed).across() }
+            .map { FormFields(LinePart.whole($0.lines), of: $0.lines, isRightToLeft: seed % 3 == 0).areMispaired }
         #expect(found == [true, false])
+    }
+
+    @Test(arguments: ["Comments:||(at most 200 letters)", "Comments|", "Any comments?|"], seeds)
+    func `a text area needs a review, whatever its label`(label: String, seed: UInt64) {
+        let rows = ["Site:|North Gate", "|", "|Please call first", "|", "|", label, "|", "Status:|Closed"]
+        let page = TypedPage(rows, seed: seed).across()
+        #expect(FormFields(LinePart.whole(page.lines), of: page.lines, isRightToLeft: seed % 3 == 0).areMispaired)
+    }
+
+    @Test func `a line without height above a label is checked like any other`() {
+        var page = TypedPage(["Site:|North Gate", "|", "|Brook", "Supplier:|14 Mill Lane"], seed: 1).across()
+        for line in page.lines.indices where page.lines[line].words.first?.text == "Brook" {
+            page.lines[line].words[0].box.top = page.lines[line].words[0].box.bottom
+        }
+        #expect(FormFields(LinePart.whole(page.lines), of: page.lines, isRightToLeft: false).areMispaired)
     }
 
     @Test func `labels that are repeated across rows need a review`() {

@@ -2,7 +2,7 @@
 
 /// The phrases of a reading, among which values may stand beside a column of labels.
 package struct FormFields {
-    fileprivate enum Rules {
+    enum Rules {
         /// The most words of a label without a colon, and of its value.
         static let words: Int = 5
         /// In heights of a line: between the baselines of a value and its label, and between the edges of labels.
@@ -11,8 +11,6 @@ package struct FormFields {
         /// In those heights too: by which values are printed too high or low, and by which that differs between them.
         static let shift: Range<Double> = 0.2..<1.2
         static let variation: Double = 0.1
-        /// In the distances between the lines of a value: a wider one begins another field.
-        static let fieldGap: Double = 1.15
     }
 
     private struct Field {
@@ -50,6 +48,7 @@ package struct FormFields {
 
     /// Their positions are those in the reading.
     private let phrases: [Phrase]
+    private let isRightToLeft: Bool
 
     /// - Parameter parts: of `lines`, in reading order.
     package init(_ parts: [LinePart], of lines: [LayoutLine], isRightToLeft: Bool) {
@@ -60,12 +59,13 @@ package struct FormFields {
         }
         phrases = (runs.count <= RecordLayout.phraseLimit ? runs : []).enumerated()
             .map { Phrase($1, position: $0, isRightToLeft: isRightToLeft) }
+        self.isRightToLeft = isRightToLeft
     }
 
     /// Whether a value is read before its label or after another. Labels without a colon may be any short text, so
     /// several values must be read as a list, or miss theirs alike, as when they are printed onto a form.
     package var areMispaired: Bool {
-        guard !areReadAcross, !hasDistantValue, !hasEarlyLines else { return true }
+        guard !areReadAcross, !TallFields(phrases, isRightToLeft: isRightToLeft).haveEarlyValue else { return true }
         var fields: [Field] = []
         for value in phrases where !value.isLabel && !value.pattern.isEmpty && value.legibleShare > 0.5 {
             guard let label = label(of: value) else { continue }
@@ -74,8 +74,8 @@ package struct FormFields {
             if label.isLabel {
                 let isApart: Bool = own < first || phrases[(first + 1)..<own].contains(where: \.isLabel)
                 if isApart, column.contains(where: \.isLabel) { return true }
-            } else if label.pattern.first == "A", !column.isEmpty, ([label, value] + column).allSatisfy(Self.isShort),
-                neighbours(of: value).allSatisfy(Self.isShort)
+            } else if label.pattern.first == "A", !column.isEmpty, ([label, value] + column).allSatisfy(\.isShort),
+                neighbours(of: value).allSatisfy(\.isShort)
             {
                 let isApart: Bool = own < first || column.contains { (first..<own).contains($0.positions[0]) }
                 fields.append(Field(label: label, value: value, isApart: isApart))
@@ -92,7 +92,7 @@ package struct FormFields {
 
     /// Whether two rows in succession each repeat their label, as where cards or the parties of a form stand side by side.
     private var areReadAcross: Bool {
-        let labels: [LayoutLine.Word] = phrases.flatMap(\.words).filter { $0.text.last == ":" && $0.isSubstantial }
+        let labels: [LayoutLine.Word] = phrases.flatMap(\.words).filter(\.isLabel)
         let rows: [[LayoutLine.Word]] = labels.runs { $0[0].box.intersection($1.box).height > $1.box.height / 2 }
         let repeated: [Set<String>] = rows.map { row in
             Set(Dictionary(grouping: row, by: \.text).filter { $1.count > 1 }.keys)
@@ -100,48 +100,12 @@ package struct FormFields {
         return repeated.neighbours.contains { !$0.isEmpty && !$1.isEmpty && $0 != $1 }
     }
 
-    /// Whether a label of a column has no value, and follows a text on its right that has no label, as in a tall field.
-    private var hasDistantValue: Bool {
-        phrases.neighbours.contains { value, own in
-            own.isLabel && !value.isLabel && value.box.left > own.box.right
-                && !phrases.contains { $0.isLevel(with: value) && $0.box.right < value.box.left }
-                && phrases[own.positions[0]...].dropFirst().prefix(1).allSatisfy {
-                    $0.isLabel || !$0.isLevel(with: own)
-                }
-                && neighbours(of: own).contains(where: \.isLabel)
-        }
-    }
-
-    /// Whether a value begins above its label: lines with nothing on their left are set off from the text above them,
-    /// and begin where the value of the next label does, or would.
-    private var hasEarlyLines: Bool {
-        let rows: [Phrase] = phrases.runs { $1.continuesLine(after: $0[$0.count - 1]) }.map(Phrase.init(joining:))
-        return rows.indices.dropFirst().contains { index in
-            let (above, row): (Phrase, Phrase) = (rows[index - 1], rows[index])
-            let edge: Double = above.words[0].box.left
-            let (labels, values): ([LayoutLine.Word], [LayoutLine.Word]) = (
-                row.words.filter { $0.text.last == ":" && $0.isSubstantial && $0.box.right < edge },
-                row.words.filter { $0.box.right > edge }
-            )
-            guard let label = labels.last, above.baseline < row.baseline,
-                !above.words.contains(where: { $0.text.last == ":" }),
-                values.first.map({ abs($0.box.left - edge) < Rules.alignment * row.height })
-                    ?? (edge - label.box.right < Rules.offset * row.height)
-            else { return false }
-            let block: [Phrase] = rows[..<index].reversed().prefix { $0.isAligned(with: above) }
-            let steps: [Double] = rows[max(index - block.count - 1, 0)...index].neighbours.map {
-                $1.baseline - $0.baseline
-            }
-            return block.count == index || steps[0] < 0 || steps[0] > Rules.fieldGap * steps[1]
-        }
-    }
-
     /// Whether another label of a field's column is read before its value, and has none. Cards side by side are even.
     private func hasBlankField(besides field: Field) -> Bool {
         let (label, value): (Int, Int) = (field.label.positions[0], field.value.positions[0])
         return label < value
             && phrases[max(label - 1, 0)..<value].contains { other in
-                other.isAligned(with: field.label) && other.pattern.first == "A" && Self.isShort(other)
+                other.isAligned(with: field.label) && other.pattern.first == "A" && other.isShort
                     && !phrases.contains { $0.isLevel(with: other) && $0.box.right > field.value.box.left }
             }
     }
@@ -154,10 +118,6 @@ package struct FormFields {
         own.text = String(word.text[...last])
         own.box.right = word.box.left + word.box.width * Double(own.text.count) / Double(word.text.count)
         return own
-    }
-
-    private static func isShort(_ phrase: Phrase) -> Bool {
-        phrase.words.count <= Rules.words && phrase.words.contains(where: \.isSubstantial)
     }
 
     /// The phrase at the nearest height in the next column on its left.
@@ -181,8 +141,18 @@ package struct FormFields {
 }
 
 extension Phrase {
+    /// Whether it may be a label without a colon, or the value of one.
+    var isShort: Bool { words.count <= FormFields.Rules.words && words.contains(where: \.isSubstantial) }
+    /// Whether a label ends anywhere in it.
+    var hasLabel: Bool { words.contains(where: \.isLabel) }
+
     /// Whether another begins or ends where it does.
-    fileprivate func isAligned(with other: Phrase) -> Bool {
+    func isAligned(with other: Phrase) -> Bool {
         min(abs(other.box.left - box.left), abs(other.box.right - box.right)) < FormFields.Rules.alignment * height
     }
+}
+
+extension LayoutLine.Word {
+    /// Whether it ends a label.
+    var isLabel: Bool { text.last == ":" && isSubstantial }
 }

@@ -103,12 +103,12 @@ package struct OrderCheck {
     private static func isOneList(_ rows: [[Phrase]]) -> Bool {
         let width = Int(rows.map { Double($0.count) }.quantile(0.5))
         let full: [[Phrase]] = rows.filter { $0.count == width }
+        guard full.count >= Rules.shortestList else { return false }
         let columns: [[Phrase]] = (0..<width).map { index in full.map { $0[index] } }
         let texts: [[Phrase]] = columns.filter { !PhraseColumn($0).isNumeric }
-        return full.count >= Rules.shortestList
-            && texts.indices.contains { first in
-                texts[(first + 1)...].contains { SortedLists.areOne([texts[first], $0]) }
-            }
+        return texts.indices.contains { first in
+            texts[(first + 1)...].contains { SortedLists.areOne([texts[first], $0]) }
+        }
     }
 
     /// Whether a column of numbers is read apart from the texts on its rows.
