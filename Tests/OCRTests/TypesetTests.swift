@@ -340,6 +340,33 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         #expect(AddedWords.refuted(among: [[read]]) { _ in around }.isEmpty != isRefuted)
     }
 
+    @Test(arguments: [("34", 1, 130, true), ("34", 2, 130, false), ("34", 2, 115, false), ("134", 2, 130, true)])
+    func `a number is refuted if a rule was read as a digit, but not if one only touches it`(
+        text: String, digitCount: Int, rule: Int, isRefuted: Bool
+    ) {
+        let read = PositionedWord(text: text, box: box(100, text, y: 100), confidence: 96)
+        let around = WordBackground(of: read.box) { area in
+            (Int(area.left)..<Int(area.right)).map { x in
+                let isDigit = (100..<(100 + 10 * digitCount)).contains(x) && x % 10 < 5
+                return (Int(area.top)..<Int(area.bottom)).map {
+                    x == rule || isDigit && (100..<140).contains($0) ? 0 : 255
+                }
+            }
+        }
+        #expect(AddedWords.refuted(among: [[read]]) { _ in around }.isEmpty != isRefuted)
+    }
+
+    @Test(arguments: [(["&"], ["&"]), (["@", "xX", "@"], [])])
+    func `an uncertain sign stays between two words, but not beside a drawing`(inner: [String], kept: [String]) {
+        var left = 0.0
+        let line = (["NORTHERN"] + inner + ["UNIVERSITY"]).map { text in
+            let confidence: Float = text.count > 2 ? 95 : text.count == 1 ? 87 : 20
+            defer { left = box(left, text).right + 10 }
+            return PositionedWord(text: text, box: box(left, text), confidence: confidence)
+        }
+        #expect(AddedWords.plausible(among: [line]).joined().map(\.text) == ["NORTHERN"] + kept + ["UNIVERSITY"])
+    }
+
     @Test func `two columns of prose need no layout analysis, but a list with labels does`() {
         func line(_ x: Double, _ y: Double, count: Int) -> [WordOverlay.Word] {
             (0..<count).map {

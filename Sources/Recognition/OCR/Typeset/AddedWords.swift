@@ -119,7 +119,8 @@ enum AddedWords {
         word.confidence >= Rules.likely && !letters(of: word).allSatisfy(Rules.shapes.contains)
     }
 
-    /// Around the plausible phrases that their background refutes: parts of a drawing, and numbers that lack a mark.
+    /// Around the plausible phrases that their background refutes: parts of a drawing, numbers that lack a mark, and
+    /// those in which a rule or an axis was read as a digit.
     static func refuted<Problem>(
         among lines: [[PositionedWord]], background: (PageBox) throws(Problem) -> WordBackground?
     ) throws(Problem) -> [PageBox] {
@@ -135,7 +136,10 @@ enum AddedWords {
             guard isNumber || mayBeDrawing, box.height <= Rules.digitHeights.upperBound,
                 let around = try background(box)
             else { continue }
-            if mayBeDrawing && around.isCluttered || isNumber && around.ownMarkCount > own.count { boxes.append(box) }
+            let readsRule: Bool = around.hasRule && around.ownMarkCount < own.count
+            if mayBeDrawing && around.isCluttered || isNumber && (around.ownMarkCount > own.count || readsRule) {
+                boxes.append(box)
+            }
         }
         return boxes
     }
@@ -174,8 +178,12 @@ enum AddedWords {
                         && (isProse || $0.text != "O") || isProse && isWord($0)
                 }
                 guard let first = likely.firstIndex(of: true), let last = likely.lastIndex(of: true) else { return [] }
+                func stays(_ index: Int) -> Bool {
+                    likely[index] || isProse || isWord(phrase[index]) || phrase[index].confidence >= Rules.likely
+                }
+                // An uncertain sign joins two words. Beside a reading of a drawing, it is another part of that.
                 return (first...last).filter {
-                    likely[$0] || isProse || isWord(phrase[$0]) || phrase[$0].confidence >= Rules.likely
+                    stays($0) && (likely[$0] || !letters(of: phrase[$0]).isEmpty || stays($0 - 1) && stays($0 + 1))
                 }.map { phrase[$0] }.filter { isAllText || isProse || !$0.isFragment }
             }
         }
@@ -246,6 +254,8 @@ struct WordBackground {
         static let reach: Double = 0.8
         /// Of the word's own edges.
         static let blur: Double = 0.12
+        /// Of the tick of an axis.
+        static let tick: Double = 0.3
         /// Of the word's contrast, by which any ink differs from the ground, and that of a character.
         static let contrast: Double = 0.15
         static let stroke: Double = 0.5
@@ -258,8 +268,10 @@ struct WordBackground {
     let area: PageBox
     /// Of the marks that stand side by side in `area`, signs included, or above each other if those are more.
     let markCount: Int
-    /// Of those that stand side by side in the word's own box.
+    /// Of those that stand side by side in the word's own box, other than rules.
     let ownMarkCount: Int
+    /// Whether a line runs down through that box, with at most a tick attached.
+    let hasRule: Bool
     /// Around the marks.
     let extent: PageBox
     private let inkShare: Double
@@ -303,7 +315,13 @@ struct WordBackground {
         let marks: [Range<Int>] = across.split { !columns[$0][high].contains(where: isStroke) }
         let (left, right): (Int, Int) = ((marks.first ?? wide).lowerBound, (marks.last ?? wide).upperBound)
         markCount = max(marks.count, high.split { y in !columns[wide].contains { isStroke($0[y]) } }.count)
-        ownMarkCount = marks.count { $0.clamped(to: wide) == $0 }
+        let ownMarks: [Range<Int>] = marks.filter { $0.clamped(to: wide) == $0 }
+        ownMarkCount = ownMarks.count { mark in
+            let attached: [[UInt8]] = columns[mark].filter { !$0.allSatisfy(isInk) }
+            return attached.count == mark.count
+                || Double(high.count { y in attached.contains { isStroke($0[y]) } }) > Rules.tick * box.height
+        }
+        hasRule = ownMarkCount < ownMarks.count
         extent = PageBox(left: Double(left), top: word.top + blur, right: Double(right), bottom: word.bottom - blur)
             .mapped(toPage)
         area = PageBox(

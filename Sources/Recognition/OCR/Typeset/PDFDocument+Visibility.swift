@@ -228,7 +228,7 @@ extension PDFDocument {
                 else { return false }
                 let side: Double = Self.solidGround.side * size
                 let box: PageBox = core.grown(max(side - core.width, 0) / 2, max(side - core.height, 0) / 2)
-                let around: [Int] = Array(pixels(in: box).joined())
+                let around = pixels(in: box).joined()
                 let filled: Int = around.count { Self.distance(others[$0], bare[$0]) >= Self.leastContrast }
                 return Double(filled) >= Self.solidGround.share * Double(around.count)
             }
