@@ -259,6 +259,12 @@ private struct TypedPage {
         #expect(FormFields(LinePart.whole(page.lines), of: page.lines, isRightToLeft: seed % 3 == 0).areMispaired)
     }
 
+    @Test func `values that all stand above labels without a colon need a review`() {
+        let rows = ["|Hartley", "|", "Surname|", "|", "|Whitby", "|", "Born at|"]
+        let page = TypedPage(rows, seed: 1).across()
+        #expect(FormFields(LinePart.whole(page.lines), of: page.lines, isRightToLeft: false).areMispaired)
+    }
+
     @Test func `a line without height above a label is checked like any other`() {
         var page = TypedPage(["Site:|North Gate", "|", "|Brook", "Supplier:|14 Mill Lane"], seed: 1).across()
         for line in page.lines.indices where page.lines[line].words.first?.text == "Brook" {

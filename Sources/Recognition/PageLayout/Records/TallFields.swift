@@ -59,7 +59,7 @@ struct TallFields {
     }
 
     /// Whether a label has a colon and is near its field or one of several. Without a colon, it must be short, and another
-    /// label must have a value in the same column.
+    /// label must have a value in the same column, beside or above it.
     private func isInForm(_ own: Field, at index: Int, below first: Int) -> Bool {
         let above: Phrase = rows[index - 1][0]
         let near: [Int] = (first > 0 ? [first - 1] : []) + rows.indices.dropFirst(index + 1).prefix(Rules.reach)
@@ -69,8 +69,11 @@ struct TallFields {
         }
         return rows[index - 1].count == 1 && own.isShort && !rows[first][0].beginsInLowerCase
             && near.contains { other in
-                guard let field = field(at: other, beside: above), field.hasValue, field.isShort else { return false }
-                return field.label.isAligned(with: own.label) && (rows[other].count == 2 || field.label.isLabel)
+                guard let field = field(at: other, beside: above), field.isShort, field.label.isAligned(with: own.label)
+                else { return false }
+                if field.hasValue { return rows[other].count == 2 || field.label.isLabel }
+                return !own.hasValue && other > index && rows[other].count == 1 && !field.isCrossed
+                    && rows[other - 1][0].isAligned(with: above)
             }
     }
 
