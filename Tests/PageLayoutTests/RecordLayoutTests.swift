@@ -259,6 +259,16 @@ private struct TypedPage {
         #expect(FormFields(LinePart.whole(page.lines), of: page.lines, isRightToLeft: seed % 3 == 0).areMispaired)
     }
 
+    @Test(arguments: [["4 May 2020", "5 May 2020"], ["Carl Dahl", "Eva Falk"], ["Drugs:", "Allergies:"]], seeds)
+    func `evenly spaced lines between two cells need a review, unless they wrap`(labels: [String], seed: UInt64) {
+        let found = [["Bought seed", "Sold two cows"], ["Bought seed and a plough at the", "market"]].map { lines in
+            let rows = ["\(labels[0])|\(lines[0])", "|\(lines[1])", "\(labels[1])|Hired a boy", "|Paid rent"]
+            let page = TypedPage(rows, seed: seed).across()
+            return FormFields(LinePart.whole(page.lines), of: page.lines, isRightToLeft: seed % 3 == 0).areMispaired
+        }
+        #expect(found == [true, false])
+    }
+
     @Test func `values that all stand above labels without a colon need a review`() {
         let rows = ["|Hartley", "|", "Surname|", "|", "|Whitby", "|", "Born at|"]
         let page = TypedPage(rows, seed: 1).across()

@@ -58,14 +58,18 @@ struct TallFields {
             isCrossed: start <= value.box.left - slack)
     }
 
-    /// Whether a label has a colon and is near its field or one of several. Without a colon, it must be short, and another
-    /// label must have a value in the same column, beside or above it.
+    /// Whether a label has a colon and is near its field or one of several, or the lines stand between two cells of a
+    /// column. Any other label must be short, and another must have a value in the same column, beside or above it.
     private func isInForm(_ own: Field, at index: Int, below first: Int) -> Bool {
         let above: Phrase = rows[index - 1][0]
         let near: [Int] = (first > 0 ? [first - 1] : []) + rows.indices.dropFirst(index + 1).prefix(Rules.reach)
         if own.hasValue ? own.label.hasLabel : own.label.isLabel {
             return own.hasValue || above.box.left - own.label.box.right < Rules.labelGap * above.words.characterWidth
                 || near.contains { rows[$0][0].isAligned(with: own.label) && rows[$0][0].hasLabel }
+        }
+        func hasCell(_ row: Int) -> Bool { rows[row].dropFirst().contains(where: above.isAligned) }
+        if own.hasValue, first > 0, hasCell(first - 1), hasCell(index) {
+            return own.label.words.contains(where: \.isSubstantial)
         }
         return rows[index - 1].count == 1 && own.isShort && !rows[first][0].beginsInLowerCase
             && near.contains { other in
@@ -77,12 +81,29 @@ struct TallFields {
             }
     }
 
-    /// Whether the lines above a label are set off from the text before them, or it has a colon but no value.
+    /// Whether the lines above a label are set off from the text before them, or it has a colon but no value. Evenly
+    /// spaced lines may belong to either neighbour, unless they continue a wrapped text.
     private func mayOwn(_ own: Field, at index: Int, linesFrom first: Int) -> Bool {
         guard first > 0, own.hasValue || !own.label.isLabel else { return true }
         let steps: [Double] = rows[(first - 1)...(first + 1)].neighbours.map { $1[0].baseline - $0[0].baseline }
         guard steps[0] > 0 else { return own.hasValue }
         let isSingle: Bool = first == index - 1 && !own.hasValue
-        return steps[0] > (isSingle ? Rules.linePitch * rows[first][0].words.characterWidth : Rules.fieldGap * steps[1])
+        if steps[0] > (isSingle ? Rules.linePitch * rows[first][0].words.characterWidth : Rules.fieldGap * steps[1]) {
+            return true
+        }
+        let isSetOffBelow: Bool = rows[index][0].baseline - rows[index - 1][0].baseline > Rules.fieldGap * steps[0]
+        return own.hasValue && !isSetOffBelow && !areWrapped(first..<index)
+    }
+
+    /// Whether each of some lines continues a text that has filled the line above.
+    private func areWrapped(_ block: Range<Int>) -> Bool {
+        let left: Double = rows[block.lowerBound][0].box.left
+        let lines: [Phrase] = rows[(block.lowerBound - 1)...block.upperBound].compactMap { row in
+            row.first { $0.box.right > left }
+        }
+        let edge: Double = lines.map(\.box.right).max() ?? 0
+        return lines.dropLast().neighbours.allSatisfy { above, line in
+            !above.hasRoom(for: line, before: edge) && (line.beginsInLowerCase || !above.isShort)
+        }
     }
 }
