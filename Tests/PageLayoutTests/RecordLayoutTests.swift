@@ -259,14 +259,33 @@ private struct TypedPage {
         #expect(FormFields(LinePart.whole(page.lines), of: page.lines, isRightToLeft: seed % 3 == 0).areMispaired)
     }
 
-    @Test(arguments: [["4 May 2020", "5 May 2020"], ["Carl Dahl", "Eva Falk"], ["Drugs:", "Allergies:"]], seeds)
+    @Test(arguments: [["4 May 2020", "5 May 2020"], ["1", "2"], ["Carl Dahl", "Eva Falk"], ["Drugs:", "Allergies:"]], seeds)
     func `evenly spaced lines between two cells need a review, unless they wrap`(labels: [String], seed: UInt64) {
-        let found = [["Bought seed", "Sold two cows"], ["Bought seed and a plough at the", "market"]].map { lines in
+        let texts = [
+            ["Bought seed", "Sold two cows"], ["Ann Lee called at the office", "Tom Reed called at the office"],
+            ["Bought seed.", "Sold two cows."], ["Bought a plough at the", "market"], ["Bought a plough at", "York."],
+        ]
+        let found = texts.map { lines in
             let rows = ["\(labels[0])|\(lines[0])", "|\(lines[1])", "\(labels[1])|Hired a boy", "|Paid rent"]
             let page = TypedPage(rows, seed: seed).across()
             return FormFields(LinePart.whole(page.lines), of: page.lines, isRightToLeft: seed % 3 == 0).areMispaired
         }
-        #expect(found == [true, false])
+        #expect(found == [true, true, true, false, false])
+    }
+
+    @Test(arguments: [0.5, 1])
+    func `a line between two centred or right-aligned cells needs a review`(share: Double) {
+        let rows = ["4 May 2020|Seed", "|Two cows sold", "5 May 2020|A boy", "|Rent"]
+        var page = TypedPage(rows, seed: 1).across()
+        let start = page.lines.flatMap(\.words).filter { $0.text == "Seed" }[0].box.left - 10
+        for line in page.lines.indices {
+            let cell = page.lines[line].words.indices.filter { page.lines[line].words[$0].box.left > start }
+            let shift = share * (2 * start - (cell.last.map { page.lines[line].words[$0].box.right } ?? 0))
+            for word in cell {
+                page.lines[line].words[word].box = page.lines[line].words[word].box.mapped(.shift(shift, 0))
+            }
+        }
+        #expect(FormFields(LinePart.whole(page.lines), of: page.lines, isRightToLeft: false).areMispaired)
     }
 
     @Test func `values that all stand above labels without a colon need a review`() {

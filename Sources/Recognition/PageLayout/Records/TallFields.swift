@@ -39,13 +39,21 @@ struct TallFields {
             guard !rows[index - 1].contains(where: \.hasLabel), above.baseline < rows[index][0].baseline,
                 let own = field(at: index, beside: above), !own.isCrossed
             else { return false }
-            let first: Int = rows[..<(index - 1)].lastIndex { !$0[0].isAligned(with: above) }.map { $0 + 1 } ?? 0
+            let first: Int = rows[..<(index - 1)].lastIndex { !$0[0].sharesColumn(with: above) }.map { $0 + 1 } ?? 0
             return isInForm(own, at: index, below: first) && mayOwn(own, at: index, linesFrom: first)
         }
     }
 
+    /// The index of a row's phrase in the column of `value`, unless that is its first.
+    private func cell(in row: Int, under value: Phrase) -> Int? {
+        rows[row].dropFirst().firstIndex(where: value.sharesColumn)
+    }
+
     /// Nil for a row with nothing on the left of `value`.
     private func field(at index: Int, beside value: Phrase) -> Field? {
+        if let cell = cell(in: index, under: value) {
+            return Field(label: Phrase(joining: Array(rows[index][..<cell])), hasValue: true, isCrossed: false)
+        }
         let slack: Double = FormFields.Rules.alignment * max(value.height, rows[index][0].height)
         let words: [Phrase] = rows[index].flatMap(\.words).map {
             Phrase([$0], position: 0, isRightToLeft: isRightToLeft)
@@ -67,9 +75,9 @@ struct TallFields {
             return own.hasValue || above.box.left - own.label.box.right < Rules.labelGap * above.words.characterWidth
                 || near.contains { rows[$0][0].isAligned(with: own.label) && rows[$0][0].hasLabel }
         }
-        func hasCell(_ row: Int) -> Bool { rows[row].dropFirst().contains(where: above.isAligned) }
-        if own.hasValue, first > 0, hasCell(first - 1), hasCell(index) {
-            return own.label.words.contains(where: \.isSubstantial)
+        if first > 0, [first - 1, index].allSatisfy({ cell(in: $0, under: above) != nil }) {
+            // The bullets and numbers of a list stand beside the first lines of their items.
+            return own.label.words.contains { $0.isSubstantial || $0.text.allSatisfy(\.isNumber) }
         }
         return rows[index - 1].count == 1 && own.isShort && !rows[first][0].beginsInLowerCase
             && near.contains { other in
@@ -95,15 +103,22 @@ struct TallFields {
         return own.hasValue && !isSetOffBelow && !areWrapped(first..<index)
     }
 
-    /// Whether each of some lines continues a text that has filled the line above.
+    /// Whether none of some lines begins a text as the line below them does: with a capital, or after a full stop.
     private func areWrapped(_ block: Range<Int>) -> Bool {
         let left: Double = rows[block.lowerBound][0].box.left
         let lines: [Phrase] = rows[(block.lowerBound - 1)...block.upperBound].compactMap { row in
             row.first { $0.box.right > left }
         }
-        let edge: Double = lines.map(\.box.right).max() ?? 0
+        guard let (last, next) = lines.neighbours.last else { return false }
         return lines.dropLast().neighbours.allSatisfy { above, line in
-            !above.hasRoom(for: line, before: edge) && (line.beginsInLowerCase || !above.isShort)
+            line.beginsInLowerCase && !next.beginsInLowerCase || last.endsWithFullStop && !above.endsWithFullStop
         }
+    }
+}
+
+extension Phrase {
+    /// Whether another begins, ends or is centred where it is.
+    fileprivate func sharesColumn(with other: Phrase) -> Bool {
+        isAligned(with: other) || abs(other.box.middle.x - box.middle.x) < FormFields.Rules.alignment * height
     }
 }
