@@ -282,7 +282,8 @@ private struct TypedPage {
             let cell = page.lines[line].words.indices.filter { page.lines[line].words[$0].box.left > start }
             let shift = share * (2 * start - (cell.last.map { page.lines[line].words[$0].box.right } ?? 0))
             for word in cell {
-                page.lines[line].words[word].box = page.lines[line].words[word].box.mapped(.shift(shift, 0))
+                page.lines[line].words[word].box.left += shift
+                page.lines[line].words[word].box.right += shift
             }
         }
         #expect(FormFields(LinePart.whole(page.lines), of: page.lines, isRightToLeft: false).areMispaired)
