@@ -259,7 +259,9 @@ private struct TypedPage {
         #expect(FormFields(LinePart.whole(page.lines), of: page.lines, isRightToLeft: seed % 3 == 0).areMispaired)
     }
 
-    @Test(arguments: [["4 May 2020", "5 May 2020"], ["1", "2"], ["Carl Dahl", "Eva Falk"], ["Drugs:", "Allergies:"]], seeds)
+    @Test(
+        arguments: [["4 May 2020", "5 May 2020"], ["1", "2"], ["Carl Dahl", "Eva Falk"], ["Drugs:", "Allergies:"]],
+        seeds)
     func `evenly spaced lines between two cells need a review, unless they wrap`(labels: [String], seed: UInt64) {
         let texts = [
             ["Bought seed", "Sold two cows"], ["Ann Lee called at the office", "Tom Reed called at the office"],
