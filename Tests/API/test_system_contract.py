@@ -52,7 +52,7 @@ class Contract(APITest):
                 f"Authorization: Bearer {node.tokens['operator']}",
             ],
             cwd=folder,
-            env=ENVIRONMENT,
+            env=ENVIRONMENT | {"SCHEMATHESIS_HOOKS": str(Path(__file__).with_name("contract_hooks.py"))},
             capture_output=True,
             text=True,
             check=False,
