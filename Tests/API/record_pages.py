@@ -151,6 +151,11 @@ class RecordPage:
                 self.drawing.append(f"0.06 w {left:.2f} {-y - 0.4:.2f} {width} {pitch:.2f} re S")
             self.records.append(" ".join(cells))
 
+    def typescript(self) -> None:
+        """The same with up to triple spacing."""
+        self.leading = self.chance.uniform(1.7, 3.2)
+        self.inset()
+
     def couples(self) -> None:
         """Rows that cannot be told from two lists."""
         self.rows("person person")

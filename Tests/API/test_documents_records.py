@@ -26,8 +26,8 @@ def layered(drawing: str) -> bytes:
     return pdf(f"3 Tr {drawing} 432 0 0 216 0 0 cm /I Do", scan, resources="/XObject<</I 5 0 R>>", size="432 216")
 
 
-def paragraph(lines: list[str], x: float, y: float) -> str:
-    return f"BT /F 9 Tf 11 TL {x} {y} Td " + " ".join(f"({line}) ' " for line in lines) + "ET "
+def paragraph(lines: list[str], x: float, y: float, pitch: int = 11) -> str:
+    return f"BT /F 9 Tf {pitch} TL {x} {y} Td " + " ".join(f"({line}) ' " for line in lines) + "ET "
 
 
 class RecordTests(DocumentTest):
@@ -63,7 +63,8 @@ class RecordTests(DocumentTest):
 
     def test_descriptions_stay_in_their_rows_and_prose_out_of_a_table(self) -> None:
         seeds = range(4 * len(SEEDS))
-        pages = {f"{family}{seed}": RecordPage(family, seed) for family in ("burials", "inset") for seed in seeds}
+        families = ("burials", "inset", "typescript")
+        pages = {f"{family}{seed}": RecordPage(family, seed) for family in families for seed in seeds}
         for name, page in pages.items():
             self.write(f"in/{name}.pdf", page.document())
         self.ocr("run", "in", "--to", "out")
@@ -78,17 +79,19 @@ class RecordTests(DocumentTest):
             "second one is kept in the vestry under lock and key, and may be seen on any weekday by those who ask."
         )
         expected = {}
-        for seed in range(6 * len(SEEDS)):
-            choices, drawing, words, top = random.Random(seed), "", [], 340.0
+        for seed, pitch in [(seed, pitch) for seed in range(6 * len(SEEDS)) for pitch in (11, 16 + seed % 6 * 2)]:
+            choices, drawing, words, top = random.Random(seed), "", [], 31.0 * pitch - 1
             for _ in range(5):
                 cells = [" ".join(choices.choices(prose.lower().split(), k=choices.randint(2, 12))) for _ in range(3)]
                 wrapped = [textwrap.wrap(cell, 20) for cell in cells]
                 most = max(map(len, wrapped))
                 for column, lines in enumerate(wrapped):
-                    drawing += paragraph(lines, 20 + 110 * column, top - 11 * (seed % 3) / 2 * (most - len(lines)))
+                    y = top - pitch * (seed % 3) / 2 * (most - len(lines))
+                    drawing += paragraph(lines, 20 + 110 * column, y, pitch)
                 words += " ".join(cells).split()
-                top -= 11 * most + 4 + seed % 2 * 8
-            expected[self.write(f"in/cells{seed}.pdf", pdf(drawing, size="360 360")).name] = words
+                top -= pitch * most + 4 + seed % 2 * 8
+            page = pdf(drawing, size=f"360 {31 * pitch + 19}")
+            expected[self.write(f"in/cells{seed}-{pitch}.pdf", page).name] = words
         rows = [(f"{row + 3} May 186{row}", f"Stone {row}") for row in range(7)]
         for left, right in (20, 200), (180, 20):
             table = "".join(paragraph([cell], right + 75 * x, 100 - 11 * y)

@@ -149,7 +149,9 @@ package struct DrawnOrder {
     /// another column. This holds the final order against both the geometry and the drawing, whatever led to it.
     private func isContradicted(_ above: Phrase, _ line: Phrase) -> Bool {
         let gap: Double = (line.box.top - above.box.bottom) / line.height
-        let wraps: Bool = gap < Rules.gap.wrap && line.beginsInLowerCase && line.box.left < above.box.right
+        let wraps: Bool =
+            line.beginsInLowerCase && line.box.left < above.box.right
+            && (gap < Rules.gap.wrap || above.wraps(into: line))
         guard gap > -Rules.gap.wrap, wraps || gap < Rules.gap.heading && line.box.intersection(above.box).width > 0,
             (above.words + line.words).count(where: \.isSubstantial) >= Rules.proseWords
         else { return false }

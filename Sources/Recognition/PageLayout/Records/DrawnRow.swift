@@ -88,7 +88,7 @@ struct DrawnRow {
             // The next paragraph of a cell may be far below, and the line after a right-aligned label far to the left.
             let isNear: Bool =
                 phrase.box.right > own.left
-                ? gap < Rules.widestLeading || cell > 0 && isBeside(phrase)
+                ? gap < Rules.widestLeading || line.wraps(into: phrase) || cell > 0 && isBeside(phrase)
                 : gap < Rules.usualLeading && cells[cell].flatMap(\.words).count <= Rules.labelWords
             guard phrase.box.middle.y > line.box.middle.y, phrase.box.left < own.right, isNear,
                 cell == 0 || phrase.box.left >= cells[cell - 1].box.right
@@ -154,6 +154,22 @@ struct DrawnRow {
 }
 
 extension Phrase {
+    /// In heights of a line: the gap of triple spacing, and the deepest indent.
+    private static let wrapLimits: (gap: Double, indent: Double) = (4, 4)
+    /// A line with fewer words may be a heading or an entry of a list, which leaves no room for the next word either.
+    private static let leastWrappedWords: Int = 5
+
+    /// Whether a line below continues it, at any line spacing: that begins at its margin with a word that did not fit.
+    func wraps(into line: Phrase) -> Bool {
+        let size: Double = max(height, line.height)
+        return line.box.top - box.bottom < Self.wrapLimits.gap * size
+            && abs(line.box.left - box.left) < Self.wrapLimits.indent * size
+            && !hasRoom(for: line, before: line.box.right)
+            && (line.beginsInLowerCase || isLong && !endsWithFullStop && (line.isLong || line.endsWithFullStop))
+    }
+
+    private var isLong: Bool { words.count >= Self.leastWrappedWords }
+
     fileprivate func sharesLine(with other: Phrase) -> Bool {
         box.intersection(other.box).height > min(box.height, other.box.height) / 2
     }
