@@ -262,7 +262,7 @@ struct FallbackEngineTests {
         let answers = node.dataDirectory + "/readers/chat.answers"
         try node.wait("the answer is kept") {
             // Not the file that becomes it.
-            try FileManager.default.contentsOfDirectory(atPath: answers).contains { !$0.hasPrefix(".") }
+            try FileManager.default.contentsOfDirectory(atPath: answers).contains { !$0.hasSuffix(".new") }
         }
         node.kill(SIGKILL)
         try node.start()
