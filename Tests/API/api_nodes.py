@@ -26,7 +26,7 @@ SCAN_WORD = "Lighthouse"
 NOTICE = (ROOT / "Samples/eng_notice.webp").read_bytes()
 NOTICE_WORD = "newspapers"
 # Only ends a test that would otherwise hang.
-LIMIT_SECONDS = 300
+LIMIT_SECONDS = 3_600 if os.environ.get("OCR_LONG") else 300
 ENVIRONMENT = {
     name: value
     for name, value in os.environ.items()

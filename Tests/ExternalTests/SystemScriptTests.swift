@@ -55,7 +55,9 @@ import Testing
             APIModules.python, "scripts/test-fleet.py", "--node", Checkout.node, "model", "--replay", plan)
     }
 
-    @Test func `no fault of the store leads to a false success`() throws {
+    /// The whole matrix keeps all cores busy for hours, which would starve the workers of other tests.
+    @Test(Tier.isLong ? Lane.exclusive : .waiting)
+    func `no fault of the store leads to a false success`() throws {
         try ExternalSuite.run(
             APIModules.python, "scripts/test-fleet.py", "--node", Checkout.node, "matrix", "--jobs", "12",
             Tier.isLong ? "--cases=*" : "--slice=5")
