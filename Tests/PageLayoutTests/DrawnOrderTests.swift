@@ -181,6 +181,19 @@ private struct DrawnColumns {
         #expect(page.checked([3, 0, 4, 1, 2]).isAmbiguous)
     }
 
+    @Test(arguments: [1.0, 1.8, 2.6], ["was spent on it.", "Bremen."])
+    func `a last line that flows under a table and is read with it needs a review`(pitch: Double, last: String) {
+        let page = DrawnColumns(
+            unit: 10,
+            [
+                (0, 0, "Dover 12"), (0, pitch, "York 14"), (1, 0, "The council met again in the spring,"),
+                (1, pitch, "and heard the report from the town of"), (0, 2 * pitch, last),
+            ])
+        #expect(page.checked([0, 1, 2, 3, 4]) == ([0, 1, 2, 3, 4], false))
+        let early = page.checked([0, 1, 4, 2, 3])
+        #expect(early.isAmbiguous || early.order == [0, 1, 2, 3, 4])
+    }
+
     @Test(arguments: [6.0, 11, 25])
     func `a heading stays above its column if the next column begins higher`(unit: Double) {
         let page = DrawnColumns(

@@ -150,13 +150,12 @@ package struct DrawnOrder {
     private func isContradicted(_ above: Phrase, _ line: Phrase) -> Bool {
         let gap: Double = (line.box.top - above.box.bottom) / line.height
         let wraps: Bool =
-            line.beginsInLowerCase && line.box.left < above.box.right
-            && (gap < Rules.gap.wrap || above.wraps(into: line))
+            gap < Rules.gap.wrap && line.beginsInLowerCase && line.box.left < above.box.right || above.wraps(into: line)
         guard gap > -Rules.gap.wrap, wraps || gap < Rules.gap.heading && line.box.intersection(above.box).width > 0,
             (above.words + line.words).count(where: \.isSubstantial) >= Rules.proseWords
         else { return false }
         return words.ranks[line.positions[0]] < words.ranks[above.positions[0]]
-            || wraps && words.isInterruptedHorizontally([above, line])
+            || wraps && line.beginsInLowerCase && words.isInterruptedHorizontally([above, line])
     }
 
     /// The most rows in succession that begin before the one above has ended.

@@ -159,11 +159,12 @@ extension Phrase {
     /// A line with fewer words may be a heading or an entry of a list, which leaves no room for the next word either.
     private static let leastWrappedWords: Int = 5
 
-    /// Whether a line below continues it, at any line spacing: that begins at its margin with a word that did not fit.
+    /// Whether a line below continues it, at any line spacing, with a word that did not fit. That line begins at the
+    /// same margin, or further left where prose flows around something.
     func wraps(into line: Phrase) -> Bool {
         let size: Double = max(height, line.height)
         return line.box.top - box.bottom < Self.wrapLimits.gap * size
-            && abs(line.box.left - box.left) < Self.wrapLimits.indent * size
+            && (abs(line.box.left - box.left) < Self.wrapLimits.indent * size || isLong && line.box.left < box.left)
             && !hasRoom(for: line, before: line.box.right)
             && (line.beginsInLowerCase || isLong && !endsWithFullStop && (line.isLong || line.endsWithFullStop))
     }
