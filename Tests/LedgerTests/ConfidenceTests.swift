@@ -121,6 +121,8 @@ import Testing
         #expect(try open(ledger).lowConfidencePages(shards: .all(.standard)) == [batch: 1])
         for change in [
             "UPDATE source SET last_result = 99", "UPDATE source SET node = zeroblob(16)", "PRAGMA user_version = 9",
+            // Version 0.3.0 did not rate ambiguous layouts.
+            "PRAGMA user_version = 3",
             "UPDATE rated SET shard = -7, batch = 1 << 40",
         ] {
             // Its count is wrong too, so only a rebuilt index has the right one.

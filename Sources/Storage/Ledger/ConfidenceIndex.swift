@@ -83,7 +83,7 @@ package final class ConfidenceIndex: Sendable {
     }
 
     /// Shape and meaning of the tables: `PRAGMA user_version`. An index of another version is rebuilt.
-    private static let version = 3
+    private static let version = 4
     /// Bodies that one step has in memory.
     private static let stepByteCount = 8 << 20
     private static let stepCount = 200
