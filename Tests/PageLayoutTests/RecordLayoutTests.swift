@@ -9,11 +9,11 @@ private struct TypedPage {
     private var rowNumbers: [Int] = []
     private let isRightToLeft: Bool
 
-    init(_ rows: [String], seed: UInt64) {
+    init(_ rows: [String], seed: UInt64, pitches: ClosedRange<Double> = 2.2...4) {
         var random = SeededGenerator(seed: seed)
         isRightToLeft = seed % 3 == 0
         let unit = Double.random(in: 6...30, using: &random)
-        let (pitch, gap) = (unit * .random(in: 2.2...4, using: &random), Double.random(in: 2...12, using: &random))
+        let (pitch, gap) = (unit * .random(in: pitches, using: &random), Double.random(in: 2...12, using: &random))
         let cells = rows.map { $0.split(separator: "|", omittingEmptySubsequences: false) }
         var left = 0.0
         for column in 0..<(cells.map(\.count).max() ?? 0) {
@@ -269,7 +269,8 @@ private struct TypedPage {
         ]
         let found = texts.map { lines in
             let rows = ["\(labels[0])|\(lines[0])", "|\(lines[1])", "\(labels[1])|Hired a boy", "|Paid rent"]
-            let page = TypedPage(rows, seed: seed).across()
+            // A line that is nearer to a label with a colon may be its value, printed too high.
+            let page = TypedPage(rows, seed: seed, pitches: (labels[1].last == ":" ? 2.7 : 2.2)...4).across()
             return FormFields(LinePart.whole(page.lines), of: page.lines, isRightToLeft: seed % 3 == 0).areMispaired
         }
         #expect(found == [true, true, true, false, false])
