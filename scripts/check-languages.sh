@@ -45,7 +45,7 @@ if is_there mypy "the types of Python are"; then
 strict = True
 python_version = 3.11
 mypy_path = $(IFS=: && echo "${modules[*]}")
-[mypy-awscli.*,boto3.*,botocore.*,cfnlint.*,cv2.*,moto.*,numpy.*,PIL.*,rapidocr.*,reportlab.*,requests.*,standardwebhooks.*,tesserocr.*,yaml.*]
+[mypy-awscli.*,boto3.*,botocore.*,cfnlint.*,cv2.*,moto.*,numpy.*,PIL.*,rapidocr.*,reportlab.*,requests.*,schemathesis.*,standardwebhooks.*,tesserocr.*,yaml.*]
 follow_imports = skip
 ignore_missing_imports = True
 END

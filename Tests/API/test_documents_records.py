@@ -79,7 +79,8 @@ class RecordTests(DocumentTest):
             "second one is kept in the vestry under lock and key, and may be seen on any weekday by those who ask."
         )
         expected = {}
-        for seed, pitch in [(seed, pitch) for seed in range(6 * len(SEEDS)) for pitch in (11, 16 + seed % 6 * 2)]:
+        cases = [(seed, pitch) for seed in range(6 * len(SEEDS)) for pitch in (11, 16 + seed % 6 * 2)]
+        for seed, pitch in cases:
             choices, drawing, words, top = random.Random(seed), "", [], 31.0 * pitch - 1
             for _ in range(5):
                 cells = [" ".join(choices.choices(prose.lower().split(), k=choices.randint(2, 12))) for _ in range(3)]
