@@ -11,5 +11,7 @@ extension Process {
         terminationHandler = { _ in exited.signal() }
         try run()
         exited.wait()
+        // Only this releases the process and its files. With about 1,350 descriptors open, `run` reads past a buffer.
+        waitUntilExit()
     }
 }
