@@ -433,6 +433,32 @@ class TypesetTests(DocumentTest):
         [row] = self.rows(self.write("in.pdf", scanned(text("12.50"), text("1250"))))
         self.assertRegex(row.get("remark", ""), "read differently.*: 1$")
 
+    def test_text_on_a_picture_of_itself_is_there_once(self) -> None:
+        lines = ["The register lists the anchor", f"{EXACT} paid 4,250", "and the bridge was repaired"]
+        drawn = [f"BT /F 12 Tf 20 {52 - 18 * row} Td ({line}) Tj ET " for row, line in enumerate(lines)]
+        scan = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf("".join(drawn))))
+        for size in "288 72", "288 170":
+            for shift in 0, 1.5:
+                for count in 2, 3:
+                    drawing = f"q 288 0 0 72 {shift} {-shift} cm /I Do Q {''.join(drawn[:count])}"
+                    self.write(f"in/{size}-{shift}-{count}.pdf", pdf(drawing, scan, resources=PICTURE, size=size))
+        words = " ".join(lines).split()
+        for quality in "plain", "better":
+            self.ocr("run", "in", "--to", quality, "--format", "text,pdf", "--quality", quality)
+            for source in (self.folder / "in").iterdir():
+                result = self.folder / quality / f"{source.name}.txt"
+                self.assertEqual(result.read_text().split(), words, result)
+                layer = tool("pdftotext", "-raw", result.with_suffix(".pdf"), "-").decode()
+                self.assertCountEqual(layer.split(), words, result)
+
+    def test_a_word_of_a_picture_that_differs_from_the_text_on_top_has_a_remark(self) -> None:
+        line = "BT /F 12 Tf 20 40 Td (The witness from the county paid {} dollars) Tj ET"
+        scan = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(line.format(4250))))
+        drawing = f"q 288 0 0 72 0 0 cm /I Do Q {line.format(7916)}"
+        (row,) = self.rows(self.write("in.pdf", pdf(drawing, scan, resources=PICTURE)))
+        self.assertEqual(row["text"].strip(), "The witness from the county paid 7916 dollars")
+        self.assertIn("left out for the different text on top: 1", row["remark"])
+
     def test_two_stamps_of_different_styles_on_one_line_stay_whole(self) -> None:
         stamps = {12: "Case 4:08-2214    Document 26    Page 1 of 2", 30: "Case 4:08-2214  Document 27  Page 1 of 2"}
         drawing = "".join(f"0.{left} g BT /F 12 Tf {left} 40 Td ({text}) Tj ET " for left, text in stamps.items())

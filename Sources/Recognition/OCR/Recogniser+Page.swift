@@ -236,6 +236,7 @@ extension Recogniser {
             }
             if extracts {
                 (origin, omitted) = (existing.origin(of: overlay), overlay.omitted)
+                remarks += overlay.remarks
             } else {
                 layerLines = overlay.lines
             }
@@ -311,7 +312,8 @@ extension Recogniser {
             result.findings = PageFindings(language: best.flatMap { $0.1 > 0 ? $0.0 : nil })
         }
         return ReadText(
-            reading: reading, language: engine.language, result: result, omitted: overlay.omitted, remarks: remarks)
+            reading: reading, language: engine.language, result: result, omitted: overlay.omitted,
+            remarks: remarks + overlay.remarks)
     }
 
     /// The placeholder for a page that cannot be read, so that later pages keep their numbers: an empty A4 sheet.

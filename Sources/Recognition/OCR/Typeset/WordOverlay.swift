@@ -67,6 +67,8 @@ struct WordOverlay {
     var lines: [PositionedLine]
     /// Readings that may be words, and were left out.
     private(set) var omitted: [PositionedWord] = []
+    /// What was left out in another way.
+    private(set) var remarks: [String] = []
     var words: [Word]
 
     /// - Parameters:
@@ -134,6 +136,7 @@ struct WordOverlay {
     // MARK: Recognised words
 
     private mutating func replaceRecognised(_ rest: Rest) {
+        lines = withoutPicturedText(lines, under: words.filter(\.isErased))
         let boxes: [PageBox] = words.map(\.box)
         let matches: [[[Int]]] = lines.map { line in
             let near: [Int] = boxes.indices.filter { !words[$0].isErased && boxes[$0].intersection(line.box).area > 0 }
@@ -211,14 +214,9 @@ struct WordOverlay {
     }
 
     private mutating func add(_ pictures: [PositionedLine], _ rest: Rest) {
-        // A typeset word that lies on a picture of itself counts once.
-        let read: [[PositionedWord]] = pictures.map { line in
-            line.words.filter { read in
-                !words.contains {
-                    $0.box.intersection(read.box).area > read.box.area / 2
-                        && (!$0.placed.isTypeset || $0.placed.text.foldedLetters == read.text.foldedLetters)
-                }
-            }
+        let smallPrint: [PageBox] = words.filter { !$0.placed.isTypeset }.map(\.box)
+        let read: [[PositionedWord]] = withoutPicturedText(pictures, under: words.filter(\.placed.isTypeset)).map {
+            $0.words.filter { read in !smallPrint.contains { $0.intersection(read.box).area > read.box.area / 2 } }
         }
         let plausible: [[PositionedWord]] = AddedWords.plausible(
             among: read.map { $0.filter { rest.mayBeText($0.box) } })
@@ -228,6 +226,14 @@ struct WordOverlay {
                 Word(placed: $0, trust: .sound, quarterTurns: pictures[index].quarterTurns, phrase: -1 - index)
             }
         }
+    }
+
+    private mutating func withoutPicturedText(_ given: [PositionedLine], under words: [Word]) -> [PositionedLine] {
+        let pictured = PicturedText(under: words, in: given)
+        if pictured.differingCount > 0 {
+            remarks.append("words of pictures left out for the different text on top: \(pictured.differingCount)")
+        }
+        return pictured.lines
     }
 
     /// The share of a box's width from the first mark in it to the last.
