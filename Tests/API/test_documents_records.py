@@ -106,6 +106,36 @@ class RecordTests(DocumentTest):
             texts = {name: (self.folder / f"out/{name}.txt").read_text().split() for name in expected}
             self.assertEqual(texts, expected, options)
 
+    def test_drawn_cells_and_prose_stay_whole_whatever_their_case_and_spacing(self) -> None:
+        cells = [
+            [["Alder"], ["Northern Harbour", "Trading Company", "Limited"], ["14 Quay Street", "Devon"]],
+            [["Birch", "Senior"], ["Royal Western", "Yacht Club"], ["2 Queen Anne", "Battery", "Plymouth"]],
+            [["Cedar"], ["Salcombe Ferry", "Towage"], ["88 Fore Street"]],
+        ]
+        notice = (
+            "The seller makes no warranty of any kind, express or implied, and shall not be liable for any loss that "
+            "arises from the use of these articles. This holds even if he was advised of the danger of such damage."
+        )
+        rows = [(f"Stone {row}", f"{row + 3} May 186{row}") for row in range(8)]
+        expected = {}
+        for case in str.title, str.upper:
+            for pitch in 24, 32:
+                drawing = "".join(
+                    paragraph([case(line) for line in lines], 20 + 110 * x, pitch * (10 - 3.3 * y), pitch)
+                    for y, row in enumerate(cells) for x, lines in enumerate(row))
+                path = self.write(f"in/{case.__name__}{pitch}.pdf", pdf(drawing, size=f"360 {pitch * 10}"))
+                expected[path.name] = [case(" ".join(line for lines in row for line in lines)) for row in cells]
+            table = "".join(paragraph([cell], 250 + 50 * x, 110 - 11 * y)
+                            for y, row in enumerate(rows) for x, cell in enumerate(row))
+            drawing = paragraph(textwrap.wrap(case(notice), 36), 20, 110) + table
+            path = self.write(f"in/{case.__name__}.pdf", pdf(drawing, size="380 120"))
+            expected[path.name] = [case(notice), *map(" ".join, rows)]
+        for row in self.rows("in"):
+            text = " ".join(row["text"].split())
+            records = expected.pop(os.path.basename(row["source"]))
+            self.assertEqual([record for record in records if record not in text], [], text)
+        self.assertEqual(expected, {})
+
     def test_cards_stay_whole_or_are_flagged_if_some_lines_are_drawn_apart(self) -> None:
         cards = [[f"{name} Berger", f"{day} May 1841", "Father was a baker", f"Plot 1{day}"]
                  for day, name in enumerate(["Anna", "Karl", "Maria", "Josef", "Clara", "Emil"], 3)]

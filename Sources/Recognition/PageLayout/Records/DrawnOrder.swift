@@ -41,6 +41,7 @@ package struct DrawnOrder {
             joinRows(of: table)
         }
         for cell in rows.flatMap(\.cells) where isInterleavedProse(cell) { joinProse(cell) }
+        separateFromTables(rows)
         for row in rows where isLeftInterleaved(row) && !joinTexts(row) { isAmbiguous = true }
         if Array(rows.flatMap(\.cells).joined()).neighbours.contains(where: isContradicted) { isAmbiguous = true }
         if words.hasChanged { self.parts = words.parts }
@@ -176,6 +177,23 @@ package struct DrawnOrder {
                 && !above.hasRoom(for: line, before: column.right)
         }
         return count >= Rules.interleaved.count && Double(count) >= Rules.interleaved.share * Double(separated.count)
+    }
+
+    /// Text that fills its lines and is drawn whole is no column of a table that is drawn row by row, whatever its case.
+    private mutating func separateFromTables(_ rows: [DrawnRow]) {
+        let tableRows: [Set<Int>] = rows.filter { $0.cells.count > 1 }.map { Set($0.lines.flatMap(\.positions)) }
+        for lines in rows.flatMap(\.cells) where lines.count > Rules.interleaved.count {
+            let separated: [(Phrase, Phrase)] = lines.neighbours.filter { !words.isInOrder([$0, $1]) }
+            guard separated.count >= Rules.interleaved.count, case let column = PhraseColumn(separated.map(\.0)),
+                separated.share(where: { $0.isLong && !$0.hasRoom(for: $1, before: column.right) })
+                    >= Rules.interleaved.share
+            else { continue }
+            let between: Set<Int> = Set(words.others(among: lines))
+            guard tableRows.count(where: { $0.isSubset(of: between) }) >= Rules.interleaved.count else { continue }
+            let hasSentences: Bool = PhraseColumn(lines).hasSentences
+            if hasSentences || lines[lines.count - 1].endsWithFullStop { joinProse(lines) }
+            if !hasSentences { isAmbiguous = true }
+        }
     }
 
     private mutating func joinProse(_ lines: [Phrase]) {

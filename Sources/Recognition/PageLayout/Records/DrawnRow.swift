@@ -32,8 +32,8 @@ struct DrawnRow {
                 && run.reversed().contains { -$0.box.intersection(next.box).width <= Rules.widestSpace * next.height }
         }.map { Phrase(joining: $0.sorted { $0.box.left < $1.box.left }) }
         var rows: [DrawnRow] = []
-        for phrase in phrases {
-            if !rows.isEmpty, rows[rows.count - 1].continueCell(with: phrase) { continue }
+        for (phrase, next) in zip(phrases, nextCells(of: phrases)) {
+            if !rows.isEmpty, rows[rows.count - 1].continueCell(with: phrase, before: next) { continue }
             guard var row = rows.popLast() else {
                 rows.append(DrawnRow([phrase]))
                 continue
@@ -57,6 +57,17 @@ struct DrawnRow {
         return rows.prefix(1) + rows.neighbours.flatMap { above, row in row.dividedAtPageColumns(under: above) }
     }
 
+    /// For each phrase, the first later one that does not stand under its predecessor.
+    private static func nextCells(of phrases: [Phrase]) -> [Phrase?] {
+        var next = [Phrase?](repeating: nil, count: phrases.count)
+        for index in phrases.indices.dropLast().reversed() {
+            let (own, other): (PageBox, PageBox) = (phrases[index].box, phrases[index + 1].box)
+            let isUnder: Bool = other.middle.y > own.bottom && own.intersection(other).width > 0
+            next[index] = isUnder ? next[index + 1] : phrases[index + 1]
+        }
+        return next
+    }
+
     /// The next column of a page begins beside a table's last row too, but higher up and beyond the table.
     private func dividedAtPageColumns(under above: DrawnRow) -> [DrawnRow] {
         cells.runs { row, cell in
@@ -76,8 +87,16 @@ struct DrawnRow {
     /// Cells that are aligned at their middle or bottom begin lower than the others.
     private func isBeside(_ phrase: Phrase) -> Bool { phrase.box.top < box.bottom - phrase.height / 4 }
 
+    /// Whether the drawing returns upward from a line into this row, so that the line is still part of it.
+    private func isBeside(_ next: Phrase, above line: Phrase) -> Bool {
+        next.box.left >= max(line.box.right, box.right) && next.box.middle.y < line.box.top
+            && next.box.middle.y > box.top - line.height
+    }
+
     /// Adds a phrase to the last cell, if it follows a wide space or begins the next line. Returns whether it did.
-    private mutating func continueCell(with phrase: Phrase) -> Bool {
+    ///
+    /// - Parameter next: begins the cell that is drawn next.
+    private mutating func continueCell(with phrase: Phrase, before next: Phrase?) -> Bool {
         let cell: Int = cells.count - 1
         let line: Phrase = cells[cell][cells[cell].count - 1]
         if line.sharesLine(with: phrase) {
@@ -89,6 +108,7 @@ struct DrawnRow {
             let isNear: Bool =
                 phrase.box.right > own.left
                 ? gap < Rules.widestLeading || line.wraps(into: phrase) || cell > 0 && isBeside(phrase)
+                    || gap < Phrase.wrapLimits.gap && next.map { isBeside($0, above: phrase) } == true
                 : gap < Rules.usualLeading && cells[cell].flatMap(\.words).count <= Rules.labelWords
             guard phrase.box.middle.y > line.box.middle.y, phrase.box.left < own.right, isNear,
                 cell == 0 || phrase.box.left >= cells[cell - 1].box.right
@@ -155,7 +175,7 @@ struct DrawnRow {
 
 extension Phrase {
     /// In heights of a line: the gap of triple spacing, and the deepest indent.
-    private static let wrapLimits: (gap: Double, indent: Double) = (4, 4)
+    fileprivate static let wrapLimits: (gap: Double, indent: Double) = (4, 4)
     /// A line with fewer words may be a heading or an entry of a list, which leaves no room for the next word either.
     private static let leastWrappedWords: Int = 5
 
@@ -169,7 +189,7 @@ extension Phrase {
             && (line.beginsInLowerCase || isLong && !endsWithFullStop && (line.isLong || line.endsWithFullStop))
     }
 
-    private var isLong: Bool { words.count >= Self.leastWrappedWords }
+    var isLong: Bool { words.count >= Self.leastWrappedWords }
 
     fileprivate func sharesLine(with other: Phrase) -> Bool {
         box.intersection(other.box).height > min(box.height, other.box.height) / 2

@@ -145,30 +145,37 @@ struct WordSequence {
         return true
     }
 
-    /// Merges the rows of a table over which some cells extend.
+    /// Merges the rows of a table over which some cells extend. The table gains the lines of those cells that it lacks.
     ///
     /// - Returns: false, and changes nothing, unless they are in one table, and none would share its column with other words.
     mutating func mergeTableRows(of cells: [[Phrase]]) -> Bool {
-        let owners: [Int: Int] = Dictionary(
-            uniqueKeysWithValues: cells.enumerated().flatMap { number, lines in
-                lines.flatMap(\.positions).map { ($0, number) }
-            })
-        let own: [Cell] = owners.keys.compactMap { entries[$0].cell }
-        guard own.count == owners.count, let table = own.first?.table, own.allSatisfy({ $0.table == table }),
-            let top = own.map(\.row).min(), let bottom = own.map(\.row).max()
-        else { return false }
-        let merged: [Int] = order.filter { position in
-            entries[position].cell.map { $0.table == table && (top...bottom).contains($0.row) } == true
+        var (owners, places): ([Int: Int], [Int: Cell]) = ([:], [:])
+        for (number, lines) in cells.enumerated() {
+            let positions: [Int] = lines.flatMap(\.positions)
+            guard let first = positions.lazy.compactMap({ [entries] in entries[$0].cell }).first else { return false }
+            for position in positions {
+                (owners[position], places[position]) = (number, entries[position].cell ?? first)
+            }
         }
-        let columns: [Int: [Int]] = Dictionary(grouping: merged) { entries[$0].cell?.column ?? 0 }
+        guard let table = places.first?.value.table, places.values.allSatisfy({ $0.table == table }),
+            let top = places.values.map(\.row).min(), let bottom = places.values.map(\.row).max()
+        else { return false }
+        for (position, entry) in entries.enumerated() {
+            if let cell = entry.cell, cell.table == table, (top...bottom).contains(cell.row) { places[position] = cell }
+        }
+        let merged: [Int] = order.filter { places[$0] != nil }
+        let columns: [Int: [Int]] = Dictionary(grouping: merged) { places[$0]?.column ?? 0 }
         let areDistinct: Bool = columns.values.allSatisfy { column in
-            Set(column.map { owners[$0] }).count == 1 || Set(column.map { entries[$0].cell?.row }).count == 1
+            Set(column.map { owners[$0] }).count == 1 || Set(column.map { places[$0]?.row }).count == 1
         }
         guard areDistinct, ranks[merged[merged.count - 1]] - ranks[merged[0]] == merged.count - 1 else {
             return false
         }
         arrange(columns.sorted { $0.key < $1.key }.flatMap(\.value), from: ranks[merged[0]])
-        for position in merged { entries[position].cell?.row = top }
+        for (position, cell) in places {
+            if entries[position].cell == nil { entries[position].part.region = entries[table].part.region }
+            entries[position].cell = Cell(table: table, row: top, column: cell.column)
+        }
         mergedTables.insert(table)
         return true
     }
