@@ -451,6 +451,17 @@ class TypesetTests(DocumentTest):
                 layer = tool("pdftotext", "-raw", result.with_suffix(".pdf"), "-").decode()
                 self.assertCountEqual(layer.split(), words, result)
 
+    def test_text_on_its_picture_is_there_once_if_the_model_misreads_it_or_it_covers_half_a_word(self) -> None:
+        font = "Helvetica/Encoding/WinAnsiEncoding"
+        accented = "Kjærgård på Ærø købte blåbær"
+        cases = {accented: accented, "Account AB-4471/2019-final closed": "Account AB-4471/"}
+        for number, (shown, typed) in enumerate(cases.items()):
+            below, above = (f"BT /F 14 Tf 20 40 Td <{text.encode('cp1252').hex()}> Tj ET" for text in (shown, typed))
+            scan = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(below, font=font)))
+            self.write(f"in/{number}.pdf", pdf(f"q 288 0 0 72 0 0 cm /I Do Q {above}", scan, resources=PICTURE, font=font))
+        self.assertCountEqual(["".join(row["text"].split()) for row in self.rows("in")],
+                              [shown.replace(" ", "") for shown in cases])
+
     def test_a_word_of_a_picture_that_differs_from_the_text_on_top_has_a_remark(self) -> None:
         line = "BT /F 12 Tf 20 40 Td (The witness from the county paid {} dollars) Tj ET"
         scan = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(line.format(4250))))

@@ -4,7 +4,8 @@ import PageLayout
 
 /// The readings of a page's pictures, without those that only repeat the visible text on top of them.
 ///
-/// A reading under a word repeats it if it has the same characters, or if most legible ones of its line or page do.
+/// A reading under a word repeats it if it has the same characters, or if most legible readings of its line or page fit
+/// their words. Their ends count as well as their characters, because a model misreads letters that it lacks.
 struct PicturedText {
     /// The given lines, perhaps empty.
     private(set) var lines: [PositionedLine]
@@ -18,6 +19,12 @@ struct PicturedText {
         let isEqual: Bool
         /// Whether it is a confident reading of other characters. An illegible one is no evidence.
         let differs: Bool
+        /// Whether it begins and ends with the words on top.
+        let isAligned: Bool
+        /// The part of the reading beside those words, if they are its beginning or its end.
+        let remainder: PositionedWord?
+
+        var vote: Int { isEqual || isAligned || remainder != nil ? length : differs ? -length : 0 }
     }
 
     private enum Rules {
@@ -25,6 +32,10 @@ struct PicturedText {
         static let coveredShare: Double = 0.5
         /// A word that is so many times as high as a line is a stamp on it.
         static let stampHeight: Double = 2.5
+        /// In heights of a word, by which the ends of its picture may differ.
+        static let alignment: Double = 0.25
+        /// One more character may be the reading of a rule.
+        static let remainderLength: Int = 2
         static let confident: Float = 80
     }
 
@@ -32,18 +43,18 @@ struct PicturedText {
     init(under words: [WordOverlay.Word], in given: [PositionedLine]) {
         lines = given
         let covered: [Covered] = given.indices.flatMap { Self.covered(in: given[$0], at: $0, by: words) }
-        let isPageRepeated: Bool = Self.areMostlyEqual(covered)
+        let isPageRepeated: Bool = covered.reduce(0) { $0 + $1.vote } > 0
         for own in Dictionary(grouping: covered, by: \.line).values {
-            let isRepeated: Bool = isPageRepeated || Self.areMostlyEqual(own)
+            let isRepeated: Bool = isPageRepeated || own.reduce(0) { $0 + $1.vote } > 0
             for entry in own.reversed() where isRepeated || entry.isEqual {
-                lines[entry.line].words.remove(at: entry.word)
-                if entry.differs { differingCount += 1 }
+                if let remainder = entry.remainder {
+                    lines[entry.line].words[entry.word] = remainder
+                } else {
+                    lines[entry.line].words.remove(at: entry.word)
+                    if entry.differs { differingCount += 1 }
+                }
             }
         }
-    }
-
-    private static func areMostlyEqual(_ readings: [Covered]) -> Bool {
-        readings.reduce(0) { $0 + ($1.isEqual ? $1.length : $1.differs ? -$1.length : 0) } > 0
     }
 
     private static func covered(in line: PositionedLine, at index: Int, by words: [WordOverlay.Word]) -> [Covered] {
@@ -56,14 +67,37 @@ struct PicturedText {
             guard !above.isEmpty else { return nil }
             let (key, texts) = (TextAudit.key(read.text), above.map(\.placed.text))
             let isEqual: Bool = !key.isEmpty && (texts + [texts.joined()]).contains { TextAudit.key($0) == key }
-            let share: Double = above.filter { !isStamp($0, on: line) }.reduce(0) {
-                $0 + TextAudit.share(of: read.box, on: $1)
-            }
-            guard isEqual || share >= Rules.coveredShare else { return nil }
+            let level: [WordOverlay.Word] = above.filter { !isStamp($0, on: line) }
+            let remainder: PositionedWord? = isEqual ? nil : remainder(of: read, beside: level)
+            let share: Double = level.reduce(0) { $0 + TextAudit.share(of: read.box, on: $1) }
+            guard isEqual || remainder != nil || share >= Rules.coveredShare else { return nil }
             return Covered(
                 line: index, word: position, length: key.count, isEqual: isEqual,
-                differs: !isEqual && !key.isEmpty && read.confidence >= Rules.confident)
+                differs: !isEqual && !key.isEmpty && read.confidence >= Rules.confident,
+                isAligned: isAligned(read, with: level), remainder: remainder)
         }
+    }
+
+    private static func isAligned(_ read: PositionedWord, with words: [WordOverlay.Word]) -> Bool {
+        guard let first = words.first else { return false }
+        let own: PageBox = words.reduce(first.box) { $0.union($1.box) }.levelled(quarterTurns: first.quarterTurns)
+        let other: PageBox = read.box.levelled(quarterTurns: first.quarterTurns)
+        return max(abs(own.left - other.left), abs(own.right - other.right)) <= Rules.alignment * own.height
+    }
+
+    private static func remainder(of read: PositionedWord, beside words: [WordOverlay.Word]) -> PositionedWord? {
+        guard let first = words.first, first.quarterTurns == 0 else { return nil }
+        let (text, box) = (words.map(\.placed.text).joined(), words.reduce(first.box) { $0.union($1.box) })
+        var rest: PositionedWord = read
+        if read.text.hasPrefix(text) {
+            (rest.text, rest.box.left) = (String(read.text.dropFirst(text.count)), box.right)
+        } else if read.text.hasSuffix(text) {
+            (rest.text, rest.box.right) = (String(read.text.dropLast(text.count)), box.left)
+        } else {
+            return nil
+        }
+        let isText: Bool = TextAudit.key(rest.text).count >= Rules.remainderLength
+        return isText && rest.box.width > Rules.alignment * box.height ? rest : nil
     }
 
     private static func isStamp(_ word: WordOverlay.Word, on line: PositionedLine) -> Bool {
