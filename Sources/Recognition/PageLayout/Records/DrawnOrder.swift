@@ -179,19 +179,20 @@ package struct DrawnOrder {
         return count >= Rules.interleaved.count && Double(count) >= Rules.interleaved.share * Double(separated.count)
     }
 
-    /// Text that fills its lines and is drawn whole is no column of a table that is drawn row by row, whatever its case.
+    /// Text that is drawn whole, but read between rows that are drawn one by one, is a paragraph if it fills its lines,
+    /// whatever its case. Otherwise it may be a column of those rows or a list beside them.
     private mutating func separateFromTables(_ rows: [DrawnRow]) {
         let tableRows: [Set<Int>] = rows.filter { $0.cells.count > 1 }.map { Set($0.lines.flatMap(\.positions)) }
         for lines in rows.flatMap(\.cells) where lines.count > Rules.interleaved.count {
             let separated: [(Phrase, Phrase)] = lines.neighbours.filter { !words.isInOrder([$0, $1]) }
-            guard separated.count >= Rules.interleaved.count, case let column = PhraseColumn(separated.map(\.0)),
-                separated.share(where: { $0.isLong && !$0.hasRoom(for: $1, before: column.right) })
-                    >= Rules.interleaved.share
+            guard separated.count >= Rules.interleaved.count, case let between = Set(words.others(among: lines)),
+                tableRows.count(where: { $0.isSubset(of: between) }) >= Rules.interleaved.count,
+                case let column = PhraseColumn(separated.map(\.0)), column.isWide
             else { continue }
-            let between: Set<Int> = Set(words.others(among: lines))
-            guard tableRows.count(where: { $0.isSubset(of: between) }) >= Rules.interleaved.count else { continue }
-            let hasSentences: Bool = PhraseColumn(lines).hasSentences
-            if hasSentences || lines[lines.count - 1].endsWithFullStop { joinProse(lines) }
+            let isFilled: Bool =
+                separated.share { $0.isLong && !$0.hasRoom(for: $1, before: column.right) } >= Rules.interleaved.share
+            let hasSentences: Bool = isFilled && PhraseColumn(lines).hasSentences
+            if hasSentences || isFilled && lines[lines.count - 1].endsWithFullStop { joinProse(lines) }
             if !hasSentences { isAmbiguous = true }
         }
     }
