@@ -136,6 +136,32 @@ class RecordTests(DocumentTest):
             self.assertEqual([record for record in records if record not in text], [], text)
         self.assertEqual(expected, {})
 
+    def test_a_background_picture_does_not_change_the_records_of_a_page(self) -> None:
+        rows = [(f"{3 + 4 * row} May 185{row}", groom, bride) for row, (groom, bride) in enumerate([
+            ("Carl Dunn", "Rose Ward"), ("Gus Hale", "Lily Cox"), ("Karl Lund", "Beth Young"),
+            ("Emil Berg", "Nora Price"), ("Hugo Frost", "Edith Ash"), ("Peter Jones", "Mary Smith")])]
+        columns = [paragraph(list(own), 20 + 120 * x, 130, 18) for x, own in enumerate(zip(*rows, strict=True))]
+        keys = "/Subtype/Image/Width 1000/Height 400/ColorSpace/DeviceRGB/BitsPerComponent 8/Filter/DCTDecode"
+        # A blank sheet, a scanned form with typed entries, and a picture of the text itself.
+        for name, pictured, typed in ("sheet", [], columns), ("form", columns[:1], columns[1:]), ("own", columns, columns):
+            sheet = pdf(f"0.95 g 0 0 360 144 re f 0 g {''.join(pictured)}", size="360 144")
+            picture = stream(keys, tool("pdftoppm", "-r", "200", "-jpeg", "-", given=sheet))
+            for turn in (0,) if name == "form" else (0, 90):
+                drawing = f"q 360 0 0 144 0 0 cm /I Do Q {''.join(typed)}"
+                page = pdf(drawing, picture, resources="/XObject<</I 5 0 R>>", size="360 144", page=f"/Rotate {turn}")
+                self.write(f"in/{name}{turn}.pdf", page)
+        texts = [row["text"].split() for row in self.rows("in")]
+        self.assertEqual(texts, [" ".join(map(" ".join, rows)).split()] * 5)
+
+    def test_a_list_that_is_read_between_the_rows_of_a_table_is_flagged(self) -> None:
+        notes = ["KEEP AWAY FROM FIRE", "DO NOT FREEZE", "STORE IN A DRY PLACE", "WASH BEFORE USE", "NOT FOR RESALE"]
+        table = "".join(paragraph([cell], 200 + 50 * x, 80 - 13 * y)
+                        for y, name in enumerate(["Apples", "Pears", "Plums", "Grapes", "Lemons"])
+                        for x, cell in enumerate([name, f"{7 + 5 * y}", f"{y + 2}.40"]))
+        (row,) = self.rows(self.write("in.pdf", pdf(paragraph(notes, 20, 80, 13) + table, size="360 90")))
+        if " ".join(notes) not in " ".join(row["text"].split()):
+            self.assertIn("ambiguous layout", row.get("remark", ""))
+
     def test_cards_stay_whole_or_are_flagged_if_some_lines_are_drawn_apart(self) -> None:
         cards = [[f"{name} Berger", f"{day} May 1841", "Father was a baker", f"Plot 1{day}"]
                  for day, name in enumerate(["Anna", "Karl", "Maria", "Josef", "Clara", "Emil"], 3)]

@@ -229,9 +229,10 @@ extension Recogniser {
                 words, on: lines, rest: rest, checkedBy: existing.locatedPictures(pictures + skipped, on: page))
             let judgesInk: Bool = reading.page.has_ink || existing.isScan && !overlay.omitted.isEmpty
             try reading.replace(overlay.lines, of: page, job, judgesInk: judgesInk, isLayerOnly: !extracts)
-            if extracts, survey != nil || !existing.isScan, engine.seeksColumns(job.profile) {
+            let isStampedScan: Bool = existing.annotatesScan && overlay.hasOnlyStamps
+            if extracts, survey != nil || !isStampedScan, engine.seeksColumns(job.profile) {
                 try reading.arrange(by: survey, text: existing, of: page, number: job.number, profile: job.profile)
-            } else if extracts, !existing.isScan, engine.readsRows(job.profile) {
+            } else if extracts, !isStampedScan, engine.readsRows(job.profile) {
                 try reading.arrangeInRows(text: existing, of: page, number: job.number, profile: job.profile)
             }
             if extracts {

@@ -22,6 +22,8 @@ struct ExistingText {
     /// Around the marks that may be text, in those pixels; nil where there are none.
     var pictureArea: PageBox?
     fileprivate(set) var ink: TextInk?
+    /// Whether its images have hardly a mark that may be text, except under its words.
+    fileprivate var hasPlainBackground: Bool = false
     /// For `TextOrigins`, in those pixels.
     fileprivate(set) var origins: [PageBox] = []
 
@@ -29,9 +31,13 @@ struct ExistingText {
     static let steepDegrees: Double = 4
     /// The usual width of a letter, in heights of its line.
     fileprivate static let letterAspect: Double = 0.55
+    /// Of the area of a page's words, the most that the other marks of a plain background cover.
+    fileprivate static let backgroundMarkShare: Double = 0.1
 
     /// Whether images are most of the page.
     var isScan: Bool { rest.imageShare >= 0.5 }
+    /// Whether its words may be only stamps and notes on a scan, which say nothing of how the page lies.
+    var annotatesScan: Bool { isScan && !hasKeptWords && !hasPlainBackground }
     /// Whether pictures or drawings beside the text may have words.
     var hasPictures: Bool { !hasKeptWords && pictureArea != nil }
     /// Whether recognition must be compared with it.
@@ -48,7 +54,7 @@ struct ExistingText {
 
     /// The clockwise quarter turns that make most of the words level, unless they only annotate a scan.
     var uprightTurns: Int {
-        guard !isScan || hasKeptWords else { return 0 }
+        guard !annotatesScan else { return 0 }
         var counts: [Int] = [0, 0, 0, 0]
         for word in words where word.trust != .hidden {
             counts[[.sound, .flawed, .kept].contains(word.trust) ? word.quarterTurns : 0] += word.glyphs.count
@@ -208,6 +214,11 @@ extension Recogniser {
                 text.rest.marks.map { AddedWords.area(ofText: $0, resolution: text.rendering.resolution) }
                 ?? text.rendering.sheet
             if text.pictureArea == nil { text.pictureArea = text.shortWords(besides: []).first }
+        } else if let marks = painted.ink.otherMarks() {
+            let boxes: [PageBox] = judged.map(\.pageBox)
+            let beside: [PageBox] = marks.filter { mark in !boxes.contains { $0.intersection(mark).area > 0 } }
+            text.hasPlainBackground =
+                beside.reduce(0) { $0 + $1.area } < ExistingText.backgroundMarkShare * boxes.reduce(0) { $0 + $1.area }
         }
         text.needsRecognition =
             text.isScan || text.rest.glyphs?.isEmpty != true

@@ -114,7 +114,7 @@ struct TiltedText {
         let bodies: [Block] = hosts.filter {
             abs($0.degrees) < Rules.stampDegrees.certain && $0.words.count >= Rules.bodyWords
         }
-        hasSeveralAngles = bodies.count > 1 && !text.isScan && !text.hasKeptWords
+        hasSeveralAngles = bodies.count > 1 && !text.annotatesScan && !text.hasKeptWords
     }
 
     /// Whether the word in a box lies across other text.

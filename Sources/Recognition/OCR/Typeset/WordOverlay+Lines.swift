@@ -20,6 +20,17 @@ extension WordOverlay {
         static let headingHeight: Double = 2.5
         /// Characters of a cell that layout analysis drops as a speck.
         static let speckLength: Int = 3
+        /// More lines above and below a scan may be a table.
+        static let stampLineCount: Int = 3
+    }
+
+    /// Whether the level typeset words are only a few lines above or below the recognised ones, as a page number is.
+    var hasOnlyStamps: Bool {
+        let read: [Double] = lines.flatMap(\.words).filter { !$0.isTypeset }.map(\.box.middle.y)
+        let level: [Word] = words.filter { $0.placed.isTypeset && $0.quarterTurns == 0 && !$0.isSteep }
+        guard let top = read.min(), let bottom = read.max() else { return level.isEmpty }
+        return Set(level.map(\.phrase)).count <= LineRules.stampLineCount
+            && level.allSatisfy { $0.box.bottom < top || $0.box.top > bottom }
     }
 
     /// Moves a drop capital onto the first of the lines beside it.
