@@ -143,7 +143,8 @@ class RecordTests(DocumentTest):
         columns = [paragraph(list(own), 20 + 120 * x, 130, 18) for x, own in enumerate(zip(*rows, strict=True))]
         keys = "/Subtype/Image/Width 1000/Height 400/ColorSpace/DeviceRGB/BitsPerComponent 8/Filter/DCTDecode"
         # A blank sheet, a scanned form with typed entries, and a picture of the text itself.
-        for name, pictured, typed in ("sheet", [], columns), ("form", columns[:1], columns[1:]), ("own", columns, columns):
+        cases = ("sheet", [], columns), ("form", columns[:1], columns[1:]), ("own", columns, columns)
+        for name, pictured, typed in cases:
             sheet = pdf(f"0.95 g 0 0 360 144 re f 0 g {''.join(pictured)}", size="360 144")
             picture = stream(keys, tool("pdftoppm", "-r", "200", "-jpeg", "-", given=sheet))
             for turn in (0,) if name == "form" else (0, 90):

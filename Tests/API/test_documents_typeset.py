@@ -458,7 +458,8 @@ class TypesetTests(DocumentTest):
         for number, (shown, typed) in enumerate(cases.items()):
             below, above = (f"BT /F 14 Tf 20 40 Td <{text.encode('cp1252').hex()}> Tj ET" for text in (shown, typed))
             scan = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(below, font=font)))
-            self.write(f"in/{number}.pdf", pdf(f"q 288 0 0 72 0 0 cm /I Do Q {above}", scan, resources=PICTURE, font=font))
+            drawing = f"q 288 0 0 72 0 0 cm /I Do Q {above}"
+            self.write(f"in/{number}.pdf", pdf(drawing, scan, resources=PICTURE, font=font))
         self.assertCountEqual(["".join(row["text"].split()) for row in self.rows("in")],
                               [shown.replace(" ", "") for shown in cases])
 
