@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 
 from documents import DocumentTest, image, pdf, stream, tool, typeset
 
@@ -462,6 +463,26 @@ class TypesetTests(DocumentTest):
             self.write(f"in/{number}.pdf", pdf(drawing, scan, resources=PICTURE, font=font))
         self.assertCountEqual(["".join(row["text"].split()) for row in self.rows("in")],
                               [shown.replace(" ", "") for shown in cases])
+
+    def test_a_stamp_covers_no_words_of_a_picture_although_other_text_repeats_it(self) -> None:
+        lines = ["The harbour committee met on Tuesday", "Several members questioned the costs", "Nobody opposed it"]
+        below, above = ([f"BT /F {size} Tf 20 {54 - 20 * row} Td ({line}) Tj ET " for row, line in enumerate(lines)]
+                        for size in (12, 10.8))
+        scan = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf("".join(below))))
+        drawing = f"q 288 0 0 72 0 0 cm /I Do Q {below[0]} {above[1]} 1 0 0 rg BT /F 18 Tf 12 14 Td (CANCELLED) Tj ET"
+        (row,) = self.rows(self.write("in.pdf", pdf(drawing, scan, resources=PICTURE)))
+        self.assertCountEqual(row["text"].split(), [*" ".join(lines).split(), "CANCELLED"])
+
+    def test_a_line_that_is_drawn_in_bands_is_there_once(self) -> None:
+        line = "Erased Cases Reared 1 ears Snared Roses"
+        # The upper band has only the tall characters, and poppler joins those of neighbouring words.
+        spaced = "[" + "".join(f"({letter})" if letter != " " else "( )290 " for letter in line) + "] TJ"
+        tall = re.sub(r"\([aenors]\)", "-600 ", spaced).replace("( )290", "-310")
+        bands = [f"q 0 {band} re W n BT /F 11 Tf 9 41 Td {shown} ET Q "
+                 for band, shown in (("47 288 10", tall), ("30 288 17", spaced))]
+        for order in 1, -1:
+            self.write(f"in/{order}.pdf", pdf("".join(bands[::order]), font="Courier"))
+        self.assertEqual([row["text"].strip() for row in self.rows("in")], [line, line])
 
     def test_a_word_of_a_picture_that_differs_from_the_text_on_top_has_a_remark(self) -> None:
         line = "BT /F 12 Tf 20 40 Td (The witness from the county paid {} dollars) Tj ET"

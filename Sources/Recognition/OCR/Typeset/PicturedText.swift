@@ -4,8 +4,9 @@ import PageLayout
 
 /// The readings of a page's pictures, without those that only repeat the visible text on top of them.
 ///
-/// A reading under a word repeats it if it has the same characters, or if most legible readings of its line or page fit
-/// their words. Their ends count as well as their characters, because a model misreads letters that it lacks.
+/// A reading under a word repeats it if it has the same characters, or if most legible readings of its line fit
+/// their words; the page decides for a line with one differing word at most. Their ends count as well as their characters, because a model
+/// misreads letters that it lacks.
 struct PicturedText {
     /// The given lines, perhaps empty.
     private(set) var lines: [PositionedLine]
@@ -16,13 +17,13 @@ struct PicturedText {
         let line: Int
         let word: Int
         let length: Int
-        let isEqual: Bool
+        var isEqual: Bool = false
         /// Whether it is a confident reading of other characters. An illegible one is no evidence.
-        let differs: Bool
+        var differs: Bool = false
         /// Whether it begins and ends with the words on top.
-        let isAligned: Bool
+        var isAligned: Bool = false
         /// The part of the reading beside those words, if they are its beginning or its end.
-        let remainder: PositionedWord?
+        var remainder: PositionedWord?
 
         var vote: Int { isEqual || isAligned || remainder != nil ? length : differs ? -length : 0 }
     }
@@ -34,6 +35,8 @@ struct PicturedText {
         static let stampHeight: Double = 2.5
         /// In heights of a word, by which the ends of its picture may differ.
         static let alignment: Double = 0.25
+        /// In those heights, how far beside a word its picture may stand.
+        static let drift: Double = 2
         /// One more character may be the reading of a rule.
         static let remainderLength: Int = 2
         static let confident: Float = 80
@@ -45,7 +48,8 @@ struct PicturedText {
         let covered: [Covered] = given.indices.flatMap { Self.covered(in: given[$0], at: $0, by: words) }
         let isPageRepeated: Bool = covered.reduce(0) { $0 + $1.vote } > 0
         for own in Dictionary(grouping: covered, by: \.line).values {
-            let isRepeated: Bool = isPageRepeated || own.reduce(0) { $0 + $1.vote } > 0
+            let vote: Int = own.reduce(0) { $0 + $1.vote }
+            let isRepeated: Bool = vote > 0 || isPageRepeated && own.count(where: \.differs) <= 1
             for entry in own.reversed() where isRepeated || entry.isEqual {
                 if let remainder = entry.remainder {
                     lines[entry.line].words[entry.word] = remainder
@@ -64,13 +68,15 @@ struct PicturedText {
             let above: [WordOverlay.Word] = near.filter {
                 TextAudit.share(of: read.box, on: $0) > TextAudit.touchingShare
             }
-            guard !above.isEmpty else { return nil }
             let (key, texts) = (TextAudit.key(read.text), above.map(\.placed.text))
             let isEqual: Bool = !key.isEmpty && (texts + [texts.joined()]).contains { TextAudit.key($0) == key }
             let level: [WordOverlay.Word] = above.filter { !isStamp($0, on: line) }
             let remainder: PositionedWord? = isEqual ? nil : remainder(of: read, beside: level)
             let share: Double = level.reduce(0) { $0 + TextAudit.share(of: read.box, on: $1) }
-            guard isEqual || remainder != nil || share >= Rules.coveredShare else { return nil }
+            guard isEqual || remainder != nil || share >= Rules.coveredShare else {
+                guard near.contains(where: { isDisplaced(read, from: $0, in: line) }) else { return nil }
+                return Covered(line: index, word: position, length: key.count)
+            }
             return Covered(
                 line: index, word: position, length: key.count, isEqual: isEqual,
                 differs: !isEqual && !key.isEmpty && read.confidence >= Rules.confident,
@@ -83,6 +89,18 @@ struct PicturedText {
         let own: PageBox = words.reduce(first.box) { $0.union($1.box) }.levelled(quarterTurns: first.quarterTurns)
         let other: PageBox = read.box.levelled(quarterTurns: first.quarterTurns)
         return max(abs(own.left - other.left), abs(own.right - other.right)) <= Rules.alignment * own.height
+    }
+
+    /// Whether a reading stands just beside an equal word that has no other, as where the picture has a wider typeface.
+    private static func isDisplaced(_ read: PositionedWord, from word: WordOverlay.Word, in line: PositionedLine)
+        -> Bool
+    {
+        guard read.text == word.placed.text else { return false }
+        let shared: PageBox = word.box.grown(Rules.drift * word.box.height, 0).intersection(read.box)
+        return shared.width > 0 && shared.height > read.box.height / 2
+            && !line.words.contains {
+                $0.text == read.text && TextAudit.share(of: $0.box, on: word) >= Rules.coveredShare
+            }
     }
 
     private static func remainder(of read: PositionedWord, beside words: [WordOverlay.Word]) -> PositionedWord? {

@@ -48,7 +48,7 @@ struct TypesetWord {
     let size: Double
     /// Clockwise, 0...3. Vertical script counts as 1.
     private(set) var quarterTurns: Int
-    private(set) var hasSpaceAfter: Bool
+    var hasSpaceAfter: Bool
     let slant: Slant?
     /// Its characters stand upright, one below the other.
     private(set) var isVertical: Bool = false
@@ -58,7 +58,7 @@ struct TypesetWord {
     /// It overlaps another word or the edge of its form field, so that its ink cannot be read.
     private(set) var isOverlapped: Bool = false
     /// Its line is printed over another line, as a second stamp may be.
-    private(set) var isOverprint: Bool = false
+    var isOverprint: Bool = false
     /// The page has other marks there, such as the letters of a scan.
     var isOverInk: Bool = false
     var trust: Trust = .sound
@@ -88,8 +88,6 @@ struct TypesetWord {
     private static let leastAdvance: Double = 0.02
     /// Of the greatest angle between two letters on a curve.
     private static let curveCosine: Double = 0.8
-    /// Pairs of different words that must overlap for one run to be printed over another.
-    private static let overprintCount: Int = 3
     /// A font's size is a guess where it is outside these shares of its boxes' height.
     private static let credibleSizes: ClosedRange<Double> = 0.6...1.2
 
@@ -295,7 +293,7 @@ extension TypesetWord {
                     || $0.scalar.value < 0x20 && min($0.box.width, $0.box.height) < piece.size / 8
             }
         }
-        let distinct: [TypesetWord] = separatingOverprints(parts).flatMap(withoutShadows)
+        let distinct: [TypesetWord] = separatingOverprints(dividingJoinedCopies(parts)).flatMap(withoutShadows)
         let (columns, others) = verticalWords(among: withCurvesJoined(withMarksAttached(distinct)))
         var words: [TypesetWord] = []
         for var piece in others {
@@ -407,82 +405,6 @@ extension TypesetWord {
             pieces.remove(at: index)
         }
         return pieces
-    }
-
-    /// The pieces without the runs that are printed across a longer one, and then those of each such run.
-    private static func separatingOverprints(_ pieces: [TypesetWord]) -> [[TypesetWord]] {
-        let words: [TypesetWord] = pieces.filter {
-            $0.glyphs[0].run != nil && $0.slant == nil && $0.glyphs.contains(where: \.scalar.isAlphanumeric)
-        }
-        var counts: [[Int]: Int] = [:]
-        for (one, other) in overlaps(in: words, by: Gap.overlap).map({ (words[$0], words[$1]) })
-        where one.overprints(other) {
-            counts[[one, other].compactMap(\.glyphs[0].run).sorted(), default: 0] += 1
-        }
-        let lengths: [Int?: Int] = Dictionary(grouping: words, by: \.glyphs[0].run).mapValues(\.count)
-        let runs: Set<Int> = Set(
-            counts.filter { $1 >= overprintCount && $0[0] != $0[1] }.keys.map {
-                lengths[$0[0], default: 0] < lengths[$0[1], default: 0] ? $0[0] : $0[1]
-            })
-        guard !runs.isEmpty else { return [pieces] }
-        var groups: [Int: [TypesetWord]] = [:]
-        for var piece in pieces {
-            let run: Int = piece.glyphs[0].run ?? -1
-            piece.isOverprint = runs.contains(run)
-            groups[piece.isOverprint ? run : -1, default: []].append(piece)
-        }
-        return groups.sorted { $0.key < $1.key }.map(\.value)
-    }
-
-    /// Whether a word that overlaps this one is another word of about its size on its line, and no shadow.
-    func overprints(_ other: TypesetWord) -> Bool {
-        (scalars != other.scalars || abs(levelBox.left - other.levelBox.left) >= size / 2)
-            && quarterTurns == other.quarterTurns && abs(size - other.size) < size / 3
-            && abs(levelBox.bottom - other.levelBox.bottom) < size / 2
-            && !glyphs.allSatisfy(other.repeats) && !other.glyphs.allSatisfy(repeats)
-    }
-
-    /// Text that is drawn twice counts once: for a shadow, for bold type, or in parts under different clips.
-    private static func withoutShadows(_ pieces: [TypesetWord]) -> [TypesetWord] {
-        var pieces: [TypesetWord] = pieces
-        var shadows: Set<Int> = []
-        for pair in overlaps(in: pieces, by: Gap.overlap) {
-            let isFirstKept: Bool = (pieces[pair.0].glyphs.count, pair.1) > (pieces[pair.1].glyphs.count, pair.0)
-            let (kept, other) = isFirstKept ? pair : (pair.1, pair.0)
-            let (own, copy) = (pieces[kept], pieces[other])
-            let isShadow: Bool =
-                own.scalars == copy.scalars && own.box.intersection(copy.box).area > 0.4 * own.box.area
-                && abs(own.levelBox.top - copy.levelBox.top) < own.size / 2
-                && abs(own.levelBox.left - copy.levelBox.left) < own.size / 2
-            guard own.slant?.degrees == copy.slant?.degrees, isShadow || copy.glyphs.allSatisfy(own.repeats) else {
-                continue
-            }
-            shadows.insert(other)
-            if isShadow { pieces[kept].hasSpaceAfter = own.hasSpaceAfter || copy.hasSpaceAfter }
-        }
-        return pieces.indices.filter { !shadows.contains($0) }.map { pieces[$0] }
-    }
-
-    /// The pairs of words that share so much of the smaller font's size along their line, and twice that across it.
-    static func overlaps(in words: [TypesetWord], by share: Double) -> [(Int, Int)] {
-        let boxes: [PageBox] = words.map(\.pageBox)
-        let order: [Int] = boxes.indices.sorted { (boxes[$0].top, $0) < (boxes[$1].top, $1) }
-        var pairs: [(Int, Int)] = []
-        for (position, first) in order.enumerated() {
-            let own: PageBox = boxes[first]
-            for second in order[(position + 1)...] {
-                let other: PageBox = boxes[second]
-                if other.top >= own.bottom { break }
-                guard other.left < own.right, own.left < other.right else { continue }
-                let (turns, size) = (words[first].quarterTurns, min(words[first].size, words[second].size))
-                let shared: PageBox = own.intersection(other).levelled(quarterTurns: turns)
-                let width: Double = min(words[first].levelBox.width, words[second].levelBox.width)
-                if shared.height > max(2 * share, 0.3) * size, shared.width > min(share * size, width / 2) {
-                    pairs.append((first, second))
-                }
-            }
-        }
-        return pairs
     }
 
     /// Joins East Asian characters that were placed one below the other. The columns come from right to left.
