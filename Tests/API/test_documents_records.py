@@ -142,10 +142,12 @@ class RecordTests(DocumentTest):
             ("Emil Berg", "Nora Price"), ("Hugo Frost", "Edith Ash"), ("Peter Jones", "Mary Smith")])]
         columns = [paragraph(list(own), 20 + 120 * x, 130, 18) for x, own in enumerate(zip(*rows, strict=True))]
         keys = "/Subtype/Image/Width 1000/Height 400/ColorSpace/DeviceRGB/BitsPerComponent 8/Filter/DCTDecode"
-        # A blank sheet, a scanned form with typed entries, and a picture of the text itself.
+        ornaments = "".join(f"{330 + x} {y} m {337 + x} {y + 2} l {333 + x} {y + 9} l f "
+                            for x in (0, 12) for y in range(4, 134, 12))
+        # A sheet of paper, a scanned form with typed entries, and a picture of the text itself.
         cases = ("sheet", [], columns), ("form", columns[:1], columns[1:]), ("own", columns, columns)
         for name, pictured, typed in cases:
-            sheet = pdf(f"0.95 g 0 0 360 144 re f 0 g {''.join(pictured)}", size="360 144")
+            sheet = pdf(f"0.95 g 0 0 360 144 re f 0 g {ornaments} {''.join(pictured)}", size="360 144")
             picture = stream(keys, tool("pdftoppm", "-r", "200", "-jpeg", "-", given=sheet))
             for turn in (0,) if name == "form" else (0, 90):
                 drawing = f"q 360 0 0 144 0 0 cm /I Do Q {''.join(typed)}"

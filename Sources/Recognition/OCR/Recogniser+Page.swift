@@ -17,6 +17,8 @@ struct PageJob {
     let deadline: ProcessorClock.Instant
     /// Set where the layer is kept although the user did not ask for that.
     var preferredLayer: PreferredLayer?
+    /// Set where the images that cover the page have fewer words than the text on them.
+    var hasBackground: Bool = false
 
     /// Whether the page is read once, as it lies and in a known language.
     var isPlain: Bool {
@@ -47,6 +49,8 @@ private struct ReadText {
     var remarks: [String] = []
     /// Those of the text layer, where they differ from the reading's.
     var layerLines: [PositionedLine]?
+    /// Whether it was read as its images lie, although most of its words are typeset in another direction.
+    var isTurned: Bool = false
 }
 
 extension Recogniser {
@@ -97,6 +101,14 @@ extension Recogniser {
         } else {
             read = try recognise(
                 &page, job, existing: existing, keepsLayout: isAudited, keepsPicture: keepsPicture, used: used)
+        }
+        if read.isTurned {
+            var turning: PageJob = given
+            turning.hasBackground = true
+            let turned: ReadPage = try self.read(file, turning, keepsPicture: keepsPicture, used: used)
+            // The words of an upright scan must not be given up for those of a long stamp along its edge.
+            if turned.result.wordCount >= read.result.wordCount { return turned }
+            read.reading.hasAmbiguousLayout = true
         }
         if isAudited, let document = decoder.document,
             let preferred = try audit(&read, &layer, ofPage: number, in: document, existing, page, job),
@@ -218,6 +230,7 @@ extension Recogniser {
         var origin: PageNotes.TextOrigin?
         var omitted: [PositionedWord] = []
         var layerLines: [PositionedLine]?
+        var isTurned: Bool = false
         if let existing, existing.hasVisibleText {
             let extracts: Bool = job.profile.existingText != .ignore
             let (words, rest) = existing.placed(on: page, isUncovered: extracts)
@@ -238,6 +251,7 @@ extension Recogniser {
             if extracts {
                 (origin, omitted) = (existing.origin(of: overlay), overlay.omitted)
                 remarks += overlay.remarks
+                isTurned = existing.annotatesScan && overlay.isMostlyTurned
             } else {
                 layerLines = overlay.lines
             }
@@ -252,7 +266,7 @@ extension Recogniser {
         }
         return ReadText(
             reading: reading, language: engine.language, result: result, original: origin == nil ? original : nil,
-            omitted: omitted, remarks: remarks, layerLines: layerLines)
+            omitted: omitted, remarks: remarks, layerLines: layerLines, isTurned: isTurned)
     }
 
     private func read(_ page: inout DecodedPage, with engine: Engine, _ job: PageJob, keepsLayout: Bool) throws(Failure)

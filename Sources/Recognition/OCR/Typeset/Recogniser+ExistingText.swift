@@ -22,8 +22,8 @@ struct ExistingText {
     /// Around the marks that may be text, in those pixels; nil where there are none.
     var pictureArea: PageBox?
     fileprivate(set) var ink: TextInk?
-    /// Whether its images have hardly a mark that may be text, except under its words.
-    fileprivate var hasPlainBackground: Bool = false
+    /// Whether a first reading has shown that its images are only a background.
+    fileprivate var hasBackground: Bool = false
     /// For `TextOrigins`, in those pixels.
     fileprivate(set) var origins: [PageBox] = []
 
@@ -31,13 +31,11 @@ struct ExistingText {
     static let steepDegrees: Double = 4
     /// The usual width of a letter, in heights of its line.
     fileprivate static let letterAspect: Double = 0.55
-    /// Of the area of a page's words, the most that the other marks of a plain background cover.
-    fileprivate static let backgroundMarkShare: Double = 0.1
 
     /// Whether images are most of the page.
     var isScan: Bool { rest.imageShare >= 0.5 }
     /// Whether its words may be only stamps and notes on a scan, which say nothing of how the page lies.
-    var annotatesScan: Bool { isScan && !hasKeptWords && !hasPlainBackground }
+    var annotatesScan: Bool { isScan && !hasKeptWords && !hasBackground }
     /// Whether pictures or drawings beside the text may have words.
     var hasPictures: Bool { !hasKeptWords && pictureArea != nil }
     /// Whether recognition must be compared with it.
@@ -164,6 +162,7 @@ extension Recogniser {
             let rendering = try? document.rendering(ofPage: number, pageInfo, limits: job.limits)
         else { return nil }
         var text = ExistingText(rendering: rendering, rest: WordOverlay.Rest(imageShare: pageInfo.image_share))
+        text.hasBackground = job.hasBackground
         do throws(Failure) {
             if !kinds.isDisjoint(with: .painted) {
                 try check(&text, ofPage: number, in: document, page, job, used: used)
@@ -214,11 +213,6 @@ extension Recogniser {
                 text.rest.marks.map { AddedWords.area(ofText: $0, resolution: text.rendering.resolution) }
                 ?? text.rendering.sheet
             if text.pictureArea == nil { text.pictureArea = text.shortWords(besides: []).first }
-        } else if let marks = painted.ink.otherMarks() {
-            let boxes: [PageBox] = judged.map(\.pageBox)
-            let beside: [PageBox] = marks.filter { mark in !boxes.contains { $0.intersection(mark).area > 0 } }
-            text.hasPlainBackground =
-                beside.reduce(0) { $0 + $1.area } < ExistingText.backgroundMarkShare * boxes.reduce(0) { $0 + $1.area }
         }
         text.needsRecognition =
             text.isScan || text.rest.glyphs?.isEmpty != true

@@ -33,6 +33,11 @@ extension WordOverlay {
             && level.allSatisfy { $0.box.bottom < top || $0.box.top > bottom }
     }
 
+    /// Whether most words are typeset ones that stand sideways or upside down.
+    var isMostlyTurned: Bool {
+        2 * words.count { $0.placed.isTypeset && $0.quarterTurns != 0 } > lines.reduce(0) { $0 + $1.words.count }
+    }
+
     /// Moves a drop capital onto the first of the lines beside it.
     mutating func joinInitials() {
         defer { words.removeAll { !$0.counts } }
