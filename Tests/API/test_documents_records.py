@@ -145,7 +145,7 @@ class RecordTests(DocumentTest):
         ornaments = "".join(f"{330 + x} {y} m {337 + x} {y + 2} l {333 + x} {y + 9} l f "
                             for x in (0, 12) for y in range(4, 134, 12))
         # A sheet of paper, a scanned form with typed entries, and a picture of the text itself.
-        cases = ("sheet", [], columns), ("form", columns[:1], columns[1:]), ("own", columns, columns)
+        cases = ("sheet", columns[:0], columns), ("form", columns[:1], columns[1:]), ("own", columns, columns)
         for name, pictured, typed in cases:
             sheet = pdf(f"0.95 g 0 0 360 144 re f 0 g {ornaments} {''.join(pictured)}", size="360 144")
             picture = stream(keys, tool("pdftoppm", "-r", "200", "-jpeg", "-", given=sheet))
