@@ -484,6 +484,18 @@ class TypesetTests(DocumentTest):
             self.write(f"in/{order}.pdf", pdf("".join(bands[::order]), font="Courier"))
         self.assertEqual([row["text"].strip() for row in self.rows("in")], [line, line])
 
+    def test_a_line_that_is_drawn_in_tiles_has_the_letters_on_their_boundaries_once(self) -> None:
+        line = "Total amount due 12500 dollars by March"
+        for degrees in 0, 8:
+            cosine, sine = math.cos(math.radians(degrees)), math.sin(math.radians(degrees))
+            for width in 5, 7, 11, 19:
+                drawing = f"{cosine:f} {sine:f} {-sine:f} {cosine:f} 20 15 cm "
+                for start in range(0, len(line), width):
+                    drawing += (f"q {6 * start + 3 * (start > 0)} -5 {6 * width + 3} 20 re W n "
+                                f"BT /F 10 Tf {6 * start} 0 Td ({line[start : start + width + 1]}) Tj ET Q ")
+                self.write(f"in/{degrees}-{width}.pdf", pdf(drawing, font="Courier"))
+        self.assertEqual([row["text"].split() for row in self.rows("in")], [line.split()] * 8)
+
     def test_a_word_of_a_picture_that_differs_from_the_text_on_top_has_a_remark(self) -> None:
         line = "BT /F 12 Tf 20 40 Td (The witness from the county paid {} dollars) Tj ET"
         scan = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(line.format(4250))))

@@ -25,13 +25,10 @@ extension TypesetWord {
         }
     }
 
-    /// Whether it ends with a glyph that a copy stretches over a gap, or begins where that has only one letter before.
+    /// Whether it ends with a glyph that a copy stretches over a gap.
     private func showsSpace(in copy: TypesetWord, before index: Int) -> Bool {
-        let (previous, next) = (copy.glyphs[index - 1], copy.glyphs[index])
-        let (own, other) = (levelBox, next.box.levelled(quarterTurns: quarterTurns))
-        if repeats(previous) { return other.left - own.right > Gap.glued.upperBound * size }
-        // poppler keeps only one copy of a whole word.
-        return index == 1 && glyphs.count > copy.glyphs.count && copy.glyphs.dropFirst().allSatisfy(repeats)
+        let next: PageBox = copy.glyphs[index].box.levelled(quarterTurns: quarterTurns)
+        return repeats(copy.glyphs[index - 1]) && next.left - levelBox.right > Gap.glued.upperBound * size
     }
 
     /// The pieces without the runs that are printed across a longer one, and then those of each such run.
@@ -59,12 +56,13 @@ extension TypesetWord {
         return groups.sorted { $0.key < $1.key }.map(\.value)
     }
 
-    /// Whether a word that overlaps this one is another word of about its size on its line, and no shadow.
+    /// Whether a word that overlaps this one is another word of about its size on its line, and no shadow or tile.
     func overprints(_ other: TypesetWord) -> Bool {
         (scalars != other.scalars || abs(levelBox.left - other.levelBox.left) >= size / 2)
             && quarterTurns == other.quarterTurns && abs(size - other.size) < size / 3
             && abs(levelBox.bottom - other.levelBox.bottom) < size / 2
             && !glyphs.allSatisfy(other.repeats) && !other.glyphs.allSatisfy(repeats)
+            && remainder(of: other) == nil && other.remainder(of: self) == nil
     }
 
     /// Text that is drawn twice counts once: for a shadow, for bold type, or in parts under different clips.
@@ -86,6 +84,50 @@ extension TypesetWord {
             if isShadow { pieces[kept].hasSpaceAfter = own.hasSpaceAfter || copy.hasSpaceAfter }
         }
         return pieces.indices.filter { !shadows.contains($0) }.map { pieces[$0] }
+    }
+
+    /// Joins the parts of a line that is drawn in tiles, each of which has the letter on their boundary.
+    static func joiningTiles(_ pieces: [TypesetWord]) -> [TypesetWord] {
+        func continues(_ one: TypesetWord, with next: TypesetWord) -> Bool {
+            one.gap(to: next).map((Gap.glued.lowerBound...Gap.phrase).contains) == true
+                && !one.repeats(next.glyphs[0])
+        }
+        let seams: [(Int, Int)] = overlaps(in: pieces, by: PDFDocument.leastOverlap).flatMap { [($0, $1), ($1, $0)] }
+            .filter { pieces[$0].remainder(of: pieces[$1]) != nil }
+        guard !seams.isEmpty else { return pieces }
+        let lines: [[Int]] = pieces.indices.runs { _, next in continues(pieces[next - 1], with: pieces[next]) }
+        var successors: [Int: Int] = Dictionary(lines.flatMap { zip($0, $0.dropFirst()) }, uniquingKeysWith: min)
+        var followers: Set<Int> = Set(successors.values)
+        // poppler also takes the tiles of a slanted line in any order, where a space lies on their boundary.
+        let slanted: [[Int]] = lines.filter { pieces[$0[0]].slant != nil }
+        let spaces: [(Int, Int)] = slanted.flatMap { line in
+            slanted.map { (line[line.count - 1], $0[0]) }.filter { continues(pieces[$0], with: pieces[$1]) }
+        }
+        for (last, next) in seams + spaces
+        where successors[last] == nil && pieces[last].levelBox.left < pieces[next].levelBox.left {
+            if followers.insert(next).inserted { successors[last] = next }
+        }
+        var (joined, taken): ([TypesetWord], Set<Int>) = ([], [])
+        // A circle of narrow pieces would have no first one.
+        for first in pieces.indices.filter({ !followers.contains($0) }) + followers.sorted() {
+            for index in sequence(first: first, next: { successors[$0] }) {
+                guard taken.insert(index).inserted else { break }
+                if index != first, let rest = joined[joined.count - 1].remainder(of: pieces[index]) {
+                    joined[joined.count - 1].append(rest)
+                } else {
+                    joined.append(pieces[index])
+                }
+            }
+        }
+        return joined
+    }
+
+    /// What a piece that begins with a copy of this one's end has beyond that.
+    private func remainder(of next: TypesetWord) -> TypesetWord? {
+        guard gap(to: next) != nil, repeats(next.glyphs[0]), next.repeats(glyphs[glyphs.count - 1]) else { return nil }
+        return TypesetWord(
+            Array(next.glyphs.drop(while: repeats)), size: next.size, quarterTurns: next.quarterTurns,
+            hasSpaceAfter: next.hasSpaceAfter, slant: next.slant)
     }
 
     /// The pairs of words that share so much of the smaller font's size along their line, and twice that across it.

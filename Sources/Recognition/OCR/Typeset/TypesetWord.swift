@@ -293,7 +293,8 @@ extension TypesetWord {
                     || $0.scalar.value < 0x20 && min($0.box.width, $0.box.height) < piece.size / 8
             }
         }
-        let distinct: [TypesetWord] = separatingOverprints(dividingJoinedCopies(parts)).flatMap(withoutShadows)
+        let distinct: [TypesetWord] = separatingOverprints(dividingJoinedCopies(parts)).map(withoutShadows).flatMap(
+            joiningTiles)
         let (columns, others) = verticalWords(among: withCurvesJoined(withMarksAttached(distinct)))
         var words: [TypesetWord] = []
         for var piece in others {
