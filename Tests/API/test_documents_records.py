@@ -145,16 +145,16 @@ class RecordTests(DocumentTest):
         ornaments = "".join(f"{330 + x} {y} m {337 + x} {y + 2} l {333 + x} {y + 9} l f "
                             for x in (0, 12) for y in range(4, 134, 12))
         # A sheet of paper, a scanned form with typed entries, and a picture of the text itself.
-        cases = ("sheet", columns[:0], columns), ("form", columns[:1], columns[1:]), ("own", columns, columns)
+        cases = ("sheet", [ornaments], columns), ("form", columns[:2], columns[2:]), ("own", columns, columns)
         for name, pictured, typed in cases:
-            sheet = pdf(f"0.95 g 0 0 360 144 re f 0 g {ornaments} {''.join(pictured)}", size="360 144")
+            sheet = pdf(f"0.95 g 0 0 360 144 re f 0 g {''.join(pictured)}", size="360 144")
             picture = stream(keys, tool("pdftoppm", "-r", "200", "-jpeg", "-", given=sheet))
-            for turn in (0,) if name == "form" else (0, 90):
+            for turn in 0, 90:
                 drawing = f"q 360 0 0 144 0 0 cm /I Do Q {''.join(typed)}"
                 page = pdf(drawing, picture, resources="/XObject<</I 5 0 R>>", size="360 144", page=f"/Rotate {turn}")
                 self.write(f"in/{name}{turn}.pdf", page)
         texts = [row["text"].split() for row in self.rows("in")]
-        self.assertEqual(texts, [" ".join(map(" ".join, rows)).split()] * 5)
+        self.assertEqual(texts, [" ".join(map(" ".join, rows)).split()] * 6)
 
     def test_a_list_that_is_read_between_the_rows_of_a_table_is_flagged(self) -> None:
         notes = ["KEEP AWAY FROM FIRE", "DO NOT FREEZE", "STORE IN A DRY PLACE", "WASH BEFORE USE", "NOT FOR RESALE"]

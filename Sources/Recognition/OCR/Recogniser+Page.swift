@@ -17,7 +17,7 @@ struct PageJob {
     let deadline: ProcessorClock.Instant
     /// Set where the layer is kept although the user did not ask for that.
     var preferredLayer: PreferredLayer?
-    /// Set where the images that cover the page have fewer words than the text on them.
+    /// Set where the images that cover the page have too few upright words to tell how it lies.
     var hasBackground: Bool = false
 
     /// Whether the page is read once, as it lies and in a known language.
@@ -49,7 +49,7 @@ private struct ReadText {
     var remarks: [String] = []
     /// Those of the text layer, where they differ from the reading's.
     var layerLines: [PositionedLine]?
-    /// Whether it was read as its images lie, although most of its words are typeset in another direction.
+    /// Whether it was read as its images lie, although most of its words stand in another direction.
     var isTurned: Bool = false
 }
 

@@ -33,9 +33,15 @@ extension WordOverlay {
             && level.allSatisfy { $0.box.bottom < top || $0.box.top > bottom }
     }
 
-    /// Whether most words are typeset ones that stand sideways or upside down.
+    /// Whether most typeset words stand sideways or upside down, and most legible words of the whole page too.
     var isMostlyTurned: Bool {
-        2 * words.count { $0.placed.isTypeset && $0.quarterTurns != 0 } > lines.reduce(0) { $0 + $1.words.count }
+        let typeset: [Word] = words.filter(\.placed.isTypeset)
+        let lead: Int = typeset.reduce(0) { $0 + ($1.quarterTurns == 0 ? -1 : 1) }
+        let readLead: Int = lines.reduce(0) { sum, line in
+            let count: Int = line.words.count { !$0.isTypeset && $0.confidence >= TextAudit.plausibleConfidence }
+            return sum + (line.quarterTurns == 0 ? -count : count)
+        }
+        return lead > 0 && lead + readLead > 0
     }
 
     /// Moves a drop capital onto the first of the lines beside it.
