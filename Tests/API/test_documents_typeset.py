@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import itertools
 import math
 import re
+
+from reportlab.pdfbase.pdfmetrics import stringWidth
 
 from documents import DocumentTest, image, pdf, stream, tool, typeset
 
@@ -485,16 +488,19 @@ class TypesetTests(DocumentTest):
         self.assertEqual([row["text"].strip() for row in self.rows("in")], [line, line])
 
     def test_a_line_that_is_drawn_in_tiles_has_the_letters_on_their_boundaries_once(self) -> None:
-        line = "Total amount due 12500 dollars by March"
-        for degrees in 0, 8:
+        line, widths = "The committee owes 12500 dollars till March.", range(17, 120, 7)
+        edges = [stringWidth(line[:end], "Helvetica", 12) for end in range(len(line) + 1)]
+        for degrees, width in itertools.product((0, 8), widths):
             cosine, sine = math.cos(math.radians(degrees)), math.sin(math.radians(degrees))
-            for width in 5, 7, 11, 19:
-                drawing = f"{cosine:f} {sine:f} {-sine:f} {cosine:f} 20 15 cm "
-                for start in range(0, len(line), width):
-                    drawing += (f"q {6 * start + 3 * (start > 0)} -5 {6 * width + 3} 20 re W n "
-                                f"BT /F 10 Tf {6 * start} 0 Td ({line[start : start + width + 1]}) Tj ET Q ")
-                self.write(f"in/{degrees}-{width}.pdf", pdf(drawing, font="Courier"))
-        self.assertEqual([row["text"].split() for row in self.rows("in")], [line.split()] * 8)
+            drawing = f"{cosine:f} {sine:f} {-sine:f} {cosine:f} 20 15 cm "
+            for left in range(0, math.ceil(edges[-1]), width):
+                own = [index for index in range(len(line)) if edges[index + 1] > left and edges[index] < left + width]
+                drawing += (f"q {left} -5 {width} 20 re W n "
+                            f"BT /F 12 Tf {edges[own[0]]:f} 0 Td ({line[own[0] : own[-1] + 1]}) Tj ET Q ")
+            self.write(f"in/{degrees}-{width}.pdf", pdf(drawing))
+        texts = {row["source"]: " ".join(row["text"].split()) for row in self.rows("in")}
+        self.assertEqual(len(texts), 2 * len(widths))
+        self.assertEqual({source: text for source, text in texts.items() if text != line}, {})
 
     def test_a_word_of_a_picture_that_differs_from_the_text_on_top_has_a_remark(self) -> None:
         line = "BT /F 12 Tf 20 40 Td (The witness from the county paid {} dollars) Tj ET"

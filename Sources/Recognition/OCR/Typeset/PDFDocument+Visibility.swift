@@ -167,7 +167,7 @@ extension PDFDocument {
         var neighbours: [Int: [Int]] = [:]
         for (first, second) in TypesetWord.overlaps(in: pieces, by: Self.leastOverlap) {
             let (own, other) = (Set(pieces[first].glyphs.map(\.run)), Set(pieces[second].glyphs.map(\.run)))
-            guard own != other else { continue }
+            guard own != other, !pieces[first].isBesideOnSlant(pieces[second]) else { continue }
             suspects.formUnion([first, second])
             neighbours[first, default: []].append(second)
             neighbours[second, default: []].append(first)

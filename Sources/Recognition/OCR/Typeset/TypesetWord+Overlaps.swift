@@ -87,7 +87,8 @@ extension TypesetWord {
     }
 
     /// Joins the parts of a line that is drawn in tiles, each of which has the letter on their boundary.
-    static func joiningTiles(_ pieces: [TypesetWord]) -> [TypesetWord] {
+    static func joiningTiles(_ given: [TypesetWord]) -> [TypesetWord] {
+        let pieces: [TypesetWord] = given.map(\.withoutMergedCopies)
         func continues(_ one: TypesetWord, with next: TypesetWord) -> Bool {
             one.gap(to: next).map((Gap.glued.lowerBound...Gap.phrase).contains) == true
                 && !one.repeats(next.glyphs[0])
@@ -95,17 +96,18 @@ extension TypesetWord {
         let seams: [(Int, Int)] = overlaps(in: pieces, by: PDFDocument.leastOverlap).flatMap { [($0, $1), ($1, $0)] }
             .filter { pieces[$0].remainder(of: pieces[$1]) != nil }
         guard !seams.isEmpty else { return pieces }
-        let lines: [[Int]] = pieces.indices.runs { _, next in continues(pieces[next - 1], with: pieces[next]) }
-        var successors: [Int: Int] = Dictionary(lines.flatMap { zip($0, $0.dropFirst()) }, uniquingKeysWith: min)
-        var followers: Set<Int> = Set(successors.values)
-        // poppler also takes the tiles of a slanted line in any order, where a space lies on their boundary.
-        let slanted: [[Int]] = lines.filter { pieces[$0[0]].slant != nil }
-        let spaces: [(Int, Int)] = slanted.flatMap { line in
-            slanted.map { (line[line.count - 1], $0[0]) }.filter { continues(pieces[$0], with: pieces[$1]) }
+        var (successors, followers): ([Int: Int], Set<Int>) = ([:], [])
+        func link(_ last: Int, _ next: Int) {
+            if successors[last] == nil, followers.insert(next).inserted { successors[last] = next }
         }
-        for (last, next) in seams + spaces
-        where successors[last] == nil && pieces[last].levelBox.left < pieces[next].levelBox.left {
-            if followers.insert(next).inserted { successors[last] = next }
+        for (last, next) in seams { link(last, next) }
+        for next in pieces.indices.dropFirst() where continues(pieces[next - 1], with: pieces[next]) {
+            link(next - 1, next)
+        }
+        // poppler also takes the tiles of a slanted line in any order, where a space lies on their boundary.
+        let slanted: [Int] = pieces.indices.filter { pieces[$0].slant != nil }
+        for last in slanted where successors[last] == nil {
+            for next in slanted where next != last && continues(pieces[last], with: pieces[next]) { link(last, next) }
         }
         var (joined, taken): ([TypesetWord], Set<Int>) = ([], [])
         // A circle of narrow pieces would have no first one.
@@ -122,12 +124,31 @@ extension TypesetWord {
         return joined
     }
 
+    /// poppler appends a tile of one glyph to the word that ends with it, which leaves the first copy without a width.
+    private var withoutMergedCopies: TypesetWord {
+        func advances(_ index: Int) -> Bool {
+            glyphs[index].box.levelled(quarterTurns: quarterTurns).width >= Self.leastAdvance * size
+        }
+        let copies: [Int] = glyphs.indices.dropLast().filter {
+            glyphs[$0].scalar == glyphs[$0 + 1].scalar && !advances($0) && advances($0 + 1)
+        }
+        guard !copies.isEmpty else { return self }
+        return TypesetWord(
+            glyphs.indices.filter { !copies.contains($0) }.map { glyphs[$0] }, size: size, quarterTurns: quarterTurns,
+            hasSpaceAfter: hasSpaceAfter, slant: slant) ?? self
+    }
+
     /// What a piece that begins with a copy of this one's end has beyond that.
     private func remainder(of next: TypesetWord) -> TypesetWord? {
         guard gap(to: next) != nil, repeats(next.glyphs[0]), next.repeats(glyphs[glyphs.count - 1]) else { return nil }
         return TypesetWord(
             Array(next.glyphs.drop(while: repeats)), size: next.size, quarterTurns: next.quarterTurns,
             hasSpaceAfter: next.hasSpaceAfter, slant: next.slant)
+    }
+
+    /// Whether it only follows or precedes a word of the same slant. Their boxes on the page overlap all the same.
+    func isBesideOnSlant(_ other: TypesetWord) -> Bool {
+        slant != nil && [gap(to: other), other.gap(to: self)].contains { $0 ?? -.infinity > -PDFDocument.leastOverlap }
     }
 
     /// The pairs of words that share so much of the smaller font's size along their line, and twice that across it.

@@ -85,7 +85,7 @@ struct TypesetWord {
     }
 
     /// Of a font's size. A glyph that advances by less has its ink beyond its box.
-    private static let leastAdvance: Double = 0.02
+    static let leastAdvance: Double = 0.02
     /// Of the greatest angle between two letters on a curve.
     private static let curveCosine: Double = 0.8
     /// A font's size is a guess where it is outside these shares of its boxes' height.
