@@ -149,30 +149,32 @@ struct WordSequence {
     ///
     /// - Returns: false, and changes nothing, unless they are in one table, and none would share its column with other words.
     mutating func mergeTableRows(of cells: [[Phrase]]) -> Bool {
-        var (owners, places): ([Int: Int], [Int: Cell]) = ([:], [:])
+        var (owners, locations): ([Int: Int], [Int: Cell]) = ([:], [:])
         for (number, lines) in cells.enumerated() {
             let positions: [Int] = lines.flatMap(\.positions)
             guard let first = positions.lazy.compactMap({ [entries] in entries[$0].cell }).first else { return false }
             for position in positions {
-                (owners[position], places[position]) = (number, entries[position].cell ?? first)
+                (owners[position], locations[position]) = (number, entries[position].cell ?? first)
             }
         }
-        guard let table = places.first?.value.table, places.values.allSatisfy({ $0.table == table }),
-            let top = places.values.map(\.row).min(), let bottom = places.values.map(\.row).max()
+        guard let table = locations.first?.value.table, locations.values.allSatisfy({ $0.table == table }),
+            let top = locations.values.map(\.row).min(), let bottom = locations.values.map(\.row).max()
         else { return false }
         for (position, entry) in entries.enumerated() {
-            if let cell = entry.cell, cell.table == table, (top...bottom).contains(cell.row) { places[position] = cell }
+            if let cell = entry.cell, cell.table == table, (top...bottom).contains(cell.row) {
+                locations[position] = cell
+            }
         }
-        let merged: [Int] = order.filter { places[$0] != nil }
-        let columns: [Int: [Int]] = Dictionary(grouping: merged) { places[$0]?.column ?? 0 }
+        let merged: [Int] = order.filter { locations[$0] != nil }
+        let columns: [Int: [Int]] = Dictionary(grouping: merged) { locations[$0]?.column ?? 0 }
         let areDistinct: Bool = columns.values.allSatisfy { column in
-            Set(column.map { owners[$0] }).count == 1 || Set(column.map { places[$0]?.row }).count == 1
+            Set(column.map { owners[$0] }).count == 1 || Set(column.map { locations[$0]?.row }).count == 1
         }
         guard areDistinct, ranks[merged[merged.count - 1]] - ranks[merged[0]] == merged.count - 1 else {
             return false
         }
         arrange(columns.sorted { $0.key < $1.key }.flatMap(\.value), from: ranks[merged[0]])
-        for (position, cell) in places {
+        for (position, cell) in locations {
             if entries[position].cell == nil { entries[position].part.region = entries[table].part.region }
             entries[position].cell = Cell(table: table, row: top, column: cell.column)
         }
