@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 import math
 import re
+from collections.abc import Callable
 
 from reportlab.pdfbase.pdfmetrics import stringWidth
 
@@ -455,17 +456,52 @@ class TypesetTests(DocumentTest):
                 layer = tool("pdftotext", "-raw", result.with_suffix(".pdf"), "-").decode()
                 self.assertCountEqual(layer.split(), words, result)
 
-    def test_text_on_its_picture_is_there_once_if_the_model_misreads_it_or_it_covers_half_a_word(self) -> None:
-        font = "Helvetica/Encoding/WinAnsiEncoding"
-        accented = "Kjærgård på Ærø købte blåbær"
-        cases = {accented: accented, "Account AB-4471/2019-final closed": "Account AB-4471/"}
-        for number, (shown, typed) in enumerate(cases.items()):
-            below, above = (f"BT /F 14 Tf 20 40 Td <{text.encode('cp1252').hex()}> Tj ET" for text in (shown, typed))
-            scan = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(below, font=font)))
-            drawing = f"q 288 0 0 72 0 0 cm /I Do Q {above}"
-            self.write(f"in/{number}.pdf", pdf(drawing, scan, resources=PICTURE, font=font))
-        self.assertCountEqual(["".join(row["text"].split()) for row in self.rows("in")],
-                              [shown.replace(" ", "") for shown in cases])
+    def test_text_on_its_picture_is_there_once_if_the_model_misreads_it(self) -> None:
+        font, text = "Helvetica/Encoding/WinAnsiEncoding", "Kjærgård på Ærø købte blåbær"
+        line = f"BT /F 14 Tf 20 40 Td <{text.encode('cp1252').hex()}> Tj ET"
+        scan = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(line, font=font)))
+        (row,) = self.rows(self.write("in.pdf", pdf(f"q 288 0 0 72 0 0 cm /I Do Q {line}", scan, resources=PICTURE,
+                                                    font=font)))
+        self.assertEqual(row["text"].strip(), text)
+
+    def test_a_word_that_is_part_text_and_part_picture_is_whole(self) -> None:
+        lines = ["The committee will meet in Mississippi at noon", "Good bills of 2000.00 dollars follow the address"]
+
+        def drawn(is_kept: Callable[[float, float], bool]) -> str:
+            return "".join(
+                f"BT /F 12 Tf {left:f} {46 - 20 * row} Td ({letter}) Tj ET "
+                for row, line in enumerate(lines) for index, letter in enumerate(line)
+                if is_kept(left := 12 + stringWidth(line[:index], "Helvetica", 12),
+                           left + stringWidth(letter, "Helvetica", 12)))
+
+        scan = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(drawn(lambda *_: True))))
+        picture = "288 0 0 72 0 0 cm /I Do Q"
+        for x in range(50, 240, 31):
+            head = drawn(lambda left, _, x=x: left < x)
+            around = drawn(lambda left, right, x=x: left < x or right > x + 20)
+            drawings = {
+                "beside": f"q {x} 0 288 72 re W n {picture} 0 0 {x} 72 re W n {head}",
+                "between": f"q {x} 0 20 72 re W n {picture} 0 0 {x} 72 re {x + 20} 0 288 72 re W n {around}",
+                "under-head": f"q {picture} {head}",
+                "under-tail": f"q {picture} {drawn(lambda left, _, x=x: left >= x)}",
+            }
+            for name, drawing in drawings.items():
+                self.write(f"in/{name}-{x}.pdf", pdf(drawing, scan, resources=PICTURE))
+        self.write("in/turned.pdf", pdf(f"0 1 -1 0 72 0 cm {drawings['beside']}", scan, resources=PICTURE, size="72 288"))
+        texts = {row["source"]: " ".join(row["text"].split()) for row in self.rows("in")}
+        self.assertEqual(len(texts), 29)
+        self.assertEqual({source: text for source, text in texts.items() if text != " ".join(lines)}, {})
+
+    def test_a_drawing_that_touches_a_word_adds_nothing_to_it(self) -> None:
+        labels = ["0.300", "0.6", "1250"]
+        for gap, tick in itertools.product((1, 2, 2.5), (2, 3.5, 5)):
+            drawing = f"0.8 w {60 + gap + tick} 11 m {60 + gap + tick} 55 l S "
+            for row, label in enumerate(labels):
+                y = 51 - 22 * row
+                drawing += (f"BT /F 11 Tf {60 - stringWidth(label, 'Helvetica', 11):f} {y} Td ({label}) Tj ET "
+                            f"{60 + gap} {y + 4} m {60 + gap + tick} {y + 4} l S ")
+            self.write(f"in/{gap}-{tick}.pdf", pdf(drawing))
+        self.assertEqual([row["text"].split() for row in self.rows("in")], 9 * [labels])
 
     def test_a_stamp_covers_no_words_of_a_picture_although_other_text_repeats_it(self) -> None:
         lines = ["The harbour committee met on Tuesday", "Several members questioned the costs", "Nobody opposed it"]

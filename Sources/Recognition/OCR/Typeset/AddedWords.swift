@@ -121,9 +121,7 @@ enum AddedWords {
 
     /// Around the plausible phrases that their background refutes: parts of a drawing, numbers that lack a mark, and
     /// those in which a rule or an axis was read as a digit.
-    static func refuted<Problem>(
-        among lines: [[PositionedWord]], background: (PageBox) throws(Problem) -> WordBackground?
-    ) throws(Problem) -> [PageBox] {
+    static func refuted(among lines: [[PositionedWord]], background: (PageBox) -> WordBackground?) -> [PageBox] {
         var boxes: [PageBox] = []
         for phrase in plausible(among: lines).flatMap(phrases) where !isIsolatedValue(phrase[0]) {
             let own: [Unicode.Scalar] = phrase.flatMap(letters)
@@ -134,7 +132,7 @@ enum AddedWords {
                 own.count == 1 || own.allSatisfy(Rules.shapes.contains)
                 || own.count < Rules.phraseCount && own.allSatisfy(\.properties.isAlphabetic)
             guard isNumber || mayBeDrawing, box.height <= Rules.digitHeights.upperBound,
-                let around = try background(box)
+                let around = background(box)
             else { continue }
             let readsRule: Bool = around.hasRule && around.ownMarkCount < own.count
             if mayBeDrawing && around.isCluttered || isNumber && (around.ownMarkCount > own.count || readsRule) {

@@ -10,7 +10,7 @@ extension ExistingText {
     /// Tesseract's page segmentation mode for as much text as possible, in no order.
     private static let sparseTextMode: Int = 11
     /// Its mode for one line.
-    private static let lineMode: Int = 7
+    static let lineMode: Int = 7
     /// Pixels around the marks that are read.
     private static let margin: Double = 40
     /// Pixels beside a rule that are not read, because `TextInk` widens an area by up to three.
@@ -68,8 +68,8 @@ extension ExistingText {
         try addShortWords(to: &lines, turn: turn, ink) { area throws(Failure) in
             try read(area, of: ink, margin: 0, mode: Self.lineMode, with: engine, job)
         }
-        let refuted: [PageBox] = try AddedWords.refuted(among: lines.map(\.words)) { box throws(Failure) in
-            try background(of: box.mapped(turn.inverse), ink)
+        let refuted: [PageBox] = AddedWords.refuted(among: lines.map(\.words)) {
+            WordBackground(of: $0.mapped(turn.inverse), greys: ink.greysWithoutText)
         }
         for box in refuted {
             for line in lines.indices {
@@ -152,7 +152,7 @@ extension ExistingText {
             func isOnMarks(_ word: PositionedWord) -> Bool { word.box.intersection(box.mapped(turn)).area > 0 }
             var readings: [PositionedWord] = found.filter(isOnMarks)
             let wide: PageBox = box.grown(5 * box.height / 6, box.height / 3)
-            guard let around = try background(of: box, ink), around.isPlain else {
+            guard let around = WordBackground(of: box, greys: ink.greysWithoutText), around.isPlain else {
                 if readings.isEmpty { lines += try read(wide) }
                 continue
             }
@@ -170,13 +170,6 @@ extension ExistingText {
         }
     }
 
-    private func background(of box: PageBox, _ ink: TextInk) throws(Failure) -> WordBackground? {
-        var area: PageBox = box.grown(box.height, box.height).intersection(rendering.sheet)
-        guard area.area > 0 else { return nil }
-        let part: DecodedPage = try ink.withoutText(in: &area)
-        return WordBackground(of: box) { Self.greys(in: $0.mapped(.shift(-area.left, -area.top)), of: part) }
-    }
-
     /// Reads each row of some marks by itself, unless it is black on white.
     private func readTintedLines(
         among marks: [PageBox], of ink: TextInk, with engine: Engine, _ job: PageJob, remarks: inout [String]
@@ -190,7 +183,7 @@ extension ExistingText {
         where rest.imageShare > 0 || group.width > 2 * group.height {
             var area: PageBox = group.grown(2, 2).intersection(rendering.sheet)
             let part: DecodedPage = try ink.withoutText(in: &area)
-            guard var tint = TintedLine(in: Self.greys(in: area.mapped(.shift(-area.left, -area.top)), of: part)) else {
+            guard var tint = TintedLine(in: part.greys(in: area.mapped(.shift(-area.left, -area.top)))) else {
                 continue
             }
             guard emptyCount < Self.tintedLineLimit else {
@@ -272,27 +265,17 @@ extension ExistingText {
         return hasRepeats ? lines : nil
     }
 
-    /// Column by column.
-    private static func greys(in area: PageBox, of part: borrowing DecodedPage) -> [[UInt8]] {
-        let box: PageBox = area.intersection(
-            PageBox(left: 0, top: 0, right: Double(part.width), bottom: Double(part.height)))
-        guard box.area > 0 else { return [] }
-        var rowByteCount: Int = 0
-        let rows: UnsafeMutablePointer<UInt8> = ocr_image_grey_rows(part.image, &rowByteCount)
-        // Leptonica stores the first of four pixels in the highest byte of a machine word.
-        return (Int(box.left)..<Int(box.right)).map { x in
-            (Int(box.top)..<Int(box.bottom)).map { rows[$0 * rowByteCount + (x ^ 3)] }
-        }
-    }
-
-    private static func read(_ part: borrowing DecodedPage, to toPage: PageMap, with engine: Engine, _ job: PageJob)
+    /// Recognises a part of a page.
+    ///
+    /// - Throws: as `Engine.read`.
+    static func read(_ part: borrowing DecodedPage, to toPage: PageMap, with engine: Engine, _ job: PageJob)
         throws(Failure) -> [PositionedLine]
     {
         let lines: [PositionedLine] = try engine.read(
             part.shared(), of: part, number: job.number, profile: job.profile,
             remaining: ProcessorClock.now.duration(to: job.deadline), pass: ocr_look()
         ).lines()
-        return WordFragments.resolved(in: lines) { greys(in: $0, of: part) }.map { line in
+        return WordFragments.resolved(in: lines) { part.greys(in: $0) }.map { line in
             var words: [PositionedWord] = line.words
             for index in words.indices { words[index].box = words[index].box.mapped(toPage) }
             return PositionedLine(words: words, box: line.box.mapped(toPage), quarterTurns: line.quarterTurns)

@@ -5,8 +5,8 @@ import PageLayout
 /// The readings of a page's pictures, without those that only repeat the visible text on top of them.
 ///
 /// A reading under a word repeats it if it has the same characters, or if most legible readings of its line fit
-/// their words; the page decides for a line with one differing word at most. Their ends count as well as their characters, because a model
-/// misreads letters that it lacks.
+/// their words; the page decides for a line with one differing word at most. Their ends count as well as their
+/// characters, because a model misreads letters that it lacks.
 struct PicturedText {
     /// The given lines, perhaps empty.
     private(set) var lines: [PositionedLine]
@@ -22,24 +22,17 @@ struct PicturedText {
         var differs: Bool = false
         /// Whether it begins and ends with the words on top.
         var isAligned: Bool = false
-        /// The part of the reading beside those words, if they are its beginning or its end.
-        var remainder: PositionedWord?
 
-        var vote: Int { isEqual || isAligned || remainder != nil ? length : differs ? -length : 0 }
+        var vote: Int { isEqual || isAligned ? length : differs ? -length : 0 }
     }
 
     private enum Rules {
         /// Of a reading's length, how much must lie under words.
         static let coveredShare: Double = 0.5
-        /// A word that is so many times as high as a line is a stamp on it.
-        static let stampHeight: Double = 2.5
         /// In heights of a word, by which the ends of its picture may differ.
         static let alignment: Double = 0.25
         /// In those heights, how far beside a word its picture may stand.
         static let drift: Double = 2
-        /// One more character may be the reading of a rule.
-        static let remainderLength: Int = 2
-        static let confident: Float = 80
     }
 
     /// - Parameter words: typeset ones, which were not on the page when `lines` were read.
@@ -51,12 +44,8 @@ struct PicturedText {
             let vote: Int = own.reduce(0) { $0 + $1.vote }
             let isRepeated: Bool = vote > 0 || isPageRepeated && own.count(where: \.differs) <= 1
             for entry in own.reversed() where isRepeated || entry.isEqual {
-                if let remainder = entry.remainder {
-                    lines[entry.line].words[entry.word] = remainder
-                } else {
-                    lines[entry.line].words.remove(at: entry.word)
-                    if entry.differs { differingCount += 1 }
-                }
+                lines[entry.line].words.remove(at: entry.word)
+                if entry.differs { differingCount += 1 }
             }
         }
     }
@@ -71,16 +60,15 @@ struct PicturedText {
             let (key, texts) = (TextAudit.key(read.text), above.map(\.placed.text))
             let isEqual: Bool = !key.isEmpty && (texts + [texts.joined()]).contains { TextAudit.key($0) == key }
             let level: [WordOverlay.Word] = above.filter { !isStamp($0, on: line) }
-            let remainder: PositionedWord? = isEqual ? nil : remainder(of: read, beside: level)
             let share: Double = level.reduce(0) { $0 + TextAudit.share(of: read.box, on: $1) }
-            guard isEqual || remainder != nil || share >= Rules.coveredShare else {
+            guard isEqual || share >= Rules.coveredShare else {
                 guard near.contains(where: { isDisplaced(read, from: $0, in: line) }) else { return nil }
                 return Covered(line: index, word: position, length: key.count)
             }
             return Covered(
                 line: index, word: position, length: key.count, isEqual: isEqual,
-                differs: !isEqual && !key.isEmpty && read.confidence >= Rules.confident,
-                isAligned: isAligned(read, with: level), remainder: remainder)
+                differs: !isEqual && !key.isEmpty && read.confidence >= WordOverlay.confident,
+                isAligned: isAligned(read, with: level))
         }
     }
 
@@ -103,23 +91,8 @@ struct PicturedText {
             }
     }
 
-    private static func remainder(of read: PositionedWord, beside words: [WordOverlay.Word]) -> PositionedWord? {
-        guard let first = words.first, first.quarterTurns == 0 else { return nil }
-        let (text, box) = (words.map(\.placed.text).joined(), words.reduce(first.box) { $0.union($1.box) })
-        var rest: PositionedWord = read
-        if read.text.hasPrefix(text) {
-            (rest.text, rest.box.left) = (String(read.text.dropFirst(text.count)), box.right)
-        } else if read.text.hasSuffix(text) {
-            (rest.text, rest.box.right) = (String(read.text.dropLast(text.count)), box.left)
-        } else {
-            return nil
-        }
-        let isText: Bool = TextAudit.key(rest.text).count >= Rules.remainderLength
-        return isText && rest.box.width > Rules.alignment * box.height ? rest : nil
-    }
-
     private static func isStamp(_ word: WordOverlay.Word, on line: PositionedLine) -> Bool {
         func height(_ box: PageBox) -> Double { box.levelled(quarterTurns: word.quarterTurns).height }
-        return word.isSteep || height(word.box) > Rules.stampHeight * height(line.box)
+        return word.isSteep || height(word.box) > WordOverlay.headingHeight * height(line.box)
     }
 }

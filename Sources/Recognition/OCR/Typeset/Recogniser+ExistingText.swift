@@ -94,10 +94,14 @@ struct ExistingText {
             let box: PageBox = moved(word.pageBox.area > 0 ? word.pageBox : word.pageBox.grown(1, 1))
             let runsLeftward: Bool = word.quarterTurns == 0 && word.levelToPage.a < 0
             let isSuspect: Bool = word.trust == .flawed || word.trust == .suspect
+            let completed: PositionedWord? = word.completion.map {
+                PositionedWord(text: $0.text, box: moved($0.box), confidence: $0.confidence)
+            }
             return WordOverlay.Word(
-                placed: PositionedWord(
-                    text: String(String.UnicodeScalarView(word.scalars)), box: box,
-                    confidence: isSuspect ? WordOverlay.suspectWordConfidence : 100, isTypeset: true),
+                placed: completed
+                    ?? PositionedWord(
+                        text: String(String.UnicodeScalarView(word.scalars)), box: box,
+                        confidence: isSuspect ? WordOverlay.suspectWordConfidence : 100, isTypeset: true),
                 trust: word.trust, quarterTurns: (word.quarterTurns + (runsLeftward ? 2 : 0) + turns) & 3,
                 phrase: word.phrase,
                 isErased: isUncovered && Self.isErased(word),
@@ -131,7 +135,8 @@ struct ExistingText {
             }
         }
         let rest = WordOverlay.Rest(
-            marks: rest.marks?.map(moved), glyphs: rest.glyphs?.map(moved), imageShare: rest.imageShare)
+            marks: rest.marks?.map(moved), glyphs: rest.glyphs?.map(moved), imageShare: rest.imageShare,
+            continuesText: rest.continuesText)
         let read: [WordOverlay.Word] = smallPrint.enumerated().flatMap { line, words in
             words.map {
                 WordOverlay.Word(
@@ -214,8 +219,10 @@ extension Recogniser {
                 ?? text.rendering.sheet
             if text.pictureArea == nil { text.pictureArea = text.shortWords(besides: []).first }
         }
+        try text.completeWords(on: page, with: engine, job)
+        // A picture that is read by itself has broken letters where it completes a word.
         text.needsRecognition =
-            text.isScan || text.rest.glyphs?.isEmpty != true
+            text.isScan || text.rest.continuesText || text.rest.glyphs?.isEmpty != true
             || judged.contains { $0.trust == .refuted || $0.trust == .suspect }
         text.remarks += painted.remarks
         if uncheckedCount > 0 {

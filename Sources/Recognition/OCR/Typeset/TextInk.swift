@@ -86,22 +86,11 @@ final class TextInk {
     /// - Parameter area: within the page. It is rounded to the pixels that are copied.
     /// - Throws: `outOfMemory`.
     func withoutText(in area: inout PageBox) throws(Failure) -> DecodedPage {
-        var box = ocr_box(area)
-        // Leptonica stores four pixels in a machine word.
-        box.left &= ~3
-        area = PageBox(box)
-        guard let part = ocr_image_grey(box.right - box.left, box.bottom - box.top, Int32(bare.resolution)) else {
-            throw Self.noMemory
-        }
-        var (rowByteCount, partByteCount) = (0, 0)
-        let rows: UnsafeMutablePointer<UInt8> = ocr_image_grey_rows(bare.image, &rowByteCount)
-        let copy: UnsafeMutablePointer<UInt8> = ocr_image_grey_rows(part, &partByteCount)
-        for row in 0..<Int(area.height) {
-            (copy + row * partByteCount).update(
-                from: rows + (Int(box.top) + row) * rowByteCount + Int(box.left), count: partByteCount)
-        }
-        return try DecodedPage(image: part, orientation: .upright)
+        try bare.part(in: &area)
     }
+
+    /// The pixels of the rendering without text, column by column.
+    func greysWithoutText(in area: PageBox) -> [[UInt8]] { bare.greys(in: area) }
 
     /// Takes a word off the rendering with text, and leaves what is under it.
     func erase(_ word: TypesetWord, from page: borrowing DecodedPage) {

@@ -62,6 +62,8 @@ struct TypesetWord {
     /// The page has other marks there, such as the letters of a scan.
     var isOverInk: Bool = false
     var trust: Trust = .sound
+    /// The whole word with its box on the page, where a picture has a part of it.
+    var completion: PositionedWord?
 
     /// A drop capital is at least so many times as high as the word that it begins.
     static let initialHeight: Double = 1.8

@@ -16,8 +16,6 @@ extension WordOverlay {
         static let space: (width: Double, ratio: Double) = (0.5, 1.3)
         /// A narrower one has so many words aligned on one side of it, within reach above and below.
         static let gutter: (lineCount: Int, alignment: Double, reach: Double) = (3, 0.1, 8)
-        /// A word that is so many times as high as a line is no part of it.
-        static let headingHeight: Double = 2.5
         /// Characters of a cell that layout analysis drops as a speck.
         static let speckLength: Int = 3
         /// More lines above and below a scan may be a table.
@@ -210,7 +208,7 @@ extension WordOverlay {
             let below: Double = abs(
                 line.baseline + line.slope * min(max(middle, line.box.left), line.box.right) - baseline)
             guard line.quarterTurns == 0, abs(line.slope) <= LineRules.steepestSlope, beside <= reach,
-                box.height <= LineRules.headingHeight * line.height,
+                box.height <= Self.headingHeight * line.height,
                 below <= LineRules.baselineDistance * max(box.height, min(line.height, 2 * box.height))
             else { continue }
             if beside + below < best?.distance ?? .infinity { best = (index, beside + below) }

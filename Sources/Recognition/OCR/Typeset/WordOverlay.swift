@@ -33,6 +33,8 @@ struct WordOverlay {
         var glyphs: [PageBox]?
         /// The part of the page that images cover.
         var imageShare: Double = 0
+        /// Whether its pictures complete words, so that they are part of its text.
+        var continuesText: Bool = false
 
         /// Whether enough of a reading's box has marks.
         func mayBeText(_ box: PageBox) -> Bool {
@@ -43,6 +45,10 @@ struct WordOverlay {
 
     /// The confidence given to a flawed or suspect word. It is low enough for a page of such words to be reviewed.
     static let suspectWordConfidence: Float = 50
+    /// Of a reading that may contradict or complete a typeset word.
+    static let confident: Float = 80
+    /// A word that is so many times as high as a line is no part of it.
+    static let headingHeight: Double = 2.5
     /// Of the smaller box, for two words to coincide.
     static let sharedArea: Double = 0.35
     /// Between the lines of a block, which may be double-spaced, in heights of a word.
@@ -54,8 +60,6 @@ struct WordOverlay {
         static let coveredArea: Double = 0.5
         /// Of the box of two letters, for one of them to lie on another word.
         static let letterArea: Double = 0.15
-        /// Of a reading that replaces a suspect word.
-        static let confident: Float = 80
         /// A lower glyph is a sign, and one that is further from a word is a bullet.
         static let glyph: (height: Double, gap: Double) = (0.3, 0.12)
         /// The part of a page that a scan covers, and the characters of one that covers less. It keeps all its readings.
@@ -160,7 +164,7 @@ struct WordOverlay {
                         && found.contains(words[$0].placed.text.foldedLetters)
                 }
                 let completes: Bool =
-                    !repeated.isEmpty && read.confidence >= Rules.confident
+                    !repeated.isEmpty && read.confidence >= Self.confident
                     && found.count > repeated.reduce(0) { $0 + words[$1].placed.text.foldedLetters.count }
                     && repeated.count == counted.count && Self.span(of: rest.glyphs ?? [], in: read.box) > 0
                 if completes || share(own.filter { !words[$0].counts }) > share(counted) / 2 {
@@ -187,10 +191,15 @@ struct WordOverlay {
         let addedCount: Int = added.joined().reduce(0) { $0 + $1.text.count }
         let isScan: Bool =
             rest.imageShare >= Rules.scanShare || rest.imageShare >= 0.5 && addedCount >= Rules.scanLength
-        let plausible: [[PositionedWord]] =
+        var plausible: [[PositionedWord]] =
             isScan && addedCount > typesetCount
                 && AddedWords.isLegible(Array(added.joined()), isWholePage: rest.imageShare >= Rules.scanShare)
             ? added : AddedWords.plausible(among: added)
+        for index in lines.indices where rest.continuesText {
+            plausible[index] += added[index].filter {
+                $0.confidence >= Self.confident && !$0.text.foldedLetters.isEmpty
+            }
+        }
         omitted += AddedWords.omitted(added, plausible)
         for index in lines.indices {
             let staying: [PageBox] = (replacing[index] + plausible[index]).map(\.box)
@@ -260,7 +269,7 @@ struct WordOverlay {
                     !Self.isRowOfBoxes(read, for: words[index])
                 {
                     // A larger reading is that of other ink, on which the word lies.
-                    leads[index, default: 0] += (read.confidence - Rules.confident) * Float(read.text.count)
+                    leads[index, default: 0] += (read.confidence - Self.confident) * Float(read.text.count)
                     lengths[index, default: 0] += read.text.count
                 }
             }
