@@ -10,6 +10,10 @@ package final class SQLConnection {
     /// What errors call a database unless it is given another name.
     package static let ledger: String = "the ledger"
 
+    /// Memory statistics take a process-wide lock for every allocation. They can be disabled only before the first
+    /// connection is opened.
+    private static let configuration: Int32 = ocr_sqlite_disable_memory_statistics()
+
     private let subject: String
     private var statements: [String: SQLStatement] = [:]
 
@@ -20,6 +24,7 @@ package final class SQLConnection {
         throws(LedgerError)
     {
         self.subject = subject
+        _ = Self.configuration
         var opened: OpaquePointer?
         let access = isReadOnly ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE | (creates ? SQLITE_OPEN_CREATE : 0)
         let code = sqlite3_open_v2(path, &opened, access | SQLITE_OPEN_NOMUTEX, nil)
