@@ -548,6 +548,7 @@ bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
         look->missing_count = findings.missing_count;
         look->missing_share = std::min(findings.missing_area / findings.sheet.area(), 1.0);
         look->is_complete = !findings.is_partial;
+        look->operator_byte_count = findings.operator_bytes;
         look->has_other = findings.has_other;
         look->choice_count = findings.choice_count;
         look->needs_substitutes = findings.needs_substitutes;

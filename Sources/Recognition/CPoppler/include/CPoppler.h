@@ -172,6 +172,8 @@ typedef struct pdf_look {
     bool has_lines;
     /// Whether all drawing operators were followed.
     bool is_complete;
+    /// Of those operators.
+    size_t operator_byte_count;
     /// Around the images of at least `dpi`.
     pdf_box finest_images;
     /// A sum of PDF_TEXT_*.

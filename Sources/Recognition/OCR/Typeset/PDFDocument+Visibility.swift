@@ -21,7 +21,9 @@ extension PDFDocument {
     /// No letter fills this share of a square whose side is this share of the font's size.
     private static let solidGround: (share: Double, side: Double) = (0.9, 0.5)
     /// Renderings that tell overlapping runs apart. Further runs share the last.
-    private static let layerLimit: Int = 8
+    private static let layerLimit: (usual: Int, complex: Int) = (8, 2)
+    /// Each rendering of a page with more operators takes seconds, so the usual checks would exceed its time limit.
+    private static let complexByteCount: Int = 2 << 20
     /// Of a font's size, by which a word must overlap another to lend it ink.
     static let leastOverlap: Double = 0.06
     /// Of the resolution, or of the standard one if that is lower, for renderings in colour. With a round share, round coordinates would lie on the edges of pixels,
@@ -68,8 +70,14 @@ extension PDFDocument {
             pieces[index].noteInk(hasInk)
         }
         try measureInColour(&pieces, ofPage: number, rendering, limits: limits)
-        try measureUnderStamps(&pieces, ofPage: number, rendering, limits: limits)
-        try measureUnderLines(&pieces, ofPage: number, rendering, limits: limits)
+        var uncheckedCount: Int = 0
+        if isComplex(page: number) {
+            let overlapping: [Int] = TypesetWord.overlaps(in: pieces, by: Self.leastOverlap).flatMap { [$0, $1] }
+            uncheckedCount = Set(overlapping + pieces.indices.filter { pieces[$0].hasUnseenGlyphs }).count
+        } else {
+            try measureUnderStamps(&pieces, ofPage: number, rendering, limits: limits)
+            try measureUnderLines(&pieces, ofPage: number, rendering, limits: limits)
+        }
         let givenCount: Int = pieces.count
         pieces = TypesetWord.withCorrections(pieces)
         let crossedCount: Int = pieces.crossedCount
@@ -80,6 +88,7 @@ extension PDFDocument {
         for index in visible.indices { visible[index].isOverInk = ink.isOverMarks(visible[index].pageBox) }
         let counts: [(what: String, count: Int)] = [
             ("words of which a part was left out as covered or clipped", pieces.partialCount),
+            ("words that may be wrongly kept or left out, because the page is too complex to check", uncheckedCount),
             ("parts of words that were covered and typed again", givenCount - pieces.count),
             ("form fields whose clipped text was left out, because it meets other text", cutFieldCount),
             ("words whose sign does not show, and may be wrong", pieces.unseenSignCount),
@@ -91,6 +100,10 @@ extension PDFDocument {
         ]
         let remarks: [String] = counts.filter { $0.count > 0 }.map { "\($0.what): \($0.count)" }
         return PaintedText(visible: visible, hidden: hidden, ink: ink, remarks: remarks)
+    }
+
+    private func isComplex(page number: Int) -> Bool {
+        pageInfo(atPage: number).operator_byte_count > Self.complexByteCount
     }
 
     /// Measures the words that lack glyphs where much larger text crosses them again, without that text.
@@ -180,9 +193,10 @@ extension PDFDocument {
             area.area > 0
         else { return }
         var layers: [Int: Int] = [:]
+        let layerLimit: Int = isComplex(page: number) ? Self.layerLimit.complex : Self.layerLimit.usual
         for run in rivals.keys.sorted() {
             let taken: Set<Int> = Set(rivals[run, default: []].compactMap { layers[$0] })
-            layers[run] = (0..<Self.layerLimit).first { !taken.contains($0) } ?? Self.layerLimit - 1
+            layers[run] = (0..<layerLimit).first { !taken.contains($0) } ?? layerLimit - 1
         }
         let scale: Double = Self.colourScale * min(Double(Self.standardResolution) / rendering.resolution, 1)
         let region = pdf_region(

@@ -62,6 +62,7 @@ struct UnseenText {
             try copy.colours(region, ofPage: 1)
         }
         let visible: [TypesetWord] = text.words.filter { $0.trust == .sound || $0.trust == .flawed }
+        let visibleBoxes: [PageBox] = visible.map(\.pageBox)
         let patches: [PageBox] = document.areas(PDF_AREA_PATCH, ofPage: number, text.rendering)
         let greys = ScanGreys(
             pixels, width: Int(region.width), words: found.map { $0.word.pageBox.mapped(.scale(scale, scale)) })
@@ -72,10 +73,8 @@ struct UnseenText {
                 words.append(Word(typeset: word, isPainted: isPainted, ground: .covered))
                 continue
             }
-            let above: [TypesetWord] = visible.filter {
-                $0.pageBox.intersection(box).area > box.area / 2
-                    && (!isPainted || $0.scalars.contains(where: \.isAlphanumeric))
-            }
+            let above: [TypesetWord] = visible.indices.filter { visibleBoxes[$0].intersection(box).area > box.area / 2 }
+                .map { visible[$0] }.filter { !isPainted || $0.scalars.contains(where: \.isAlphanumeric) }
             // A watermark is much larger than the words that it crosses.
             if above.contains(where: { $0.size < 2 * word.size }) { continue }
             let picture: WordPicture? = WordPicture(of: word, in: greys, scale: scale)
