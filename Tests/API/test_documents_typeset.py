@@ -5,7 +5,6 @@ from __future__ import annotations
 import itertools
 import math
 import re
-from collections.abc import Callable
 
 from reportlab.pdfbase.pdfmetrics import stringWidth
 
@@ -467,27 +466,28 @@ class TypesetTests(DocumentTest):
     def test_a_word_that_is_part_text_and_part_picture_is_whole(self) -> None:
         lines = ["The committee will meet in Mississippi at noon", "Good bills of 2000.00 dollars follow the address"]
 
-        def drawn(is_kept: Callable[[float, float], bool]) -> str:
+        def drawn(start: float, end: float) -> str:
+            """The letters that reach into a range of x."""
             return "".join(
                 f"BT /F 12 Tf {left:f} {46 - 20 * row} Td ({letter}) Tj ET "
                 for row, line in enumerate(lines) for index, letter in enumerate(line)
-                if is_kept(left := 12 + stringWidth(line[:index], "Helvetica", 12),
-                           left + stringWidth(letter, "Helvetica", 12)))
+                if start - stringWidth(letter, "Helvetica", 12)
+                < (left := 12 + stringWidth(line[:index], "Helvetica", 12)) < end)
 
-        scan = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(drawn(lambda *_: True))))
+        scan = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(drawn(0, 288))))
         picture = "288 0 0 72 0 0 cm /I Do Q"
         for x in range(50, 240, 31):
-            head = drawn(lambda left, _, x=x: left < x)
-            around = drawn(lambda left, right, x=x: left < x or right > x + 20)
+            head, tail = drawn(0, x), drawn(x + 34, 288)
             drawings = {
                 "beside": f"q {x} 0 288 72 re W n {picture} 0 0 {x} 72 re W n {head}",
-                "between": f"q {x} 0 20 72 re W n {picture} 0 0 {x} 72 re {x + 20} 0 288 72 re W n {around}",
+                "between": f"q {x} 0 34 72 re W n {picture} 0 0 {x} 72 re {x + 34} 0 288 72 re W n {head} {tail}",
                 "under-head": f"q {picture} {head}",
-                "under-tail": f"q {picture} {drawn(lambda left, _, x=x: left >= x)}",
+                "under-tail": f"q {picture} {drawn(x, 288)}",
             }
             for name, drawing in drawings.items():
                 self.write(f"in/{name}-{x}.pdf", pdf(drawing, scan, resources=PICTURE))
-        self.write("in/turned.pdf", pdf(f"0 1 -1 0 72 0 cm {drawings['beside']}", scan, resources=PICTURE, size="72 288"))
+        turned = f"0 1 -1 0 72 0 cm {drawings['beside']}"
+        self.write("in/turned.pdf", pdf(turned, scan, resources=PICTURE, size="72 288"))
         texts = {row["source"]: " ".join(row["text"].split()) for row in self.rows("in")}
         self.assertEqual(len(texts), 29)
         self.assertEqual({source: text for source, text in texts.items() if text != " ".join(lines)}, {})
@@ -502,6 +502,23 @@ class TypesetTests(DocumentTest):
                             f"{60 + gap} {y + 4} m {60 + gap + tick} {y + 4} l S ")
             self.write(f"in/{gap}-{tick}.pdf", pdf(drawing))
         self.assertEqual([row["text"].split() for row in self.rows("in")], 9 * [labels])
+
+    def test_one_pictured_character_beside_a_number_may_be_a_marker_and_only_has_a_remark(self) -> None:
+        line, typed = "BT /F 12 Tf 20 40 Td ({}) Tj ET".format, "The balance is 25"
+        clip = f"{20 + stringWidth(typed, 'Helvetica', 12):f} 0 288 72 re W n"
+        for index, last in enumerate("0%"):
+            scan = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(line(typed + last))))
+            drawing = f"q {clip} 288 0 0 72 0 0 cm /I Do Q {line(typed)}"
+            self.write(f"in/{index}.pdf", pdf(drawing, scan, resources=PICTURE, size="288 200"))
+        self.assertEqual([(row["text"].split()[:4], "words that a picture may continue: 1" in row["remark"])
+                          for row in self.rows("in")], 2 * [(typed.split(), True)])
+
+    def test_a_page_of_very_many_operators_keeps_its_text_and_says_what_was_not_checked(self) -> None:
+        covered = "BT /F 12 Tf 20 20 Td (secret) Tj ET 0 g 18 16 60 16 re f 1 g BT /F 10 Tf 20 20 Td (withheld) Tj ET"
+        drawing = f"{'0 g ' * 600_000} BT /F 12 Tf 20 50 Td ({EXACT}) Tj ET {covered}"
+        (row,) = self.rows(self.write("in.pdf", pdf(drawing)))
+        self.assertEqual(row["text"].split(), [*EXACT.split(), "withheld"])
+        self.assertIn("too complex to check", row["remark"])
 
     def test_a_stamp_covers_no_words_of_a_picture_although_other_text_repeats_it(self) -> None:
         lines = ["The harbour committee met on Tuesday", "Several members questioned the costs", "Nobody opposed it"]

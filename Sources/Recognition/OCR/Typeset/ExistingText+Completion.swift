@@ -9,6 +9,8 @@ extension ExistingText {
     private enum CompletionRules {
         /// Where a letter beside a word has ink, and the next word has none.
         static let letterGap: ClosedRange<Double> = 0.04...0.24
+        /// A longer line is a rule.
+        static let dashLength: Double = 0.7
         /// Of the line that is read, on either side of the word.
         static let reach: Double = 14
         /// Grey levels by which a letter differs from its ground.
@@ -22,9 +24,9 @@ extension ExistingText {
     /// - Parameter page: as the document renders it.
     /// - Throws: as `Engine.read`.
     mutating func completeWords(on page: borrowing DecodedPage, with engine: Engine, _ job: PageJob) throws(Failure) {
-        guard let ink, rest.marks?.isEmpty != true else { return }
+        guard let ink, rest.imageShare > 0 || rest.marks?.isEmpty != true else { return }
         var (completions, taken): ([Int: PositionedWord], Set<Int>) = ([:], [])
-        var (hasLetters, doubtfulCount, fruitlessCount) = (false, 0, 0)
+        var (isText, doubtfulCount, fruitlessCount) = (false, 0, 0)
         for (index, word) in words.enumerated()
         where !taken.contains(index) && Self.mayBePart(word) && touchesLetter(word, ink) {
             guard fruitlessCount < CompletionRules.readingLimit else {
@@ -39,23 +41,25 @@ extension ExistingText {
                     text: String(String.UnicodeScalarView(words[$0].scalars)), box: words[$0].levelBox, confidence: 100)
             }
             let completion = WordCompletion(
-                of: line.prefix { $0 != index }.count, among: own, readings: try readLine(of: word, page, engine, job)
+                of: line.prefix { $0 != index }.count, among: own, readings: try readLine(of: word, page, engine, job),
+                isInDictionary: engine.hasWord
             ) { Self.longestStroke(through: $0, beside: word, ink) }
             if case .doubtful = completion { doubtfulCount += 1 }
-            guard case .completed(var whole, let parts, let addsLetters) = completion else {
+            guard case .completed(var whole, let parts, let isProven) = completion else {
                 fruitlessCount += 1
                 continue
             }
             whole.box = whole.box.mapped(word.levelToPage)
-            (completions[index], hasLetters) = (whole, hasLetters || addsLetters)
+            (completions[index], isText) = (whole, isText || isProven)
             taken.formUnion(parts.map { line[$0] })
         }
+        if !isText { doubtfulCount += completions.count }
         if doubtfulCount > 0 { remarks.append("words that a picture may continue: \(doubtfulCount)") }
-        // The lines of a diagram are read as signs beside their labels.
-        guard hasLetters else { return }
+        guard isText else { return }
         rest.continuesText = true
-        // Recognition must see each whole, or it would read the picture's part as another word.
-        for (index, whole) in completions { (words[index].completion, words[index].isOverInk) = (whole, false) }
+        for (index, whole) in completions { words[index].completion = whole }
+        // Recognition must see each word whole, or it would read the picture's part of a letter as another word.
+        for index in words.indices where !isScan || completions[index] != nil { words[index].isOverInk = false }
         words = words.indices.filter { !taken.contains($0) || completions[$0] != nil }.map { words[$0] }
         remarks.append("words that were completed from a picture: \(completions.count)")
     }
@@ -66,22 +70,23 @@ extension ExistingText {
 
     /// Whether ink that is no straight rule or edge lies closer to an end of a word than a space would leave it.
     private func touchesLetter(_ word: TypesetWord, _ ink: TextInk) -> Bool {
-        let (box, gap) = (word.levelBox, CompletionRules.letterGap)
-        let (near, far) = (gap.lowerBound * word.size, gap.upperBound * word.size)
-        for (left, right) in [(box.left - far, box.left - near), (box.right + near, box.right + far)] {
-            let beside: PageBox = PageBox(left: left, top: box.top, right: right, bottom: box.bottom)
-                .mapped(word.levelToPage).intersection(rendering.sheet)
-            guard beside.area > 0, rest.marks?.contains(where: { $0.intersection(beside).area > 0 }) != false,
-                case let columns = ink.greysWithoutText(in: beside), let first = columns.first, !first.isEmpty
-            else { continue }
-            // Along a rule or an edge, two columns differ by the same amount in all rows.
-            let hasCorner: Bool = columns.contains { column in
-                let steps: [Int] = zip(column, first).map { Int($0) - Int($1) }
-                return steps.contains { abs($0 - steps[0]) >= CompletionRules.contrast }
+        func sides(reach: Double) -> [PageBox] {
+            let (box, near, far) = (word.levelBox, CompletionRules.letterGap.lowerBound * word.size, reach * word.size)
+            return [(box.left - far, box.left - near), (box.right + near, box.right + far)].map {
+                PageBox(left: $0, top: box.top, right: $1, bottom: box.bottom).mapped(word.levelToPage)
             }
-            if hasCorner { return true }
         }
-        return false
+        func varies(_ levels: [Int]) -> Bool { levels.contains { abs($0 - levels[0]) >= CompletionRules.contrast } }
+        return zip(sides(reach: CompletionRules.letterGap.upperBound), sides(reach: CompletionRules.dashLength))
+            .contains { gap, wide in
+                // Dots and dashes are no marks. In a drawing, they are not signs either.
+                guard rest.imageShare > 0 || rest.marks?.contains(where: { $0.intersection(gap).area > 0 }) != false,
+                    varies(ink.greysWithoutText(in: gap).joined().map(Int.init))
+                else { return false }
+                // Along a rule or an edge, two columns differ by the same amount in all rows.
+                let columns: [[UInt8]] = ink.greysWithoutText(in: wide)
+                return columns.contains { varies(zip($0, columns[0]).map { Int($0) - Int($1) }) }
+            }
     }
 
     /// The longest run of ink across the line of a word that passes through a level box.

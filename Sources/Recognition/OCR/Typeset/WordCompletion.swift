@@ -10,8 +10,9 @@ enum WordCompletion {
     case whole
     /// The page shows more than the PDF has, but the reading is too uncertain to be used.
     case doubtful
-    /// The whole word, and the indices of the typeset words that are its parts.
-    case completed(PositionedWord, parts: [Int], addsLetters: Bool)
+    /// The whole word, the indices of the typeset words that are its parts, and whether the picture is certainly text.
+    /// A marker, a bar or a frame is read as one confident character too.
+    case completed(PositionedWord, parts: [Int], isProven: Bool)
 
     private enum Rules {
         /// A reading with less is that of a drawing.
@@ -22,18 +23,23 @@ enum WordCompletion {
         static let stroke: Double = 1.3
         /// So many signs in a row are a leader or a rule.
         static let leaderLength: Int = 3
-        /// A rule beside a word is read as one of these.
-        static let rules: String = "|_[]"
+        /// A picture is text if it has so many different letters and digits in the word, or in another one within
+        /// `reach` of it.
+        static let textLength: Int = 3
+        static let reach: Double = 4
     }
 
     /// - Parameters:
     ///   - words: the typeset words of the line, from left to right.
     ///   - readings: of that line. All boxes are level.
     ///   - longestStroke: the length of the longest upright stroke that passes through a box.
-    init(of index: Int, among words: [PositionedWord], readings: [PositionedWord], longestStroke: (PageBox) -> Double) {
+    init(
+        of index: Int, among words: [PositionedWord], readings: [PositionedWord], isInDictionary: (String) -> Bool,
+        longestStroke: (PageBox) -> Double
+    ) {
         func covers(_ read: PositionedWord, _ word: PositionedWord) -> Bool {
             let shared: PageBox = read.box.intersection(word.box)
-            return shared.height > 0 && shared.width > word.box.width / 3
+            return shared.height > 0 && shared.width > min(word.box.width, word.box.height) / 2
         }
         self = .whole
         guard let read = readings.first(where: { covers($0, words[index]) }), read.confidence >= Rules.plausible
@@ -51,18 +57,30 @@ enum WordCompletion {
             !Self.hasRule(read.text, besides: words[index].text),
             max(longestStroke(before), longestStroke(after)) <= Rules.stroke * box.height
         else { return }
-        let addsLetters: Bool = read.text.foldedLetters.count > texts.joined().foldedLetters.count
-        if read.confidence >= WordOverlay.confident, let text = Self.spelling(read.text, with: texts) {
-            let whole = PositionedWord(text: text, box: box, confidence: read.confidence)
-            self = .completed(whole, parts: parts, addsLetters: addsLetters)
-        } else if addsLetters {
-            self = .doubtful
+        let added: [Unicode.Scalar] = read.text.foldedLetters.difference(from: texts.joined().foldedLetters).compactMap
+        {
+            if case .insert(_, let letter, _) = $0 { letter } else { nil }
         }
+        guard read.confidence >= WordOverlay.confident, let text = Self.spelling(read.text, with: texts) else {
+            self = added.isEmpty ? .whole : .doubtful
+            return
+        }
+        let beside: [PositionedWord] = readings.filter { other in
+            other.confidence >= WordOverlay.confident && other.box.intersection(box).width > -Rules.reach * box.height
+                && !words.contains { covers(other, $0) || covers($0, other) }
+        }
+        let isLong: Bool = ([added] + beside.map(\.text.foldedLetters)).contains { Set($0).count >= Rules.textLength }
+        let mendsWord: Bool =
+            text.count >= Rules.textLength && text.allSatisfy(\.isLetter) && isInDictionary(text)
+            && !texts.allSatisfy(isInDictionary)
+        self = .completed(
+            PositionedWord(text: text, box: box, confidence: read.confidence), parts: parts,
+            isProven: isLong || mendsWord || parts.count > 1 && !added.isEmpty)
     }
 
     private static func hasRule(_ read: String, besides own: String) -> Bool {
         func hasRule(_ text: String) -> Bool {
-            text.contains(where: Rules.rules.contains)
+            text.contains("|")
                 || text.split { $0.isLetter || $0.isNumber }.contains { $0.count >= Rules.leaderLength }
         }
         return hasRule(read) && !hasRule(own)
