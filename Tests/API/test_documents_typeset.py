@@ -513,6 +513,14 @@ class TypesetTests(DocumentTest):
         self.assertEqual([(row["text"].split()[:4], "words that a picture may continue: 1" in row["remark"])
                           for row in self.rows("in")], 2 * [(typed.split(), True)])
 
+    def test_the_lines_of_a_mirrored_page_stay_in_order_and_are_listed_for_review(self) -> None:
+        lines = ["The harbour committee met on Tuesday", "and several members questioned the costs", "of the pier"]
+        drawn = "".join(f"BT /F 12 Tf 20 {52 - 15 * row} Td ({line}) Tj ET " for row, line in enumerate(lines))
+        for index, mirror in enumerate(("-1 0 0 1 288 0", "1 0 0 -1 0 72")):
+            self.write(f"in/{index}.pdf", pdf(f"{mirror} cm {drawn}"))
+        results = [(row["text"].split(), "ambiguous layout" in row.get("remark", "")) for row in self.rows("in")]
+        self.assertEqual(results, 2 * [(" ".join(lines).split(), True)])
+
     def test_a_page_of_very_many_operators_keeps_its_text_and_says_what_was_not_checked(self) -> None:
         covered = "BT /F 12 Tf 20 20 Td (secret) Tj ET 0 g 18 16 60 16 re f 1 g BT /F 10 Tf 20 20 Td (withheld) Tj ET"
         drawing = f"{'0 g ' * 600_000} BT /F 12 Tf 20 50 Td ({EXACT}) Tj ET {covered}"

@@ -136,7 +136,7 @@ extension Recogniser {
         for remark in remarks + (number == 1 ? decoder.document?.unreadParts ?? [] : []) {
             read.result.notes.add(remark: remark)
         }
-        if read.reading.hasAmbiguousLayout {
+        if read.reading.hasAmbiguousLayout || extracts && existing?.isMirrored == true {
             read.result.notes.add(remark: "page \(job.number): \(PageNotes.ambiguousLayoutMark)")
         }
         layer.setText(read.reading.page.layer, shown: page.shown)
@@ -307,15 +307,15 @@ extension Recogniser {
         let isAutomatic: Bool = engine.mode(of: job.profile) == Profile.standard.pageSegmentationMode
         let prose: [WordOverlay.Word]? =
             isAutomatic && AddedWords.plausible(among: pictures.map(\.words)).joined().isEmpty && !existing.hasKeptWords
-            ? ProseLayout.ordered(words) : nil
+            ? existing.isMirrored ? words : ProseLayout.ordered(words) : nil
         let reading: PageReading = try engine.analyse(page, job, findsLines: prose == nil)
         let overlay = WordOverlay(prose ?? words, on: try reading.lines(), rest: rest, pictures: pictures)
         try reading.replace(overlay.lines, of: page, job, judgesInk: existing.hasKeptWords, isLayerOnly: false)
         guard !reading.page.has_ink else { return nil }
         if let regions = survey?.regions, regions.areFields(by: try reading.lines().layout(in: survey)) { return nil }
-        if engine.seeksColumns(job.profile) {
+        if !existing.isMirrored, engine.seeksColumns(job.profile) {
             try reading.arrange(by: survey, text: existing, of: page, number: job.number, profile: job.profile)
-        } else if engine.readsRows(job.profile) {
+        } else if !existing.isMirrored, engine.readsRows(job.profile) {
             try reading.arrangeInRows(text: existing, of: page, number: job.number, profile: job.profile)
         }
         var result: PageResult = reading.result(of: page, job.profile.coordinates)

@@ -40,6 +40,11 @@ struct ExistingText {
     var hasPictures: Bool { !hasKeptWords && pictureArea != nil }
     /// Whether recognition must be compared with it.
     var hasVisibleText: Bool { words.contains { $0.trust != .hidden } }
+    /// Whether most of its words are in mirrored lines, which layout analysis would put in reverse order.
+    var isMirrored: Bool {
+        let mirrored: [Int] = words.filter { $0.trust != .hidden && $0.slant?.isMirrored == true }.map(\.phrase)
+        return 2 * mirrored.count > words.count && Set(mirrored).count > 1
+    }
     var hasHiddenWords: Bool { words.contains { $0.trust == .hidden } }
     var hasKeptWords: Bool { words.contains { $0.trust == .kept } }
 
