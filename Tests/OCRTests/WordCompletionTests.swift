@@ -35,6 +35,7 @@ import Testing
     @Test func oneCharacterProvesAPictureToBeTextOnlyIfItMendsAWord() {
         #expect(outcome("noon~", read: "noon,") == "noon, 1 false")
         #expect(outcome("25~", read: "250") == "250 1 false")
+        #expect(outcome("25~30", read: "25030") == "25030 2 false")
         #expect(outcome("~range", read: "orange") == "orange 1 false")
         #expect(outcome("coffe~", read: "coffee") == "coffee 1 true")
     }

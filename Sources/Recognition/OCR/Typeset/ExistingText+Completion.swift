@@ -13,6 +13,8 @@ extension ExistingText {
         static let dashLength: Double = 0.7
         /// Of the line that is read, on either side of the word.
         static let reach: Double = 14
+        /// Above and below a word whose picture is certainly text, the pictures of other words are text too.
+        static let edgeLength: Double = 10
         /// Grey levels by which a letter differs from its ground.
         static let contrast: Int = 64
         /// After so many readings that complete nothing, the other words of a page are not checked.
@@ -25,8 +27,9 @@ extension ExistingText {
     /// - Throws: as `Engine.read`.
     mutating func completeWords(on page: borrowing DecodedPage, with engine: Engine, _ job: PageJob) throws(Failure) {
         guard let ink, rest.imageShare > 0 || rest.marks?.isEmpty != true else { return }
-        var (completions, taken): ([Int: PositionedWord], Set<Int>) = ([:], [])
-        var (isText, doubtfulCount, fruitlessCount) = (false, 0, 0)
+        var found: [(index: Int, whole: PositionedWord, parts: [Int])] = []
+        var (taken, proven): (Set<Int>, [PageBox]) = ([], [])
+        var (doubtfulCount, fruitlessCount) = (0, 0)
         for (index, word) in words.enumerated()
         where !taken.contains(index) && Self.mayBePart(word) && touchesLetter(word, ink) {
             guard fruitlessCount < CompletionRules.readingLimit else {
@@ -49,18 +52,24 @@ extension ExistingText {
                 fruitlessCount += 1
                 continue
             }
+            if isProven {
+                proven.append(whole.box.grown(0, CompletionRules.edgeLength * word.size).mapped(word.levelToPage))
+            }
             whole.box = whole.box.mapped(word.levelToPage)
-            (completions[index], isText) = (whole, isText || isProven)
+            found.append((index, whole, parts.map { line[$0] }))
             taken.formUnion(parts.map { line[$0] })
         }
-        if !isText { doubtfulCount += completions.count }
+        // The edge of a picture that cuts one word cuts those above and below it too.
+        let completions = found.filter { own in proven.contains { $0.intersection(own.whole.box).area > 0 } }
+        doubtfulCount += found.count - completions.count
         if doubtfulCount > 0 { remarks.append("words that a picture may continue: \(doubtfulCount)") }
-        guard isText else { return }
+        guard !completions.isEmpty else { return }
         rest.continuesText = true
-        for (index, whole) in completions { words[index].completion = whole }
+        for (index, whole, _) in completions { words[index].completion = whole }
         // Recognition must see each word whole, or it would read the picture's part of a letter as another word.
-        for index in words.indices where !isScan || completions[index] != nil { words[index].isOverInk = false }
-        words = words.indices.filter { !taken.contains($0) || completions[$0] != nil }.map { words[$0] }
+        for index in words.indices where !isScan || words[index].completion != nil { words[index].isOverInk = false }
+        let parts: Set<Int> = Set(completions.flatMap(\.parts))
+        words = words.indices.filter { !parts.contains($0) || words[$0].completion != nil }.map { words[$0] }
         remarks.append("words that were completed from a picture: \(completions.count)")
     }
 

@@ -75,7 +75,7 @@ enum WordCompletion {
             && !texts.allSatisfy(isInDictionary)
         self = .completed(
             PositionedWord(text: text, box: box, confidence: read.confidence), parts: parts,
-            isProven: isLong || mendsWord || parts.count > 1 && !added.isEmpty)
+            isProven: isLong || mendsWord || parts.count > 1 && added.count > 1)
     }
 
     private static func hasRule(_ read: String, besides own: String) -> Bool {

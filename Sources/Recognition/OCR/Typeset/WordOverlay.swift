@@ -163,10 +163,11 @@ struct WordOverlay {
                     boxes[$0].intersection(read.box).width >= Rules.coveredArea * boxes[$0].width
                         && found.contains(words[$0].placed.text.foldedLetters)
                 }
+                let addedCount: Int = repeated.reduce(found.count) { $0 - words[$1].placed.text.foldedLetters.count }
                 let completes: Bool =
-                    !repeated.isEmpty && read.confidence >= Self.confident
-                    && found.count > repeated.reduce(0) { $0 + words[$1].placed.text.foldedLetters.count }
-                    && repeated.count == counted.count && Self.span(of: rest.glyphs ?? [], in: read.box) > 0
+                    !repeated.isEmpty && read.confidence >= Self.confident && repeated.count == counted.count
+                    && (addedCount > 0 && Self.span(of: rest.glyphs ?? [], in: read.box) > 0
+                        || addedCount > 1 && rest.continuesText && rest.mayBeText(read.box))
                 if completes || share(own.filter { !words[$0].counts }) > share(counted) / 2 {
                     replacing[index].append(read)
                     contained += repeated.filter { !words[$0].placed.text.foldedLetters.isEmpty }
