@@ -139,6 +139,21 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         #expect(found.count { $0 != .sound } <= 1 && !found.contains(.refuted))
     }
 
+    @Test(
+        arguments: ["_nd": .suspect, "o_": .suspect, "di_erent": .suspect, "_Item": .sound]
+            as [String: TypesetWord.Trust])
+    func `a glyph without a character in a font of its own is a ligature, unless it may be a bullet`(
+        text: String, trust: TypesetWord.Trust
+    ) throws {
+        let glyphs = try typeset(text).glyphs.map {
+            $0.scalar == "_" ? TypesetWord.Glyph(scalar: "\u{1}", font: 1, box: $0.box) : $0
+        }
+        var check = FontCheck(
+            [try #require(TypesetWord(glyphs))],
+            sorter: GlyphSorter(models: [NamedModel("eng", in: try #require(Samples.tessdata))]))
+        #expect(check.verdicts().words.map(\.trust) == [trust])
+    }
+
     @Test func `a word with a subscript is no sample`() throws {
         let glyphs = try typeset("A").glyphs + typeset("V", x: 20, y: 18, size: 28).glyphs
         var check = FontCheck(

@@ -115,8 +115,11 @@ struct FontCheck {
                     if kind != .blank { fonts[font, default: Font()].kinds[isSymbol ? .sign : kind, default: 0] += 1 }
                     return glyphs.count - 1
                 }
-                // Beside others of its font, a glyph without a character is no bullet.
-                let isWord: Bool = found.contains { glyphs[$0].kind == .strict }
+                // A glyph without a character is no bullet beside others of its font, nor within a word of another font.
+                let isWord: Bool =
+                    found.contains { glyphs[$0].kind == .strict }
+                    || word.glyphs[..<start].last?.scalar.isAlphanumeric == true
+                    || word.glyphs[own.endIndex...].first?.scalar.properties.isLowercase == true
                 for number in found {
                     if glyphs[number].samples.last != samples.count { glyphs[number].samples.append(samples.count) }
                     if isWord, glyphs[number].kind == .meaningless { glyphs[number].suspicion = Rules.proof }
