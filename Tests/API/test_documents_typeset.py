@@ -521,6 +521,13 @@ class TypesetTests(DocumentTest):
         results = [(row["text"].split(), "ambiguous layout" in row.get("remark", "")) for row in self.rows("in")]
         self.assertEqual(results, 2 * [(" ".join(lines).split(), True)])
 
+    def test_a_few_mirrored_lines_list_their_page_for_review(self) -> None:
+        line = "BT /F 10 Tf 20 {} Td ({}) Tj ET ".format
+        level = line(60, "The harbour committee met on Tuesday") + line(48, "and several members questioned the costs")
+        mirrored = f"-1 0 0 1 288 0 cm {line(24, 'Iron this side')} {line(12, 'onto the shirt')}"
+        (row,) = self.rows(self.write("in.pdf", pdf(level + mirrored)))
+        self.assertIn("ambiguous layout", row.get("remark", ""))
+
     def test_a_page_of_very_many_operators_keeps_its_text_and_says_what_was_not_checked(self) -> None:
         covered = "BT /F 12 Tf 20 20 Td (secret) Tj ET 0 g 18 16 60 16 re f 1 g BT /F 10 Tf 20 20 Td (withheld) Tj ET"
         drawing = f"{'0 g ' * 600_000} BT /F 12 Tf 20 50 Td ({EXACT}) Tj ET {covered}"

@@ -136,7 +136,7 @@ extension Recogniser {
         for remark in remarks + (number == 1 ? decoder.document?.unreadParts ?? [] : []) {
             read.result.notes.add(remark: remark)
         }
-        if read.reading.hasAmbiguousLayout || extracts && existing?.isMirrored == true {
+        if read.reading.hasAmbiguousLayout || extracts && existing?.hasMirroredLines == true {
             read.result.notes.add(remark: "page \(job.number): \(PageNotes.ambiguousLayoutMark)")
         }
         layer.setText(read.reading.page.layer, shown: page.shown)

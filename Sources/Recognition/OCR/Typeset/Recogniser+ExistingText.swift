@@ -40,11 +40,14 @@ struct ExistingText {
     var hasPictures: Bool { !hasKeptWords && pictureArea != nil }
     /// Whether recognition must be compared with it.
     var hasVisibleText: Bool { words.contains { $0.trust != .hidden } }
-    /// Whether most of its words are in mirrored lines, which layout analysis would put in reverse order.
-    var isMirrored: Bool {
-        let mirrored: [Int] = words.filter { $0.trust != .hidden && $0.slant?.isMirrored == true }.map(\.phrase)
-        return 2 * mirrored.count > words.count && Set(mirrored).count > 1
+    /// Whether it has several mirrored lines, which layout analysis would put in reverse order. A single mirrored glyph
+    /// is an arrow or a bracket.
+    var hasMirroredLines: Bool {
+        let mirrored = words.lazy.filter { $0.trust != .hidden && $0.slant?.isMirrored == true && $0.glyphs.count > 1 }
+        return Set(mirrored.map(\.phrase)).count > 1
     }
+    /// Whether those lines have most of its words.
+    var isMirrored: Bool { 2 * words.count { $0.slant?.isMirrored == true } > words.count && hasMirroredLines }
     var hasHiddenWords: Bool { words.contains { $0.trust == .hidden } }
     var hasKeptWords: Bool { words.contains { $0.trust == .kept } }
 
