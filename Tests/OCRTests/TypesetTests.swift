@@ -140,9 +140,12 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
     }
 
     @Test(
-        arguments: ["_nd": .suspect, "o_": .suspect, "di_erent": .suspect, "_Item": .sound]
+        arguments: [
+            "_nd": .suspect, "o_": .suspect, "di_erent": .suspect, "_45": .suspect, "0._": .suspect, "_Item": .flawed,
+            "_": .flawed, "(_)": .flawed,
+        ]
             as [String: TypesetWord.Trust])
-    func `a glyph without a character in a font of its own is a ligature, unless it may be a bullet`(
+    func `a glyph without a character in a font of its own puts its word in doubt`(
         text: String, trust: TypesetWord.Trust
     ) throws {
         let glyphs = try typeset(text).glyphs.map {

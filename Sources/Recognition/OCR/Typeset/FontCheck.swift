@@ -115,11 +115,11 @@ struct FontCheck {
                     if kind != .blank { fonts[font, default: Font()].kinds[isSymbol ? .sign : kind, default: 0] += 1 }
                     return glyphs.count - 1
                 }
-                // A glyph without a character is no bullet beside others of its font, nor within a word of another font.
+                // Within a word, a glyph without a character is no bullet, unless another font's capital follows it.
                 let isWord: Bool =
                     found.contains { glyphs[$0].kind == .strict }
-                    || word.glyphs[..<start].last?.scalar.isAlphanumeric == true
-                    || word.glyphs[own.endIndex...].first?.scalar.properties.isLowercase == true
+                    || word.glyphs.contains(where: \.scalar.isAlphanumeric)
+                        && (start > 0 || word.glyphs[own.endIndex...].first?.scalar.properties.isUppercase != true)
                 for number in found {
                     if glyphs[number].samples.last != samples.count { glyphs[number].samples.append(samples.count) }
                     if isWord, glyphs[number].kind == .meaningless { glyphs[number].suspicion = Rules.proof }
@@ -266,9 +266,14 @@ struct FontCheck {
             judged[index].trust = isFlawed || word.trust == .suspect ? .flawed : .sound
             if word.glyphs.count > 1 { uncheckedCount += 1 }
         }
-        // Two glyphs are too few to refute their font, and only one may be a bullet.
-        for (index, word) in judged.enumerated() where word.trust == .sound && word.glyphs.count > 1 {
-            if word.scalars.allSatisfy({ sorter.facts($0).kind == .meaningless }) { judged[index].trust = .flawed }
+        // Every glyph without a character is marked, except a symbol font's bullet at the start of a phrase.
+        for (index, word) in judged.enumerated() where word.trust == .sound {
+            let isBullet: Bool =
+                word.glyphs.count == 1 && word.glyphs[0].scalar.properties.generalCategory == .privateUse
+                && (index == 0 || judged[index - 1].phrase != word.phrase)
+            if !isBullet, word.glyphs.contains(where: { sorter.facts($0.scalar).kind == .meaningless }) {
+                judged[index].trust = .flawed
+            }
         }
         return (judged, uncheckedCount)
     }
