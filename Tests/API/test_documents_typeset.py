@@ -529,8 +529,9 @@ class TypesetTests(DocumentTest):
         self.assertIn("ambiguous layout", row.get("remark", ""))
 
     def test_a_page_of_very_many_operators_keeps_its_text_and_says_what_was_not_checked(self) -> None:
-        covered = "BT /F 12 Tf 20 20 Td (secret) Tj ET 0 g 18 16 60 16 re f 1 g BT /F 10 Tf 20 20 Td (withheld) Tj ET"
-        drawing = f"{'0 g ' * 600_000} BT /F 12 Tf 20 50 Td ({EXACT}) Tj ET {covered}"
+        covered = " 0 g 18 16 60 16 re f 1 g ".join(
+            f"BT /F 12 Tf 20 20 Td ({word}) Tj ET" for word in ("secret", "Gregory", "withheld"))
+        drawing = f"{'0 g ' * 1_100_000} BT /F 12 Tf 20 50 Td ({EXACT}) Tj ET {covered}"
         (row,) = self.rows(self.write("in.pdf", pdf(drawing)))
         self.assertEqual(row["text"].split(), [*EXACT.split(), "withheld"])
         self.assertIn("too complex to check", row["remark"])

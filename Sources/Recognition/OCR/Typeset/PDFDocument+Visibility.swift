@@ -21,9 +21,10 @@ extension PDFDocument {
     /// No letter fills this share of a square whose side is this share of the font's size.
     private static let solidGround: (share: Double, side: Double) = (0.9, 0.5)
     /// Renderings that tell overlapping runs apart. Further runs share the last.
-    private static let layerLimit: (usual: Int, complex: Int) = (8, 2)
+    private static let layerLimit: Int = 8
     /// Each rendering of a page with more operators takes seconds, so the usual checks would exceed its time limit.
-    private static let complexByteCount: Int = 2 << 20
+    /// It has fewer layers in proportion.
+    private static let complexByteCount: Int = 4 << 20
     /// Of a font's size, by which a word must overlap another to lend it ink.
     static let leastOverlap: Double = 0.06
     /// Of the resolution, or of the standard one if that is lower, for renderings in colour. With a round share, round coordinates would lie on the edges of pixels,
@@ -71,7 +72,7 @@ extension PDFDocument {
         }
         try measureInColour(&pieces, ofPage: number, rendering, limits: limits)
         var uncheckedCount: Int = 0
-        if isComplex(page: number) {
+        if pageInfo(atPage: number).operator_byte_count > Self.complexByteCount {
             let overlapping: [Int] = TypesetWord.overlaps(in: pieces, by: Self.leastOverlap).flatMap { [$0, $1] }
             uncheckedCount = Set(overlapping + pieces.indices.filter { pieces[$0].hasUnseenGlyphs }).count
         } else {
@@ -100,10 +101,6 @@ extension PDFDocument {
         ]
         let remarks: [String] = counts.filter { $0.count > 0 }.map { "\($0.what): \($0.count)" }
         return PaintedText(visible: visible, hidden: hidden, ink: ink, remarks: remarks)
-    }
-
-    private func isComplex(page number: Int) -> Bool {
-        pageInfo(atPage: number).operator_byte_count > Self.complexByteCount
     }
 
     /// Measures the words that lack glyphs where much larger text crosses them again, without that text.
@@ -193,7 +190,8 @@ extension PDFDocument {
             area.area > 0
         else { return }
         var layers: [Int: Int] = [:]
-        let layerLimit: Int = isComplex(page: number) ? Self.layerLimit.complex : Self.layerLimit.usual
+        let byteCount: Int = max(pageInfo(atPage: number).operator_byte_count, Self.complexByteCount)
+        let layerLimit: Int = max(Self.layerLimit * Self.complexByteCount / byteCount, 1)
         for run in rivals.keys.sorted() {
             let taken: Set<Int> = Set(rivals[run, default: []].compactMap { layers[$0] })
             layers[run] = (0..<layerLimit).first { !taken.contains($0) } ?? layerLimit - 1
