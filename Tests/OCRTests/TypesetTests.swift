@@ -23,6 +23,11 @@ private func typeset(_ text: String, x: Double = 0, y: Double = 0, size: Double 
 private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(String.UnicodeScalarView($0.scalars)) } }
 
 @Suite(.computes) struct TypesetWordTests {
+    @Test func `a drawn soft hyphen is a hyphen, except at the end of a word`() throws {
+        #expect(
+            try ["13\u{AD}24", "\u{AD}450", "har\u{AD}"].map { try typeset($0).text } == ["13-24", "-450", "har\u{AD}"])
+    }
+
     @Test func `pieces join at a change of font, but not at a footnote's number`() throws {
         let pieces = [
             try typeset("Har", spaceAfter: false), try typeset("bour", x: 60),

@@ -41,7 +41,7 @@ extension ExistingText {
             }.sorted { words[$0].levelBox.left < words[$1].levelBox.left }
             let own: [PositionedWord] = line.map {
                 PositionedWord(
-                    text: String(String.UnicodeScalarView(words[$0].scalars)), box: words[$0].levelBox, confidence: 100)
+                    text: words[$0].text, box: words[$0].levelBox, confidence: 100)
             }
             let completion = WordCompletion(
                 of: line.prefix { $0 != index }.count, among: own, readings: try readLine(of: word, page, engine, job),

@@ -266,14 +266,9 @@ struct FontCheck {
             judged[index].trust = isFlawed || word.trust == .suspect ? .flawed : .sound
             if word.glyphs.count > 1 { uncheckedCount += 1 }
         }
-        // Every glyph without a character is marked, except a symbol font's bullet at the start of a phrase.
+        // A glyph without a character may be a bullet, which needs no recognition, but also a digit or a sign.
         for (index, word) in judged.enumerated() where word.trust == .sound {
-            let isBullet: Bool =
-                word.glyphs.count == 1 && word.glyphs[0].scalar.properties.generalCategory == .privateUse
-                && (index == 0 || judged[index - 1].phrase != word.phrase)
-            if !isBullet, word.glyphs.contains(where: { sorter.facts($0.scalar).kind == .meaningless }) {
-                judged[index].trust = .flawed
-            }
+            if word.scalars.contains(where: { sorter.facts($0).kind == .meaningless }) { judged[index].trust = .flawed }
         }
         return (judged, uncheckedCount)
     }

@@ -40,10 +40,12 @@ struct ExistingText {
     var hasPictures: Bool { !hasKeptWords && pictureArea != nil }
     /// Whether recognition must be compared with it.
     var hasVisibleText: Bool { words.contains { $0.trust != .hidden } }
-    /// Whether it has several mirrored lines, which layout analysis would put in reverse order. A single mirrored glyph
-    /// is an arrow or a bracket.
+    /// Whether it has several mirrored lines, which layout analysis would put in reverse order. A mirrored sign is an arrow
+    /// or a bracket.
     var hasMirroredLines: Bool {
-        let mirrored = words.lazy.filter { $0.trust != .hidden && $0.slant?.isMirrored == true && $0.glyphs.count > 1 }
+        let mirrored = words.lazy.filter {
+            $0.trust != .hidden && $0.slant?.isMirrored == true && $0.scalars.contains(where: \.isAlphanumeric)
+        }
         return Set(mirrored.map(\.phrase)).count > 1
     }
     /// Whether those lines have most of its words.
@@ -108,7 +110,7 @@ struct ExistingText {
             return WordOverlay.Word(
                 placed: completed
                     ?? PositionedWord(
-                        text: String(String.UnicodeScalarView(word.scalars)), box: box,
+                        text: word.text, box: box,
                         confidence: isSuspect ? WordOverlay.suspectWordConfidence : 100, isTypeset: true),
                 trust: word.trust, quarterTurns: (word.quarterTurns + (runsLeftward ? 2 : 0) + turns) & 3,
                 phrase: word.phrase,

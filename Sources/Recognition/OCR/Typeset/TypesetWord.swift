@@ -107,6 +107,16 @@ struct TypesetWord {
     /// As it stands, from left to right.
     var scalars: [Unicode.Scalar] { glyphs.map(\.scalar) }
 
+    /// Its `scalars`. A soft hyphen that is drawn before the end of a word is a hyphen, which viewers would not show.
+    var text: String {
+        let shown: [Unicode.Scalar] = glyphs.dropLast().map { glyph in
+            let isDrawn: Bool =
+                glyph.isSeen && glyph.box.levelled(quarterTurns: quarterTurns).width > Self.leastAdvance * size
+            return glyph.scalar == "\u{AD}" && isDrawn ? "-" : glyph.scalar
+        }
+        return String(String.UnicodeScalarView(shown + glyphs.suffix(1).map(\.scalar)))
+    }
+
     /// Its box as if its line were level.
     var levelBox: PageBox { box.levelled(quarterTurns: quarterTurns) }
 
