@@ -6,7 +6,10 @@ import itertools
 import math
 import re
 
-from reportlab.pdfbase.pdfmetrics import stringWidth
+from PIL import ImageFont
+from reportlab.pdfbase.pdfmetrics import registerFont, stringWidth
+from reportlab.pdfbase.ttfonts import TTFont
+from reportlab.pdfgen.canvas import Canvas
 
 from documents import DocumentTest, image, pdf, stream, tool, typeset
 
@@ -527,6 +530,15 @@ class TypesetTests(DocumentTest):
         mirrored = f"-1 0 0 1 288 0 cm {line(24, 'Iron this side')} {line(12, 'onto the shirt')}"
         (row,) = self.rows(self.write("in.pdf", pdf(level + mirrored)))
         self.assertIn("ambiguous layout", row.get("remark", ""))
+
+    def test_a_name_under_solid_glyphs_of_its_own_style_stays_out(self) -> None:
+        registerFont(TTFont("Sans", ImageFont.truetype("DejaVuSans.ttf").path))
+        page = Canvas(str(self.folder / "in.pdf"), (288, 72), initialFontName="Sans", initialFontSize=11)
+        page.drawString(20, 40, "The witness Johann Meier   was there")
+        page.drawString(20 + page.stringWidth("The witness "), 40, "\u2588" * 9)
+        page.save()
+        (row,) = self.rows(self.folder / "in.pdf")
+        self.assertEqual(row["text"].replace("\u2588", " ").split(), ["The", "witness", "was", "there"])
 
     def test_a_page_of_very_many_operators_keeps_its_text_and_says_what_was_not_checked(self) -> None:
         covered = " 0 g 18 16 60 16 re f 1 g ".join(

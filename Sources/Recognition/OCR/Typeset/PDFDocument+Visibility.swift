@@ -71,6 +71,7 @@ extension PDFDocument {
             pieces[index].noteInk(hasInk)
         }
         try measureInColour(&pieces, ofPage: number, rendering, limits: limits)
+        Self.hideUnderOwnRun(&pieces, hasInk: { hasInk(0, $0) })
         var uncheckedCount: Int = 0
         if pageInfo(atPage: number).operator_byte_count > Self.complexByteCount {
             let overlapping: [Int] = TypesetWord.overlaps(in: pieces, by: Self.leastOverlap).flatMap { [$0, $1] }
@@ -101,6 +102,32 @@ extension PDFDocument {
         ]
         let remarks: [String] = counts.filter { $0.count > 0 }.map { "\($0.what): \($0.count)" }
         return PaintedText(visible: visible, hidden: hidden, ink: ink, remarks: remarks)
+    }
+
+    /// Hides the glyphs under solid shapes of their own run. These have their colour, and no rendering has one without
+    /// the other.
+    private static func hideUnderOwnRun(_ pieces: inout [TypesetWord], hasInk: (PageBox) -> Bool) {
+        guard pieces.contains(where: \.mayBeMask) else { return }
+        for (own, other) in TypesetWord.overlaps(in: pieces, by: leastOverlap).flatMap({ [($0, $1), ($1, $0)] }) {
+            let (word, mask) = (pieces[own], pieces[other])
+            guard mask.mayBeMask, word.glyphs[0].run == mask.glyphs[0].run,
+                word.glyphs.contains(where: \.scalar.isAlphanumeric)
+            else { continue }
+            let side: Double = solidGround.side * word.size
+            pieces[own].noteInk { position, core in
+                let square: PageBox = core.grown(max(side - core.width, 0) / 2, max(side - core.height, 0) / 2)
+                let box: PageBox = square.intersection(mask.pageBox)
+                guard word.glyphs[position].isSeen, box.area >= square.area / 2 else {
+                    return word.glyphs[position].isSeen
+                }
+                let samples: [PageBox] = stride(from: box.top, to: box.bottom - 1, by: 2).flatMap { y in
+                    stride(from: box.left, to: box.right - 1, by: 2).map {
+                        PageBox(left: $0, top: y, right: $0 + 1, bottom: y + 1)
+                    }
+                }
+                return Double(samples.count(where: hasInk)) < solidGround.share * Double(max(samples.count, 1))
+            }
+        }
     }
 
     /// Measures the words that lack glyphs where much larger text crosses them again, without that text.
