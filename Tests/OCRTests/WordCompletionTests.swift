@@ -22,7 +22,7 @@ import Testing
             longestStroke: { _ in stroke })
         {
         case .whole: return "whole"
-        case .doubtful: return "doubtful"
+        case .suspect: return "suspect"
         case .completed(let word, let parts, let isProven): return "\(word.text) \(parts.count) \(isProven)"
         }
     }
@@ -32,7 +32,7 @@ import Testing
         #expect(outcome("~~00.~0", read: "2000.00") == "2000.00 2 true")
     }
 
-    @Test func oneCharacterProvesAPictureToBeTextOnlyIfItMendsAWord() {
+    @Test func oneCharacterProvesAPictureToBeTextOnlyIfItRepairsAWord() {
         #expect(outcome("noon~", read: "noon,") == "noon, 1 false")
         #expect(outcome("25~", read: "250") == "250 1 false")
         #expect(outcome("25~30", read: "25030") == "25030 2 false")
@@ -41,9 +41,9 @@ import Testing
     }
 
     @Test func anUncertainOrDifferentReadingCompletesNothing() {
-        #expect(outcome("goo~", read: "good", confidence: 70) == "doubtful")
-        #expect(outcome("goo~", read: "gold") == "doubtful")
-        #expect(outcome("to be~", read: "tobed") == "doubtful")
+        #expect(outcome("goo~", read: "good", confidence: 70) == "suspect")
+        #expect(outcome("goo~", read: "gold") == "suspect")
+        #expect(outcome("to be~", read: "tobed") == "suspect")
     }
 
     @Test func theEndOfAnotherWordIsNoPicture() {

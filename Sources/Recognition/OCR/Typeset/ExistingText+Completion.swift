@@ -29,7 +29,7 @@ extension ExistingText {
         guard let ink, rest.imageShare > 0 || rest.marks?.isEmpty != true else { return }
         var found: [(index: Int, whole: PositionedWord, parts: [Int])] = []
         var (taken, proven): (Set<Int>, [PageBox]) = ([], [])
-        var (doubtfulCount, fruitlessCount) = (0, 0)
+        var (suspectCount, fruitlessCount) = (0, 0)
         for (index, word) in words.enumerated()
         where !taken.contains(index) && Self.mayBePart(word) && touchesLetter(word, ink) {
             guard fruitlessCount < CompletionRules.readingLimit else {
@@ -47,7 +47,7 @@ extension ExistingText {
                 of: line.prefix { $0 != index }.count, among: own, readings: try readLine(of: word, page, engine, job),
                 isInDictionary: engine.hasWord
             ) { Self.longestStroke(through: $0, beside: word, ink) }
-            if case .doubtful = completion { doubtfulCount += 1 }
+            if case .suspect = completion { suspectCount += 1 }
             guard case .completed(var whole, let parts, let isProven) = completion else {
                 fruitlessCount += 1
                 continue
@@ -61,8 +61,8 @@ extension ExistingText {
         }
         // The edge of a picture that cuts one word cuts those above and below it too.
         let completions = found.filter { own in proven.contains { $0.intersection(own.whole.box).area > 0 } }
-        doubtfulCount += found.count - completions.count
-        if doubtfulCount > 0 { remarks.append("words that a picture may continue: \(doubtfulCount)") }
+        suspectCount += found.count - completions.count
+        if suspectCount > 0 { remarks.append("words that a picture may continue: \(suspectCount)") }
         guard !completions.isEmpty else { return }
         rest.continuesText = true
         for (index, whole, _) in completions { words[index].completion = whole }

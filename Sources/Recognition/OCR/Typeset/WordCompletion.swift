@@ -9,7 +9,7 @@ enum WordCompletion {
     /// Nothing continues it.
     case whole
     /// The page shows more than the PDF has, but the reading is too uncertain to be used.
-    case doubtful
+    case suspect
     /// The whole word, the indices of the typeset words that are its parts, and whether the picture is certainly text.
     /// A marker, a bar or a frame is read as one confident character too.
     case completed(PositionedWord, parts: [Int], isProven: Bool)
@@ -62,7 +62,7 @@ enum WordCompletion {
             if case .insert(_, let letter, _) = $0 { letter } else { nil }
         }
         guard read.confidence >= WordOverlay.confident, let text = Self.spelling(read.text, with: texts) else {
-            self = added.isEmpty ? .whole : .doubtful
+            self = added.isEmpty ? .whole : .suspect
             return
         }
         let beside: [PositionedWord] = readings.filter { other in
@@ -70,12 +70,12 @@ enum WordCompletion {
                 && !words.contains { covers(other, $0) || covers($0, other) }
         }
         let isLong: Bool = ([added] + beside.map(\.text.foldedLetters)).contains { Set($0).count >= Rules.textLength }
-        let mendsWord: Bool =
+        let repairsWord: Bool =
             text.count >= Rules.textLength && text.allSatisfy(\.isLetter) && isInDictionary(text)
             && !texts.allSatisfy(isInDictionary)
         self = .completed(
             PositionedWord(text: text, box: box, confidence: read.confidence), parts: parts,
-            isProven: isLong || mendsWord || parts.count > 1 && added.count > 1)
+            isProven: isLong || repairsWord || parts.count > 1 && added.count > 1)
     }
 
     private static func hasRule(_ read: String, besides own: String) -> Bool {
