@@ -23,9 +23,19 @@ private func typeset(_ text: String, x: Double = 0, y: Double = 0, size: Double 
 private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(String.UnicodeScalarView($0.scalars)) } }
 
 @Suite(.computes) struct TypesetWordTests {
-    @Test func `a drawn soft hyphen is a hyphen, except at the end of a word`() throws {
-        #expect(
-            try ["13\u{AD}24", "\u{AD}450", "har\u{AD}"].map { try typeset($0).text } == ["13-24", "-450", "har\u{AD}"])
+    @Test(
+        arguments: [
+            ("13\u{AD}24", 3, "13-24"), ("\u{AD}450", 3, "-450"), ("310\u{AD}", 3, "310-"),
+            ("har\u{AD}", 3, "har\u{AD}"),
+            ("18\u{AD}0", 28, "18\u{FFFD}0"), ("\u{200B}450", 3, "\u{FFFD}450"),
+            ("\u{647}\u{200C}", 28, "\u{647}\u{200C}"),
+        ] as [(String, Double, String)])
+    func `an invisible character with ink is a hyphen or unmapped`(text: String, height: Double, shown: String) throws {
+        var word = try typeset(text)
+        for blank in word.blanks {
+            word.reveal(blank: blank, marks: [PageBox(left: 0, top: 0, right: 12, bottom: height)])
+        }
+        #expect(word.text == shown)
     }
 
     @Test func `pieces join at a change of font, but not at a footnote's number`() throws {

@@ -14,6 +14,8 @@ namespace {
 constexpr int least_step = 10;
 // Lower marks are dots, dashes and rules.
 constexpr double least_height = 2.2;
+// A dash is at least so many times as wide as high, and no longer than this.
+constexpr double dash_aspect = 2, dash_length = 18;
 // Straight edges of this length may belong to a rule or frame, which is thin, or larger than letters are.
 constexpr double straight_length = 5, thin_width = 2.5, thin_length = 14, frame_length = 72;
 // More curved edge than this in a frame is something inside it.
@@ -96,13 +98,18 @@ bool may_be_text(Pix *grey, Pix *edges, const Rectangle &mark, double point) {
 
 }  // namespace
 
-std::vector<Rectangle> ocr::possible_text(Pix *grey, size_t limit) {
+std::vector<Rectangle> ocr::possible_text(Pix *grey, size_t limit, std::vector<Rectangle> &dashes) {
+    const double point = std::max(pixGetYRes(grey), 1) / 144.0;
     const PixOwner edges = edges_of(grey);
     std::vector<Rectangle> marks;
     for (const Rectangle &mark : components(edges.get())) {
         if (marks.size() == limit) break;
-        if (!may_be_text(grey, edges.get(), mark, std::max(pixGetYRes(grey), 1) / 144.0)) continue;
-        marks.push_back({2 * mark.left, 2 * mark.top, 2 * mark.right, 2 * mark.bottom});
+        const Rectangle whole{2 * mark.left, 2 * mark.top, 2 * mark.right, 2 * mark.bottom};
+        if (may_be_text(grey, edges.get(), mark, point)) {
+            marks.push_back(whole);
+        } else if (mark.width() >= dash_aspect * mark.height() && mark.width() <= dash_length * point && dashes.size() < limit) {
+            dashes.push_back(whole);
+        }
     }
     return marks;
 }

@@ -13,6 +13,8 @@ namespace {
 
 // Grey levels by which a pixel must change to be seen.
 constexpr int least_contrast = 12;
+// In pixels. Smaller letters blur into an even grey.
+constexpr int least_solid_side = 6;
 // Steps of so many grey levels along the rows of a word, this often, are marks under it.
 constexpr int mark_step = 48, least_mark_steps = 60;
 // Shares of the font's size and of a box's height.
@@ -55,6 +57,30 @@ struct ocr_text_ink {
             for (int x = box.left; x < box.right; x++) darkest = std::min<int>(darkest, GET_DATA_BYTE(row, x));
         }
         return 255 - darkest;
+    }
+
+    bool has_stroke(const Rectangle &box) const {
+        for (int y = box.top; y + 1 < box.bottom; y++) {
+            const l_uint32 *row = row_of(text.get(), y), *next = row_of(text.get(), y + 1);
+            for (int x = box.left, width = 0; x < box.right; x++) {
+                width = 255 - std::max(GET_DATA_BYTE(row, x), GET_DATA_BYTE(next, x)) >= least_contrast ? width + 1 : 0;
+                if (width == 2) return true;
+            }
+        }
+        return false;
+    }
+
+    bool is_solid(const Rectangle &box) const {
+        int darkest = 255, lightest = 0;
+        for (int y = box.top; y < box.bottom; y++) {
+            const l_uint32 *row = row_of(text.get(), y);
+            for (int x = box.left; x < box.right; x++) {
+                darkest = std::min<int>(darkest, GET_DATA_BYTE(row, x));
+                lightest = std::max<int>(lightest, GET_DATA_BYTE(row, x));
+                if (255 - lightest < least_contrast || lightest - darkest >= least_contrast) return false;
+            }
+        }
+        return std::min(box.width(), box.height()) >= least_solid_side;
     }
 
     bool is_over_ink(const Rectangle &box) const {
@@ -116,11 +142,20 @@ void ocr_text_ink_free(ocr_text_ink *ink) { delete ink; }
 
 int ocr_text_ink_contrast(const ocr_text_ink *ink, ocr_box box, int enough) { return ink->peak(within(box, ink->text.get()), enough); }
 
+bool ocr_text_ink_has_stroke(const ocr_text_ink *ink, ocr_box box) { return ink->has_stroke(within(box, ink->text.get())); }
+
+bool ocr_text_ink_is_solid(const ocr_text_ink *ink, ocr_box box) { return ink->is_solid(within(box, ink->text.get())); }
+
 bool ocr_text_ink_is_over_marks(const ocr_text_ink *ink, ocr_box box) { return ink->is_over_ink(within(box, ink->text.get())); }
 
-size_t ocr_text_ink_other_marks(const ocr_text_ink *ink, ocr_box *marks, size_t capacity) {
+size_t ocr_text_ink_other_marks(const ocr_text_ink *ink, ocr_box *marks, size_t capacity, ocr_box *dashes, size_t *dash_count) {
     size_t found = capacity;
-    status_of([&] { found = copied(possible_text(ink->without.get(), capacity), marks, capacity); });
+    *dash_count = 0;
+    status_of([&] {
+        std::vector<Rectangle> lines;
+        found = copied(possible_text(ink->without.get(), capacity, lines), marks, capacity);
+        *dash_count = copied(lines, dashes, capacity);
+    });
     return found;
 }
 

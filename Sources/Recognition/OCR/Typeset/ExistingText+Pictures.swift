@@ -89,7 +89,8 @@ extension ExistingText {
         besides reading: [PositionedLine], on page: borrowing DecodedPage, with engine: Engine, _ job: PageJob,
         remarks: inout [String]
     ) throws(Failure) -> [PositionedLine] {
-        guard isScan || hasPictures && job.isPlain, !hasKeptWords, let ink, let marks = rest.marks ?? ink.otherMarks()
+        guard isScan || hasPictures && job.isPlain, !hasKeptWords, let ink,
+            let marks = rest.marks ?? ink.otherMarks().marks
         else { return [] }
         let (toPage, boxes) = (
             mapping(to: page), reading.flatMap(\.words).filter { !$0.text.allSatisfy(\.isWhitespace) }.map(\.box)
@@ -181,11 +182,8 @@ extension ExistingText {
         var emptyCount: Int = 0
         for (group, _) in AddedWords.groups(of: letters).sorted(by: { $0.count > $1.count })
         where rest.imageShare > 0 || group.width > 2 * group.height {
-            var area: PageBox = group.grown(2, 2).intersection(rendering.sheet)
-            let part: DecodedPage = try ink.withoutText(in: &area)
-            guard var tint = TintedLine(in: part.greys(in: area.mapped(.shift(-area.left, -area.top)))) else {
-                continue
-            }
+            let area = PageBox(ocr_box(group.grown(2, 2).intersection(rendering.sheet)))
+            guard var tint = TintedLine(in: ink.greysWithoutText(in: area)) else { continue }
             guard emptyCount < Self.tintedLineLimit else {
                 remarks.append("its pictures have too many coloured marks, so words among them may be missing")
                 break

@@ -17,9 +17,9 @@ struct PaintedText {
 
 extension PDFDocument {
     /// Levels by which a pixel must change to be seen.
-    private static let leastContrast: Int = 12
+    static let leastContrast: Int = 12
     /// No letter fills this share of a square whose side is this share of the font's size.
-    private static let solidGround: (share: Double, side: Double) = (0.9, 0.5)
+    static let solidGround: (share: Double, side: Double) = (0.9, 0.5)
     /// Renderings that tell overlapping runs apart. Further runs share the last.
     private static let layerLimit: Int = 8
     /// Each rendering of a page with more operators takes seconds, so the usual checks would exceed its time limit.
@@ -27,9 +27,6 @@ extension PDFDocument {
     private static let complexByteCount: Int = 4 << 20
     /// Of a font's size, by which a word must overlap another to lend it ink.
     static let leastOverlap: Double = 0.06
-    /// Of the resolution, or of the standard one if that is lower, for renderings in colour. With a round share, round coordinates would lie on the edges of pixels,
-    /// where the rounding error of a moved run shifts the text after it.
-    private static let colourScale: Double = 0.5 + .pi / 10_000
     /// A stamp or a watermark is at least so many times as large as the words that it crosses.
     static let stampSize: Double = 1.5
 
@@ -71,12 +68,14 @@ extension PDFDocument {
             pieces[index].noteInk(hasInk)
         }
         try measureInColour(&pieces, ofPage: number, rendering, limits: limits)
-        Self.hideUnderOwnRun(&pieces, hasInk: { hasInk(0, $0) })
-        var uncheckedCount: Int = 0
+        for index in pieces.indices { pieces[index].hideInSolidInk(ink) }
+        Self.hideUnderMasks(&pieces, hasInk: { hasInk(0, $0) })
+        var (uncheckedCount, traceCount): (Int, Int) = (0, 0)
         if pageInfo(atPage: number).operator_byte_count > Self.complexByteCount {
             let overlapping: [Int] = TypesetWord.overlaps(in: pieces, by: Self.leastOverlap).flatMap { [$0, $1] }
             uncheckedCount = Set(overlapping + pieces.indices.filter { pieces[$0].hasUnseenGlyphs }).count
         } else {
+            traceCount = try hideInSeams(&pieces, ink, ofPage: number, rendering, limits: limits)
             try measureUnderStamps(&pieces, ofPage: number, rendering, limits: limits)
             try measureUnderLines(&pieces, ofPage: number, rendering, limits: limits)
         }
@@ -87,6 +86,7 @@ extension PDFDocument {
         var hidden: [TypesetWord] = TypesetWord.assembled(pieces.filter { $0.seenParts.isEmpty })
         for index in hidden.indices { hidden[index].trust = .hidden }
         var visible: [TypesetWord] = TypesetWord.assembled(pieces.flatMap(\.seenParts))
+        ink.revealDrawnBlanks(in: &visible)
         for index in visible.indices { visible[index].isOverInk = ink.isOverMarks(visible[index].pageBox) }
         let counts: [(what: String, count: Int)] = [
             ("words of which a part was left out as covered or clipped", pieces.partialCount),
@@ -97,6 +97,7 @@ extension PDFDocument {
             ("words on a curve, which may be divided or out of order", visible.curvedCount),
             ("slanted lines, which may be out of order", visible.slantedCount),
             ("words kept although other text or a line crosses them", crossedCount),
+            ("words kept unchecked although their ink is very thin", traceCount),
             ("words that differ from the PDF's /ActualText, which was ignored", actual.ignoredCount),
             ("words that differ from the PDF's /ActualText, which was used", actual.usedCount),
         ]
@@ -104,30 +105,10 @@ extension PDFDocument {
         return PaintedText(visible: visible, hidden: hidden, ink: ink, remarks: remarks)
     }
 
-    /// Hides the glyphs under solid shapes of their own run. These have their colour, and no rendering has one without
-    /// the other.
-    private static func hideUnderOwnRun(_ pieces: inout [TypesetWord], hasInk: (PageBox) -> Bool) {
-        guard pieces.contains(where: \.mayBeMask) else { return }
-        for (own, other) in TypesetWord.overlaps(in: pieces, by: leastOverlap).flatMap({ [($0, $1), ($1, $0)] }) {
-            let (word, mask) = (pieces[own], pieces[other])
-            guard mask.mayBeMask, word.glyphs[0].run == mask.glyphs[0].run,
-                word.glyphs.contains(where: \.scalar.isAlphanumeric)
-            else { continue }
-            let side: Double = solidGround.side * word.size
-            pieces[own].noteInk { position, core in
-                let square: PageBox = core.grown(max(side - core.width, 0) / 2, max(side - core.height, 0) / 2)
-                let box: PageBox = square.intersection(mask.pageBox)
-                guard word.glyphs[position].isSeen, box.area >= square.area / 2 else {
-                    return word.glyphs[position].isSeen
-                }
-                let samples: [PageBox] = stride(from: box.top, to: box.bottom - 1, by: 2).flatMap { y in
-                    stride(from: box.left, to: box.right - 1, by: 2).map {
-                        PageBox(left: $0, top: y, right: $0 + 1, bottom: y + 1)
-                    }
-                }
-                return Double(samples.count(where: hasInk)) < solidGround.share * Double(max(samples.count, 1))
-            }
-        }
+    /// The core of a glyph, or the square of `solidGround` if that is larger.
+    static func solidSquare(around core: PageBox, size: Double) -> PageBox {
+        let side: Double = solidGround.side * size
+        return core.grown(max(side - core.width, 0) / 2, max(side - core.height, 0) / 2)
     }
 
     /// Measures the words that lack glyphs where much larger text crosses them again, without that text.
@@ -211,11 +192,7 @@ extension PDFDocument {
             for case let run? in own { rivals[run, default: []].formUnion(other.compactMap(\.self)) }
             for case let run? in other { rivals[run, default: []].formUnion(own.compactMap(\.self)) }
         }
-        let boxes: [PageBox] = suspects.map { pieces[$0].pageBox.grown(pieces[$0].size, pieces[$0].size) }
-        guard let first = boxes.first,
-            case let area = boxes.reduce(first, { $0.union($1) }).intersection(rendering.sheet),
-            area.area > 0
-        else { return }
+        guard let region = ColourRegion(around: suspects.map { pieces[$0] }, rendering) else { return }
         var layers: [Int: Int] = [:]
         let byteCount: Int = max(pageInfo(atPage: number).operator_byte_count, Self.complexByteCount)
         let layerLimit: Int = max(Self.layerLimit * Self.complexByteCount / byteCount, 1)
@@ -223,31 +200,12 @@ extension PDFDocument {
             let taken: Set<Int> = Set(rivals[run, default: []].compactMap { layers[$0] })
             layers[run] = (0..<layerLimit).first { !taken.contains($0) } ?? layerLimit - 1
         }
-        let scale: Double = Self.colourScale * min(Double(Self.standardResolution) / rendering.resolution, 1)
-        let region = pdf_region(
-            dpi: scale * rendering.unitResolution, left: Int32(scale * area.left), top: Int32(scale * area.top),
-            width: Int32(scale * area.width) + 1, height: Int32(scale * area.height) + 1)
         let runs: Range<Int> = runs(ofPage: number).indices
         func rendered(without kinds: TextKinds, layer: Int? = nil) throws(Failure) -> [UInt32] {
             let omitted: Set<Int> = stamps.union(layers.filter { $0.value == layer }.keys)
             let moves: [PageMap] = omitted.isEmpty ? [] : runs.map { omitted.contains($0) ? Self.offSheet : .identity }
-            return try withExcerpt(ofPage: number, without: kinds.union(graphics), moving: moves, limits: limits) {
-                copy throws(Failure) in
-                try copy.colours(region, ofPage: 1)
-            }
-        }
-        func pixels(in box: PageBox) -> [Range<Int>] {
-            let own: PageBox = box.intersection(area)
-            guard own.area > 0 else { return [] }
-            let (width, height) = (Int(region.width), Int(region.height))
-            let (left, top) = (Int(scale * own.left) - Int(region.left), Int(scale * own.top) - Int(region.top))
-            let right: Int = min(left + Int(scale * own.width) + 1, width)
-            return (top..<min(top + Int(scale * own.height) + 1, height)).map {
-                ($0 * width + left)..<($0 * width + right)
-            }
-        }
-        func hasPixel(in box: PageBox, where matches: (Int) -> Bool) -> Bool {
-            pixels(in: box).contains { $0.contains(where: matches) }
+            return try region.rendered(
+                ofPage: number, in: self, without: kinds.union(graphics), moving: moves, limits: limits)
         }
         let (whole, bare) = (try rendered(without: .icon), try rendered(without: [.painted, .icon]))
         let inGrey: [TypesetWord] = pieces
@@ -255,20 +213,20 @@ extension PDFDocument {
             let others: [UInt32] = layer == nil ? bare : try rendered(without: .icon, layer: layer)
             // White text that is drawn over other text changes pixels too, but only toward the colour of the ground.
             func hasInk(_ box: PageBox, from contrast: Int) -> Bool {
-                hasPixel(in: box) {
+                region.hasPixel(in: box) {
                     whole[$0] != others[$0]
-                        && Self.distance(whole[$0], bare[$0]) - Self.distance(others[$0], bare[$0]) >= contrast
+                        && ColourRegion.distance(whole[$0], bare[$0]) - ColourRegion.distance(others[$0], bare[$0])
+                            >= contrast
                 }
             }
             // Where the other text is a solid shape, such as a bar or a badge, that shape is the ground.
             func isKnockedOut(_ core: PageBox, size: Double) -> Bool {
                 guard layer != nil,
-                    hasPixel(in: core, where: { Self.distance(whole[$0], others[$0]) >= 2 * Self.leastContrast })
+                    region.hasPixel(
+                        in: core, where: { ColourRegion.distance(whole[$0], others[$0]) >= 2 * Self.leastContrast })
                 else { return false }
-                let side: Double = Self.solidGround.side * size
-                let box: PageBox = core.grown(max(side - core.width, 0) / 2, max(side - core.height, 0) / 2)
-                let around = pixels(in: box).joined()
-                let filled: Int = around.count { Self.distance(others[$0], bare[$0]) >= Self.leastContrast }
+                let around = region.pixels(in: Self.solidSquare(around: core, size: size)).joined()
+                let filled: Int = around.count { ColourRegion.distance(others[$0], bare[$0]) >= Self.leastContrast }
                 return Double(filled) >= Self.solidGround.share * Double(around.count)
             }
             for index in suspects {
@@ -294,7 +252,9 @@ extension PDFDocument {
             pieces[index].noteInk { position, core in
                 glyphs[position].isSeen
                     || !glyphs[position].scalar.isASCII
-                        && hasPixel(in: core) { Self.distance(filled[$0], whole[$0]) >= Self.leastContrast }
+                        && region.hasPixel(in: core) {
+                            ColourRegion.distance(filled[$0], whole[$0]) >= Self.leastContrast
+                        }
             }
         }
         // A glyph that is drawn twice changes no pixel either time, and poppler may report only the copy that is covered.
@@ -320,15 +280,5 @@ extension PDFDocument {
                     }
             }
         }
-    }
-
-    /// Of two colours, in the channel in which they differ most. All blacks count as one.
-    private static func distance(_ one: UInt32, _ other: UInt32) -> Int {
-        func isBlack(_ colour: UInt32) -> Bool {
-            max(colour >> 8 & 0xFF, colour >> 16 & 0xFF, colour >> 24) <= OCR_LIGHTEST_BLACK
-        }
-        guard !isBlack(one) || !isBlack(other) else { return 0 }
-        func apart(_ shift: UInt32) -> Int { abs(Int(one >> shift & 0xFF) - Int(other >> shift & 0xFF)) }
-        return max(apart(8), apart(16), apart(24))
     }
 }

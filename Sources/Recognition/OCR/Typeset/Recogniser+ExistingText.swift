@@ -145,7 +145,8 @@ struct ExistingText {
             }
         }
         let rest = WordOverlay.Rest(
-            marks: rest.marks?.map(moved), glyphs: rest.glyphs?.map(moved), imageShare: rest.imageShare,
+            marks: rest.marks?.map(moved), glyphs: rest.glyphs?.map(moved), dashes: rest.dashes.map(moved),
+            imageShare: rest.imageShare,
             continuesText: rest.continuesText)
         let read: [WordOverlay.Word] = smallPrint.enumerated().flatMap { line, words in
             words.map {
@@ -218,9 +219,12 @@ extension Recogniser {
         let (judged, uncheckedCount) = check.verdicts()
         (text.words, text.ink) = (judged + painted.hidden, painted.ink)
         text.origins = document.areas(PDF_AREA_TEXT_ORIGIN, ofPage: number, text.rendering)
-        text.rest.glyphs = painted.ink.glyphs(outside: judged)
+        text.rest.glyphs = painted.ink.glyphs(outside: judged)?.filter { mark in
+            // A covered word leaves traces in the seams of its cover.
+            painted.ink.hasStroke(in: mark) || !painted.hidden.contains { $0.pageBox.intersection(mark).area > 0 }
+        }
         if !text.isScan {
-            text.rest.marks = painted.ink.otherMarks()
+            (text.rest.marks, text.rest.dashes) = painted.ink.otherMarks()
             if job.profile.dpi == nil, job.profile.existingText != .ignore {
                 try text.readSmallPrint(ofPage: number, in: document, with: engine, job)
             }

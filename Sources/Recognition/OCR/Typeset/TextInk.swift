@@ -13,6 +13,10 @@ final class TextInk {
 
     /// Shares of a word's height by which its ink may lie outside its box: along its line, and across.
     private static let overhang: (along: Double, across: Double) = (0.06, 0.25)
+    /// Of a mark, the share that lies in the box of the glyph which draws it.
+    private static let ownShare: Double = 0.7
+    /// Grey levels. The edge of a neighbouring letter has fewer.
+    private static let strokeContrast: Int = 96
     /// More marks are a picture, in which anything may be text.
     private static let markLimit: Int = 2_000
     private static var noMemory: Failure { Failure(.outOfMemory, "no memory to compare the renderings of the page") }
@@ -32,6 +36,12 @@ final class TextInk {
     func contrast(in box: PageBox, upTo enough: Int) -> Int {
         Int(ocr_text_ink_contrast(handle, ocr_box(box), Int32(enough)))
     }
+
+    /// Whether the text in a box has any ink that is wider than a pixel both ways.
+    func hasStroke(in box: PageBox) -> Bool { ocr_text_ink_has_stroke(handle, ocr_box(box)) }
+
+    /// Whether the text fills a box with one shade.
+    func isSolid(_ box: PageBox) -> Bool { ocr_text_ink_is_solid(handle, ocr_box(box)) }
 
     /// Whether the page has other marks in a box, such as the letters of a scan.
     func isOverMarks(_ box: PageBox) -> Bool { ocr_text_ink_is_over_marks(handle, ocr_box(box)) }
@@ -62,17 +72,52 @@ final class TextInk {
         }
     }
 
-    /// The marks that are not drawn as text, but may be text; nil where there are very many.
-    func otherMarks() -> [PageBox]? { marks { ocr_text_ink_other_marks(handle, $0, $1) } }
+    /// The marks that are not drawn as text, but may be text (nil where there are very many), and the short level lines.
+    func otherMarks() -> (marks: [PageBox]?, dashes: [PageBox]) {
+        var (dashes, dashCount): ([ocr_box], Int) = (Array(repeating: ocr_box(), count: Self.markLimit), 0)
+        let found: [PageBox]? = marks { ocr_text_ink_other_marks(handle, $0, $1, &dashes, &dashCount) }
+        return (found, dashes.prefix(dashCount).map(PageBox.init))
+    }
 
     /// The glyphs that belong to none of these words, because they have no character; nil where there are very many.
     func glyphs(outside words: [TypesetWord]) -> [PageBox]? {
-        let boxes: [ocr_box] = words.map { word in
-            let box: PageBox = word.levelBox
-            let (along, across) = (Self.overhang.along * box.height, Self.overhang.across * box.height)
-            return ocr_box(box.grown(along, across).mapped(word.levelToPage))
+        glyphs(outside: words.map { Self.claim(of: $0.levelBox, in: $0) })
+    }
+
+    /// Corrects the glyphs that have ink although their characters are invisible.
+    func revealDrawnBlanks(in words: inout [TypesetWord]) {
+        let blanks: [[Int]] = words.map(\.blanks)
+        guard !blanks.joined().isEmpty else { return }
+        let claims: [ocr_box] = zip(words, blanks).flatMap { word, blanks in
+            word.glyphs.indices.split(whereSeparator: blanks.contains).map { part in
+                let box: PageBox = word.glyphs[part].reduce(word.glyphs[part.lowerBound].box) { $0.union($1.box) }
+                return Self.claim(of: box.levelled(quarterTurns: word.quarterTurns), in: word)
+            }
         }
-        return marks { ocr_text_ink_unclaimed(handle, boxes, boxes.count, $0, $1) }
+        let marks: [PageBox] = glyphs(outside: claims) ?? []
+        for (index, word) in words.enumerated() {
+            for blank in blanks[index] {
+                let box: PageBox = word.glyphs[blank].box.levelled(quarterTurns: word.quarterTurns)
+                let own: [PageBox] = marks.map { $0.mapped(word.levelToPage.inverse) }.filter {
+                    $0.intersection(box).area > Self.ownShare * $0.area
+                }
+                let middle: PageBox = box.grown(-box.width / 3, -box.height / 4).mapped(word.levelToPage)
+                // Ink that touches a neighbour is no mark of its own.
+                guard !own.isEmpty || contrast(in: middle, upTo: Self.strokeContrast) >= Self.strokeContrast else {
+                    continue
+                }
+                words[index].reveal(blank: blank, marks: own)
+            }
+        }
+    }
+
+    /// Where the glyphs in a level box of a word may have ink.
+    private static func claim(of box: PageBox, in word: TypesetWord) -> ocr_box {
+        ocr_box(box.grown(overhang.along * box.height, overhang.across * box.height).mapped(word.levelToPage))
+    }
+
+    private func glyphs(outside claims: [ocr_box]) -> [PageBox]? {
+        marks { ocr_text_ink_unclaimed(handle, claims, claims.count, $0, $1) }
     }
 
     private func marks(_ find: (UnsafeMutablePointer<ocr_box>, Int) -> Int) -> [PageBox]? {

@@ -88,6 +88,10 @@ struct TypesetWord {
 
     /// Of a font's size. A glyph that advances by less has its ink beyond its box.
     static let leastAdvance: Double = 0.02
+    /// Unicode counts it as a symbol, but it shows nothing.
+    private static let brailleBlank: Unicode.Scalar = "\u{2800}"
+    /// A hyphen is more than so many times as wide as high.
+    private static let hyphenAspect: Double = 1.3
     /// Of the greatest angle between two letters on a curve.
     private static let curveCosine: Double = 0.8
     /// A font's size is a guess where it is outside these shares of its boxes' height.
@@ -107,15 +111,7 @@ struct TypesetWord {
     /// As it stands, from left to right.
     var scalars: [Unicode.Scalar] { glyphs.map(\.scalar) }
 
-    /// Its `scalars`. A soft hyphen that is drawn before the end of a word is a hyphen, which viewers would not show.
-    var text: String {
-        let shown: [Unicode.Scalar] = glyphs.dropLast().map { glyph in
-            let isDrawn: Bool =
-                glyph.isSeen && glyph.box.levelled(quarterTurns: quarterTurns).width > Self.leastAdvance * size
-            return glyph.scalar == "\u{AD}" && isDrawn ? "-" : glyph.scalar
-        }
-        return String(String.UnicodeScalarView(shown + glyphs.suffix(1).map(\.scalar)))
-    }
+    var text: String { String(String.UnicodeScalarView(scalars)) }
 
     /// Its box as if its line were level.
     var levelBox: PageBox { box.levelled(quarterTurns: quarterTurns) }
@@ -156,6 +152,9 @@ struct TypesetWord {
         for index in glyphs.indices { glyphs[index].isSeen = hasInk(index, core(of: glyphs[index])) }
     }
 
+    /// Notes that a glyph is not seen after all.
+    mutating func hideGlyph(at index: Int) { glyphs[index].isSeen = false }
+
     /// What is drawn in its box, in the order of its line.
     func drawnParts(among drawn: [TypesetWord]) -> [TypesetWord] {
         drawn.filter {
@@ -180,6 +179,35 @@ struct TypesetWord {
             if let first = own.first { glyphs[index].box = own.reduce(first) { $0.union($1) } }
             boxes.removeFirst(own.count)
         }
+    }
+
+    /// The indices of the glyphs that advance although their characters are invisible. A joiner or a variation selector
+    /// may share the glyph of a letter beyond ASCII.
+    var blanks: [Int] {
+        glyphs.indices.filter { index in
+            let own: Unicode.Scalar = glyphs[index].scalar
+            guard !own.isASCII, own.properties.isDefaultIgnorableCodePoint || own == Self.brailleBlank else {
+                return false
+            }
+            let mayBeShared: Bool =
+                (own.properties.isJoinControl || own.properties.isVariationSelector)
+                && scalars.contains { !$0.isASCII && $0 != own }
+            return !mayBeShared
+                && glyphs[index].box.levelled(quarterTurns: quarterTurns).width > Self.leastAdvance * size
+        }
+    }
+
+    /// Gives one of its `blanks` the character that its ink stands for: a soft hyphen that shows as a hyphen is one,
+    /// unless it divides a word, and anything else is unmapped.
+    ///
+    /// - Parameter marks: those that lie within the glyph, in the coordinates of `levelBox`.
+    mutating func reveal(blank index: Int, marks: [PageBox]) {
+        guard glyphs[index].scalar == "\u{AD}", marks.allSatisfy({ $0.width > Self.hyphenAspect * $0.height }) else {
+            return glyphs[index].scalar = "\u{FFFD}"
+        }
+        let dividesWord: Bool =
+            index > 0 && index == glyphs.count - 1 && glyphs[index - 1].scalar.properties.isAlphabetic
+        if !dividesWord { glyphs[index].scalar = "-" }
     }
 
     /// Counts the glyphs at some indices as seen, although a stamp, a line or a form field hides them.

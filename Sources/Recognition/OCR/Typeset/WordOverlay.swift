@@ -31,6 +31,8 @@ struct WordOverlay {
         var marks: [PageBox]?
         /// Glyphs without a character.
         var glyphs: [PageBox]?
+        /// Short level lines that are not drawn as text.
+        var dashes: [PageBox] = []
         /// The part of the page that images cover.
         var imageShare: Double = 0
         /// Whether its pictures complete words, so that they are part of its text.
@@ -60,8 +62,6 @@ struct WordOverlay {
         static let coveredArea: Double = 0.5
         /// Of the box of two letters, for one of them to lie on another word.
         static let letterArea: Double = 0.15
-        /// A lower glyph is a sign, and one that is further from a word is a bullet.
-        static let glyph: (height: Double, gap: Double) = (0.3, 0.12)
         /// The part of a page that a scan covers, and the characters of one that covers less. It keeps all its readings.
         static let scanShare: Double = 0.8
         static let scanLength: Int = 400
@@ -72,7 +72,7 @@ struct WordOverlay {
     /// Readings that may be words, and were left out.
     private(set) var omitted: [PositionedWord] = []
     /// What was left out in another way.
-    private(set) var remarks: [String] = []
+    var remarks: [String] = []
     var words: [Word]
 
     /// - Parameters:
@@ -85,6 +85,7 @@ struct WordOverlay {
         let hasLayout: Bool = !lines.isEmpty
         joinInitials()
         add(pictures, rest)
+        markUnread(rest)
         assignToLines()
         orderLines(hasLayout: hasLayout)
     }
@@ -164,9 +165,16 @@ struct WordOverlay {
                         && found.contains(words[$0].placed.text.foldedLetters)
                 }
                 let addedCount: Int = repeated.reduce(found.count) { $0 - words[$1].placed.text.foldedLetters.count }
+                let glyphs: [PageBox] = rest.glyphs?.filter { $0.intersection(read.box).area > 0 } ?? []
+                let texts: [String] = repeated.map { words[$0].placed.text }
+                // Recognition adds signs and drops spaces too, so each sign must have a glyph that joins the words.
+                let addsSigns: Bool =
+                    read.text.count == texts.joined().count + glyphs.count
+                    && texts.allSatisfy { read.text.contains($0) }
+                    && repeated.allSatisfy { glyphs.contains(where: words[$0].touches) }
                 let completes: Bool =
                     !repeated.isEmpty && read.confidence >= Self.confident && repeated.count == counted.count
-                    && (addedCount > 0 && Self.span(of: rest.glyphs ?? [], in: read.box) > 0
+                    && (!glyphs.isEmpty && (addedCount > 0 || addsSigns)
                         || addedCount > 1 && rest.continuesText && rest.mayBeText(read.box))
                 if completes || share(own.filter { !words[$0].counts }) > share(counted) / 2 {
                     replacing[index].append(read)
@@ -205,21 +213,6 @@ struct WordOverlay {
         for index in lines.indices {
             let staying: [PageBox] = (replacing[index] + plausible[index]).map(\.box)
             lines[index].words.removeAll { !staying.contains($0.box) }
-        }
-        markIncompleteWords(beside: rest.glyphs ?? [])
-    }
-
-    /// Lowers the confidence of each word that touches a glyph which has no character, and for which no reading stays.
-    private mutating func markIncompleteWords(beside glyphs: [PageBox]) {
-        let read: [PageBox] = lines.flatMap(\.words).map(\.box)
-        let unread: [PageBox] = glyphs.filter { glyph in !read.contains { $0.intersection(glyph).area > 0 } }
-        for (index, word) in words.enumerated() where word.counts && word.placed.isTypeset && word.quarterTurns == 0 {
-            let (height, near) = (word.box.height, word.box.grown(Rules.glyph.gap * word.box.height, 0))
-            let isIncomplete: Bool = unread.contains {
-                $0.height >= Rules.glyph.height * height && $0.intersection(near).width > 0
-                    && $0.intersection(near).height > $0.height / 2
-            }
-            if isIncomplete { words[index].placed.confidence = Self.suspectWordConfidence }
         }
     }
 

@@ -1,0 +1,137 @@
+// Finds the covered glyphs that still have ink in the rendering of a page: that of the cover itself, or traces in its seams.
+
+import CPoppler
+import ClusterModel
+import PageLayout
+
+extension TypesetWord {
+    /// Of a font's size. No letter fills a box of this height that is as wide as its advance, or this if it is narrower.
+    private static let solidSide: Double = 0.5
+    /// Pixels at the edge of a bar, which anti-aliasing makes lighter.
+    private static let edgeWidth: Double = 1.5
+
+    /// Hides the letters and digits that lie in an even patch of other text, such as a bar of block characters. If that has
+    /// their own run, no rendering has one without the other.
+    mutating func hideInSolidInk(_ ink: TextInk) {
+        let (side, toPage): (Double, PageMap) = (Self.solidSide * size, levelToPage)
+        for (index, glyph) in glyphs.enumerated() where glyph.isSeen {
+            let own: PageBox = glyph.box.levelled(quarterTurns: quarterTurns)
+            let box: PageBox = own.grown(-Self.edgeWidth, (side - own.height) / 2)
+            // The bar may end beside a narrow letter.
+            var (leftward, rightward): (PageBox, PageBox) = (box, box)
+            (leftward.left, rightward.right) = (min(box.left, box.right - side), max(box.right, box.left + side))
+            if ink.isSolid(leftward.mapped(toPage)) || ink.isSolid(rightward.mapped(toPage)),
+                glyph.scalar.isAlphanumeric
+            {
+                hideGlyph(at: index)
+            }
+        }
+    }
+}
+
+extension PDFDocument {
+    /// Lengths are in pixels of the enlarged renderings.
+    private enum SeamRules {
+        /// The size at which a font is rendered, and the square that its strokes then fill, unlike any seam.
+        static let fontSize: Double = 128
+        static let strokeWidth: Int = 3
+        /// The ink of a smaller font is thin in any case.
+        static let scaleLimit: Double = 12
+        /// Of one rendering, and the regions of a page that are rendered.
+        static let pixelLimit: Double = 4e6
+        static let regionLimit: Int = 3
+    }
+
+    /// Words that are rendered together.
+    private struct SeamGroup {
+        var indices: [Int]
+        var box: PageBox
+        var scale: Double
+
+        var fits: Bool { box.area * scale * scale <= SeamRules.pixelLimit }
+    }
+
+    /// Hides the glyphs under shapes of their own run that leave small gaps, such as shaded blocks.
+    static func hideUnderMasks(_ pieces: inout [TypesetWord], hasInk: (PageBox) -> Bool) {
+        guard pieces.contains(where: \.mayBeMask) else { return }
+        for (own, other) in TypesetWord.overlaps(in: pieces, by: leastOverlap).flatMap({ [($0, $1), ($1, $0)] }) {
+            let (word, mask) = (pieces[own], pieces[other])
+            guard mask.mayBeMask, word.glyphs[0].run == mask.glyphs[0].run,
+                word.glyphs.contains(where: \.scalar.isAlphanumeric)
+            else { continue }
+            pieces[own].noteInk { position, core in
+                let square: PageBox = solidSquare(around: core, size: word.size)
+                let box: PageBox = square.intersection(mask.pageBox)
+                guard word.glyphs[position].isSeen, box.area >= square.area / 2 else {
+                    return word.glyphs[position].isSeen
+                }
+                let samples: [PageBox] = stride(from: box.top, to: box.bottom - 1, by: 2).flatMap { y in
+                    stride(from: box.left, to: box.right - 1, by: 2).map {
+                        PageBox(left: $0, top: y, right: $0 + 1, bottom: y + 1)
+                    }
+                }
+                return Double(samples.count(where: hasInk)) < solidGround.share * Double(max(samples.count, 1))
+            }
+        }
+    }
+
+    /// Hides the glyphs that show only in the seams which a renderer leaves between abutting shapes, and between the tiles
+    /// of a pattern. Unlike the strokes of a glyph, a seam does not widen with the resolution.
+    ///
+    /// - Returns: the number of words with thin ink that were not checked.
+    /// - Throws: `undecodable`, `outOfMemory`.
+    func hideInSeams(
+        _ pieces: inout [TypesetWord], _ ink: TextInk, ofPage number: Int, _ rendering: Rendering,
+        limits: RecognitionLimits
+    ) throws(Failure) -> Int {
+        guard pageInfo(atPage: number).has_graphics else { return 0 }
+        var groups: [SeamGroup] = []
+        var uncheckedCount: Int = 0
+        for (index, word) in pieces.enumerated()
+        where word.glyphs.contains(where: {
+            $0.isSeen && $0.scalar.isAlphanumeric && !ink.hasStroke(in: word.core(of: $0))
+        }) {
+            let own = SeamGroup(indices: [index], box: word.pageBox, scale: SeamRules.fontSize / word.size)
+            guard own.scale <= SeamRules.scaleLimit else { continue }
+            let joined: [SeamGroup] = groups.map {
+                SeamGroup(indices: $0.indices + [index], box: $0.box.union(own.box), scale: max($0.scale, own.scale))
+            }
+            if let position = joined.firstIndex(where: \.fits) {
+                groups[position] = joined[position]
+            } else if own.fits, groups.count < SeamRules.regionLimit {
+                groups.append(own)
+            } else {
+                uncheckedCount += 1
+            }
+        }
+        for group in groups {
+            guard let region = ColourRegion(group.box, rendering, scale: group.scale) else { continue }
+            func rendered(without kinds: TextKinds) throws(Failure) -> [UInt32] {
+                try region.rendered(ofPage: number, in: self, without: kinds.union(.icon), limits: limits)
+            }
+            func hasStroke(in core: PageBox, of text: [UInt32], on ground: [UInt32]) -> Bool {
+                region.hasSquare(side: SeamRules.strokeWidth, in: core) {
+                    ColourRegion.distance(text[$0], ground[$0]) >= Self.leastContrast
+                }
+            }
+            let (whole, bare) = (try rendered(without: []), try rendered(without: .painted))
+            var (uncovered, paper): ([UInt32], [UInt32]) = ([], [])
+            for index in group.indices {
+                for (position, glyph) in pieces[index].glyphs.enumerated() where glyph.isSeen {
+                    let core: PageBox = pieces[index].core(of: glyph)
+                    guard !hasStroke(in: core, of: whole, on: bare) else { continue }
+                    if uncovered.isEmpty {
+                        (uncovered, paper) = (
+                            try rendered(without: .graphics), try rendered(without: [.graphics, .painted])
+                        )
+                    }
+                    // A hairline is as thin without any cover.
+                    if hasStroke(in: core, of: uncovered, on: paper) {
+                        pieces[index].hideGlyph(at: position)
+                    }
+                }
+            }
+        }
+        return uncheckedCount
+    }
+}

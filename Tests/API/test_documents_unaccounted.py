@@ -1,0 +1,83 @@
+"""The text of a PDF has a character or a remark for all that its page shows, and nothing that a cover hides."""
+
+from __future__ import annotations
+
+import itertools
+
+from documents import DocumentTest, pdf, stream
+
+NAMED = "BT /F 12 Tf 12 40 Td (Paid to Miller on Monday) Tj ET "
+COVER = "q /Pattern cs /P scn 51 34 32 18 re f Q "
+
+
+def patterned(drawing: str, side: int, tile: str) -> bytes:
+    """A page whose pattern /P repeats a unit square at a size."""
+    keys = f"/PatternType 1/PaintType 1/TilingType 1/BBox[0 0 {side} {side}]/XStep {side}/YStep {side}/Resources<<>>"
+    return pdf(drawing, stream(keys, f"{side} 0 0 {side} 0 0 cm {tile}".encode()), resources="/Pattern<</P 5 0 R>>")
+
+
+class UnaccountedTests(DocumentTest):
+    def results(self) -> dict[str, tuple[str, str]]:
+        """The text and the remark of each file in the folder `in`, by its name."""
+        return {
+            row["source"].rpartition("/")[2]: (" ".join(row["text"].split()), row.get("remark") or "")
+            for row in self.rows("in")
+        }
+
+    def test_a_name_that_shows_only_in_the_seams_of_its_cover_stays_out(self) -> None:
+        tiles = [
+            "0 g 0 0 1 1 re f",
+            "1 g 0 0 1 1 re f 0.1 w 0 0 m 1 1 l S",
+            "0 g 0 0 .5 .5 re .5 .5 .5 .5 re f 1 g .5 0 .5 .5 re 0 .5 .5 .5 re f",
+            "1 g 0 0 m 1 0 l 1 1 l f 0 0 m 0 1 l 1 1 l f",
+        ]
+        for number, (side, tile) in enumerate(itertools.product((2, 3, 6), tiles)):
+            self.write(f"in/{number}.pdf", patterned(NAMED + COVER, side, tile))
+        self.write("in/ground.pdf", patterned(COVER + NAMED, 8, tiles[0]))
+        strips = " ".join(f"0 {3 * row} 32 3 re f" for row in range(6))
+        for grey in (0, 1):
+            self.write(f"in/strips-{grey}.pdf", pdf(f"{NAMED} {grey} g 1 0.02 -0.02 1 51 34 cm {strips}"))
+        form = stream("/Subtype/Form/BBox[0 0 32 18]/Matrix[1 0.02 -0.02 1 51 34]", f"1 g {strips}".encode())
+        self.write("in/form.pdf", pdf(f"{NAMED} /X Do", form, resources="/XObject<</X 5 0 R>>"))
+        for name, (text, remark) in self.results().items():
+            with self.subTest(name):
+                self.assertEqual(text, "Paid to on Monday")
+                self.assertRegex(remark, "(left out as covered|were not recognised)[^;]*: 1")
+
+    def test_text_on_a_pattern_or_under_its_gaps_stays(self) -> None:
+        self.write("in/on.pdf", patterned(COVER + NAMED, 3, "0.8 g 0 0 1 1 re f"))
+        self.write("in/gaps.pdf", patterned(NAMED + COVER, 4, "0.05 w 0 0 m 1 1 l S"))
+        self.write("in/grid.pdf", patterned(NAMED + COVER, 8, "1 0 0 rg 0 0 1 1 re .95 .05 -.9 .9 re f"))
+        self.write("in/filled.pdf", patterned(f"/Pattern cs /P scn {NAMED}", 3, "0 g 0 0 1 1 re f"))
+        self.write("in/outlined.pdf", pdf(f"0 0 288 2 re f 0 w 1 Tr {NAMED}"))
+        self.assertEqual([text for text, _ in self.results().values()], 5 * ["Paid to Miller on Monday"])
+
+    def test_a_name_under_a_bar_of_its_own_font_stays_out(self) -> None:
+        for letter, advance in (("I", 3.336), ("l", 2.664)):
+            bar = f"BT /F 12 Tf {0.5 - advance:.3f} Tc 50 40 Td ({62 * letter}) Tj ET"
+            self.write(f"in/{letter}.pdf", pdf(NAMED + bar))
+        for name, (text, _) in self.results().items():
+            with self.subTest(name):
+                self.assertRegex(text, r"^Paid to [Il ]*on Monday$")
+
+    def test_a_drawn_glyph_that_claims_to_be_blank_is_read_or_has_a_remark(self) -> None:
+        line = "Balance -250 or 12.50 since 1870"
+        font = b"<</Type/Font/Subtype/Type1/BaseFont/Helvetica/ToUnicode 6 0 R>>"
+        for glyph, blank in itertools.product("-.7", "\0 \xa0\xad\u200b\ufeff"):
+            claim = stream("", f"1 beginbfchar <{ord(glyph):02x}> <{ord(blank):04x}> endbfchar".encode())
+            content = pdf(f"BT /F 12 Tf 12 40 Td ({line}) Tj ET", font, claim, resources="/Font<</F 5 0 R>>")
+            self.write(f"in/{ord(glyph)}-{ord(blank)}.pdf", content)
+        self.assertEqual({name: text for name, (text, _) in self.results().items() if text != line}, {})
+
+    def test_a_glyph_or_a_pictured_sign_that_is_not_read_has_a_remark(self) -> None:
+        font = b"<</Type/Font/Subtype/Type1/BaseFont/Helvetica/ToUnicode 6 0 R>>"
+        claim = stream("", b"1 beginbfchar <7e> <0020> endbfchar")
+        drawing = "BT /F 12 Tf 12 40 Td (Balance     ~     250) Tj ET"
+        self.write("in/glyph.pdf", pdf(drawing, font, claim, resources="/Font<</F 5 0 R>>"))
+        signs = {"less": "0.9 w 49 47 m 43 44 l 49 41 l S", "minus": "43 43 7 1 re f"}
+        for name, sign in signs.items():
+            self.write(f"in/{name}.pdf", pdf(f"BT /F 12 Tf 12 40 Td (Lead) Tj 41 0 Td (5 in all samples) Tj ET {sign}"))
+            self.write(f"in/{name}-first.pdf", pdf(f"BT /F 12 Tf 53 40 Td (5 in all samples) Tj ET {sign}"))
+        results = self.results()
+        self.assertIn("have no character: 1", results.pop("glyph.pdf")[1])
+        self.assertEqual([name for name, (_, remark) in results.items() if "beside words: 1" not in remark], [])
