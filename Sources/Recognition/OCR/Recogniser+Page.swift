@@ -305,17 +305,18 @@ extension Recogniser {
         if AddedWords.isPictureOfText(pictures.flatMap(\.words)) { return nil }
         let (words, rest) = existing.placed(on: page, isUncovered: true)
         let isAutomatic: Bool = engine.mode(of: job.profile) == Profile.standard.pageSegmentationMode
+        let isMirrored: Bool = existing.isMirrored
         let prose: [WordOverlay.Word]? =
             isAutomatic && AddedWords.plausible(among: pictures.map(\.words)).joined().isEmpty && !existing.hasKeptWords
-            ? existing.isMirrored ? words : ProseLayout.ordered(words) : nil
+            ? isMirrored ? words : ProseLayout.ordered(words) : nil
         let reading: PageReading = try engine.analyse(page, job, findsLines: prose == nil)
         let overlay = WordOverlay(prose ?? words, on: try reading.lines(), rest: rest, pictures: pictures)
         try reading.replace(overlay.lines, of: page, job, judgesInk: existing.hasKeptWords, isLayerOnly: false)
         guard !reading.page.has_ink else { return nil }
         if let regions = survey?.regions, regions.areFields(by: try reading.lines().layout(in: survey)) { return nil }
-        if !existing.isMirrored, engine.seeksColumns(job.profile) {
+        if !isMirrored, engine.seeksColumns(job.profile) {
             try reading.arrange(by: survey, text: existing, of: page, number: job.number, profile: job.profile)
-        } else if !existing.isMirrored, engine.readsRows(job.profile) {
+        } else if !isMirrored, engine.readsRows(job.profile) {
             try reading.arrangeInRows(text: existing, of: page, number: job.number, profile: job.profile)
         }
         var result: PageResult = reading.result(of: page, job.profile.coordinates)

@@ -34,6 +34,27 @@ private struct Piece {
     let hasSpaceAfter: Bool
 }
 
+/// A character, and a step along the lines of its direction.
+private struct GlyphCell: Hashable {
+    let scalar: Unicode.Scalar
+    let isSideways: Bool
+    var step: Double
+
+    init(_ glyph: TypesetWord.Glyph, of piece: Piece, stepLength: Double) {
+        (scalar, isSideways) = (glyph.scalar, piece.quarterTurns % 2 == 1)
+        step = ((isSideways ? glyph.box.middle.y : glyph.box.middle.x) / stepLength).rounded(.down)
+    }
+
+    /// It and those on either side.
+    var neighbourhood: [GlyphCell] {
+        [-1.0, 0, 1].map { offset in
+            var cell: GlyphCell = self
+            cell.step += offset
+            return cell
+        }
+    }
+}
+
 extension PDFDocument {
     /// Moves a run off any sheet, and leaves the text after it in its place.
     static let offSheet: PageMap = .shift(100_000, 100_000)
@@ -188,10 +209,11 @@ extension PDFDocument {
         }
         // These cannot stand for the words, because poppler ends a word wherever the size changes.
         let marked: [Piece] = try moved(marks)
-        var locations: [UInt32: [(piece: Int, glyph: Int, middle: (x: Double, y: Double))]] = [:]
+        var locations: [GlyphCell: [(piece: Int, glyph: Int, middle: (x: Double, y: Double))]] = [:]
         for (index, piece) in own.enumerated() {
             for (position, glyph) in piece.glyphs.enumerated() {
-                locations[glyph.scalar.value, default: []].append((index, position, glyph.box.middle))
+                let cell = GlyphCell(glyph, of: piece, stepLength: Self.markSlack)
+                locations[cell, default: []].append((index, position, glyph.box.middle))
             }
         }
         for piece in marked {
@@ -199,7 +221,8 @@ extension PDFDocument {
             let (middle, isSideways) = (first.box.middle, piece.quarterTurns % 2 == 1)
             let slack = isSideways ? (x: piece.size / 2, y: Self.markSlack) : (x: Self.markSlack, y: piece.size / 2)
             var best: (piece: Int, glyphs: Range<Int>, run: Int, worth: Int)?
-            for location in locations[first.scalar.value] ?? []
+            let cells: [GlyphCell] = GlyphCell(first, of: piece, stepLength: Self.markSlack).neighbourhood
+            for location in cells.flatMap({ locations[$0] ?? [] }).sorted(by: { $0.piece < $1.piece })
             where abs(location.middle.x - middle.x) < slack.x && abs(location.middle.y - middle.y) < slack.y {
                 let steps: Double = (piece.size / own[location.piece].size - 1) / Self.markStep
                 guard abs(steps - steps.rounded()) < 0.1, steps > 0.5, steps < Double(runs.count) + 0.5 else {
