@@ -74,10 +74,12 @@ class UnaccountedTests(DocumentTest):
         claim = stream("", b"1 beginbfchar <7e> <0020> endbfchar")
         drawing = "BT /F 12 Tf 12 40 Td (Balance     ~     250) Tj ET"
         self.write("in/glyph.pdf", pdf(drawing, font, claim, resources="/Font<</F 5 0 R>>"))
-        signs = {"less": "0.9 w 49 47 m 43 44 l 49 41 l S", "minus": "43 43 7 1 re f"}
+        signs = {"less": "0.9 w 49 47 m 43 44 l 49 41 l S", "minus": "43 43 7 1 re f", "point": "45 40 1 1 re f"}
         for name, sign in signs.items():
             self.write(f"in/{name}.pdf", pdf(f"BT /F 12 Tf 12 40 Td (Lead) Tj 41 0 Td (5 in all samples) Tj ET {sign}"))
-            self.write(f"in/{name}-first.pdf", pdf(f"BT /F 12 Tf 53 40 Td (5 in all samples) Tj ET {sign}"))
+            self.write(f"in/{name}-first.pdf", pdf(f"BT /F 12 Tf 60 40 Td ($5 in all samples) Tj ET {sign}"))
+            turned = f"{NAMED} 0 1 -1 0 250 -35 cm BT /F 12 Tf 53 40 Td (47.10) Tj ET {sign}"
+            self.write(f"in/{name}-turned.pdf", pdf(turned))
         results = self.results()
         self.assertIn("have no character: 1", results.pop("glyph.pdf")[1])
         self.assertEqual([name for name, (_, remark) in results.items() if "beside words: 1" not in remark], [])

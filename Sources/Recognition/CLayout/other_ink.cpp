@@ -14,8 +14,8 @@ namespace {
 constexpr int least_step = 10;
 // Lower marks are dots, dashes and rules.
 constexpr double least_height = 2.2;
-// A dash is at least so many times as wide as high, and no longer than this.
-constexpr double dash_aspect = 2, dash_length = 18;
+// Dots, dashes and bullets are no larger.
+constexpr double small_width = 18, small_height = 6;
 // Straight edges of this length may belong to a rule or frame, which is thin, or larger than letters are.
 constexpr double straight_length = 5, thin_width = 2.5, thin_length = 14, frame_length = 72;
 // More curved edge than this in a frame is something inside it.
@@ -98,7 +98,7 @@ bool may_be_text(Pix *grey, Pix *edges, const Rectangle &mark, double point) {
 
 }  // namespace
 
-std::vector<Rectangle> ocr::possible_text(Pix *grey, size_t limit, std::vector<Rectangle> &dashes) {
+std::vector<Rectangle> ocr::possible_text(Pix *grey, size_t limit, std::vector<Rectangle> &small_marks) {
     const double point = std::max(pixGetYRes(grey), 1) / 144.0;
     const PixOwner edges = edges_of(grey);
     std::vector<Rectangle> marks;
@@ -107,8 +107,8 @@ std::vector<Rectangle> ocr::possible_text(Pix *grey, size_t limit, std::vector<R
         const Rectangle whole{2 * mark.left, 2 * mark.top, 2 * mark.right, 2 * mark.bottom};
         if (may_be_text(grey, edges.get(), mark, point)) {
             marks.push_back(whole);
-        } else if (mark.width() >= dash_aspect * mark.height() && mark.width() <= dash_length * point && dashes.size() < limit) {
-            dashes.push_back(whole);
+        } else if (mark.width() <= small_width * point && mark.height() <= small_height * point && small_marks.size() < limit) {
+            small_marks.push_back(whole);
         }
     }
     return marks;

@@ -177,8 +177,6 @@ pdf::Operators pdf::without_text(pdf_contents &contents, int index, unsigned kin
     for (int drawing = 0; (kinds & PDF_TEXT_LINES) != 0 && drawing < static_cast<int>(drawings.size()); drawing++) {
         if (!drawings[drawing].is_repeated) changes_of(drawing).omitted_strokes = drawings[drawing].thin_strokes;
     }
-    // Text that is only to be extracted needs no change to the forms without any.
-    for (int drawing = 0; (kinds & PDF_TEXT_GRAPHICS) != 0 && moves.empty() && drawing < static_cast<int>(drawings.size()); drawing++) changes_of(drawing);
     Operators changed;
     for (auto &[id, own] : streams) {
         Object &form = own.form;

@@ -105,7 +105,7 @@ enum {
     PDF_TEXT_HIDDEN = 8,
     /// The icon of a comment or an attachment, which hides the page only until it is moved.
     PDF_TEXT_ICON = 16,
-    /// No text, but images and paths. An excerpt with moves, for `pdf_page_words`, keeps the paths of forms without text.
+    /// No text, but images and paths. Forms without text keep their paths, unless PDF_TEXT_LINES goes too.
     PDF_TEXT_GRAPHICS = 32,
     /// The glyphs that fonts name without embedding them. An excerpt has a letter for each that any substitute can draw.
     PDF_TEXT_NAMED_GLYPHS = 64,

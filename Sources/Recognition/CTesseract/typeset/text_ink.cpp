@@ -148,13 +148,13 @@ bool ocr_text_ink_is_solid(const ocr_text_ink *ink, ocr_box box) { return ink->i
 
 bool ocr_text_ink_is_over_marks(const ocr_text_ink *ink, ocr_box box) { return ink->is_over_ink(within(box, ink->text.get())); }
 
-size_t ocr_text_ink_other_marks(const ocr_text_ink *ink, ocr_box *marks, size_t capacity, ocr_box *dashes, size_t *dash_count) {
+size_t ocr_text_ink_other_marks(const ocr_text_ink *ink, ocr_box *marks, size_t capacity, ocr_box *small_marks, size_t *small_count) {
     size_t found = capacity;
-    *dash_count = 0;
+    *small_count = 0;
     status_of([&] {
-        std::vector<Rectangle> lines;
-        found = copied(possible_text(ink->without.get(), capacity, lines), marks, capacity);
-        *dash_count = copied(lines, dashes, capacity);
+        std::vector<Rectangle> small;
+        found = copied(possible_text(ink->without.get(), capacity, small), marks, capacity);
+        *small_count = copied(small, small_marks, capacity);
     });
     return found;
 }

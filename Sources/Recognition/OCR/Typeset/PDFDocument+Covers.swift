@@ -75,8 +75,8 @@ extension PDFDocument {
         }
     }
 
-    /// Hides the glyphs that show only in the seams which a renderer leaves between abutting shapes, and between the tiles
-    /// of a pattern. Unlike the strokes of a glyph, a seam does not widen with the resolution.
+    /// Hides the glyphs that show only in the seams which a renderer leaves between abutting shapes or glyphs, and between
+    /// the tiles of a pattern. Unlike the strokes of a glyph, a seam does not widen with the resolution.
     ///
     /// - Returns: the number of words with thin ink that were not checked.
     /// - Throws: `undecodable`, `outOfMemory`.
@@ -84,7 +84,8 @@ extension PDFDocument {
         _ pieces: inout [TypesetWord], _ ink: TextInk, ofPage number: Int, _ rendering: Rendering,
         limits: RecognitionLimits
     ) throws(Failure) -> Int {
-        guard pageInfo(atPage: number).has_graphics else { return 0 }
+        let overlaps: [(Int, Int)] = TypesetWord.overlaps(in: pieces, by: Self.leastOverlap)
+        guard pageInfo(atPage: number).has_graphics || !overlaps.isEmpty else { return 0 }
         var groups: [SeamGroup] = []
         var uncheckedCount: Int = 0
         for (index, word) in pieces.enumerated()
@@ -106,8 +107,16 @@ extension PDFDocument {
         }
         for group in groups {
             guard let region = ColourRegion(group.box, rendering, scale: group.scale) else { continue }
-            func rendered(without kinds: TextKinds) throws(Failure) -> [UInt32] {
-                try region.rendered(ofPage: number, in: self, without: kinds.union(.icon), limits: limits)
+            let others: Set<Int> = Set(
+                overlaps.map { [$0, $1] }.filter { $0.contains(where: group.indices.contains) }.joined()
+            ).subtracting(group.indices)
+            let covers: Set<Int> = Set(others.flatMap { pieces[$0].glyphs.compactMap(\.run) })
+            let uncovering: [PageMap] = runs(ofPage: number).indices.map {
+                covers.contains($0) ? Self.offSheet : .identity
+            }
+            func rendered(without kinds: TextKinds, moving moves: [PageMap] = []) throws(Failure) -> [UInt32] {
+                try region.rendered(
+                    ofPage: number, in: self, without: kinds.union(.icon), moving: moves, limits: limits)
             }
             func hasStroke(in core: PageBox, of text: [UInt32], on ground: [UInt32]) -> Bool {
                 region.hasSquare(side: SeamRules.strokeWidth, in: core) {
@@ -121,9 +130,8 @@ extension PDFDocument {
                     let core: PageBox = pieces[index].core(of: glyph)
                     guard !hasStroke(in: core, of: whole, on: bare) else { continue }
                     if uncovered.isEmpty {
-                        (uncovered, paper) = (
-                            try rendered(without: .graphics), try rendered(without: [.graphics, .painted])
-                        )
+                        uncovered = try rendered(without: [.graphics, .lines], moving: uncovering)
+                        paper = try rendered(without: [.graphics, .lines, .painted])
                     }
                     // A hairline is as thin without any cover.
                     if hasStroke(in: core, of: uncovered, on: paper) {

@@ -145,7 +145,7 @@ struct ExistingText {
             }
         }
         let rest = WordOverlay.Rest(
-            marks: rest.marks?.map(moved), glyphs: rest.glyphs?.map(moved), dashes: rest.dashes.map(moved),
+            marks: rest.marks?.map(moved), glyphs: rest.glyphs?.map(moved), smallMarks: rest.smallMarks.map(moved),
             imageShare: rest.imageShare,
             continuesText: rest.continuesText)
         let read: [WordOverlay.Word] = smallPrint.enumerated().flatMap { line, words in
@@ -224,7 +224,7 @@ extension Recogniser {
             painted.ink.hasStroke(in: mark) || !painted.hidden.contains { $0.pageBox.intersection(mark).area > 0 }
         }
         if !text.isScan {
-            (text.rest.marks, text.rest.dashes) = painted.ink.otherMarks()
+            (text.rest.marks, text.rest.smallMarks) = painted.ink.otherMarks()
             if job.profile.dpi == nil, job.profile.existingText != .ignore {
                 try text.readSmallPrint(ofPage: number, in: document, with: engine, job)
             }

@@ -72,11 +72,11 @@ final class TextInk {
         }
     }
 
-    /// The marks that are not drawn as text, but may be text (nil where there are very many), and the short level lines.
-    func otherMarks() -> (marks: [PageBox]?, dashes: [PageBox]) {
-        var (dashes, dashCount): ([ocr_box], Int) = (Array(repeating: ocr_box(), count: Self.markLimit), 0)
-        let found: [PageBox]? = marks { ocr_text_ink_other_marks(handle, $0, $1, &dashes, &dashCount) }
-        return (found, dashes.prefix(dashCount).map(PageBox.init))
+    /// The marks that are not drawn as text, but may be text (nil where there are very many), and the dots, dashes and bullets.
+    func otherMarks() -> (marks: [PageBox]?, smallMarks: [PageBox]) {
+        var (smallMarks, smallCount): ([ocr_box], Int) = (Array(repeating: ocr_box(), count: Self.markLimit), 0)
+        let found: [PageBox]? = marks { ocr_text_ink_other_marks(handle, $0, $1, &smallMarks, &smallCount) }
+        return (found, smallMarks.prefix(smallCount).map(PageBox.init))
     }
 
     /// The glyphs that belong to none of these words, because they have no character; nil where there are very many.

@@ -6,17 +6,29 @@ import PageLayout
 private enum UnreadRules {
     /// A glyph that is further from a word is no part of it.
     static let glyphGap: Double = 0.15
-    /// A mark within a line has at most this gap on either side.
-    static let markGap: Double = 0.6
-    /// A mark that is lower in its line underlines a space.
+    /// The widest gap between a sign and the words on both its sides, or a number on one.
+    static let signGap: (words: Double, number: Double) = (0.6, 1.5)
+    /// A line that is lower in the box of a word underlines a space.
     static let descent: Double = 0.3
 }
 
 extension WordOverlay.Word {
     /// Whether a glyph is on its line, and closer to it than a space would leave it.
     func touches(_ glyph: PageBox) -> Bool {
-        let shared: PageBox = box.grown(UnreadRules.glyphGap * box.height, 0).intersection(glyph)
-        return shared.width > 0 && shared.height > glyph.height / 2
+        let (own, other) = (box.levelled(quarterTurns: quarterTurns), glyph.levelled(quarterTurns: quarterTurns))
+        let shared: PageBox = own.grown(UnreadRules.glyphGap * own.height, 0).intersection(other)
+        return shared.width > 0 && shared.height > other.height / 2
+    }
+
+    /// In its heights, from it to a mark on its line, and negative for one before it.
+    /// It is 0 for a mark within it, and nil for one on another line.
+    fileprivate func gap(to mark: PageBox) -> Double? {
+        let (own, other) = (box.levelled(quarterTurns: quarterTurns), mark.levelled(quarterTurns: quarterTurns))
+        let isUnderline: Bool =
+            own.bottom - other.top < UnreadRules.descent * own.height && other.width > 2 * other.height
+        guard own.intersection(other).height >= other.height, !isUnderline else { return nil }
+        let gap: Double = max(-own.intersection(other).width / own.height, .leastNormalMagnitude)
+        return other.middle.x < own.left ? -gap : other.middle.x > own.right ? gap : 0
     }
 }
 
@@ -27,30 +39,24 @@ extension WordOverlay {
         let read: [PageBox] = (lines.flatMap(\.words) + words.map(\.placed).filter { !$0.isTypeset }).map(\.box)
         func isUnread(_ mark: PageBox) -> Bool { !read.contains { $0.intersection(mark).area > 0 } }
         let glyphs: [PageBox] = rest.glyphs?.filter(isUnread) ?? []
-        let typeset: [Int] = words.indices.filter { words[$0].placed.isTypeset && words[$0].quarterTurns == 0 }
-        for index in typeset where glyphs.contains(where: words[index].touches) {
+        for index in words.indices where words[index].placed.isTypeset && glyphs.contains(where: words[index].touches) {
             words[index].placed.confidence = Self.suspectWordConfidence
         }
-        let level: [PositionedWord] = typeset.map { words[$0].placed }
-        let signCount: Int = ((rest.marks ?? []) + rest.dashes).count {
-            Self.mayBeSign($0, among: level) && isUnread($0)
-        }
+        let signCount: Int = rest.marks.map { $0 + rest.smallMarks }?.count { mayBeSign($0) && isUnread($0) } ?? 0
         if !glyphs.isEmpty { remarks.append("glyphs left out because they have no character: \(glyphs.count)") }
         if signCount > 0 { remarks.append("pictured signs left out beside words: \(signCount)") }
     }
 
     /// Whether a mark stands between two words of a line, or beside a number.
-    private static func mayBeSign(_ mark: PageBox, among words: [PositionedWord]) -> Bool {
-        let near: [PositionedWord] = words.filter { word in
-            let shared: PageBox = word.box.grown(UnreadRules.markGap * word.box.height, 0).intersection(mark)
-            return shared.width > 0 && shared.height >= mark.height
-                && word.box.bottom - mark.top > UnreadRules.descent * word.box.height
+    private func mayBeSign(_ mark: PageBox) -> Bool {
+        var (isBefore, isAfter, isBesideNumber): (Bool, Bool, Bool) = (false, false, false)
+        for word in words where word.placed.isTypeset {
+            guard let gap = word.gap(to: mark), abs(gap) < UnreadRules.signGap.number else { continue }
+            guard gap != 0 else { return false }
+            isBesideNumber = isBesideNumber || word.placed.text.contains(where: \.isNumber)
+            guard abs(gap) < UnreadRules.signGap.words else { continue }
+            (isBefore, isAfter) = (isBefore || gap < 0, isAfter || gap > 0)
         }
-        guard !near.contains(where: { $0.box.intersection(mark).width > mark.width / 2 }) else { return false }
-        let (before, after) = (
-            near.filter { $0.box.right <= mark.middle.x }, near.filter { $0.box.left >= mark.middle.x }
-        )
-        return !before.isEmpty && !after.isEmpty || before.contains { $0.text.last?.isNumber == true }
-            || after.contains { $0.text.first?.isNumber == true }
+        return isBefore && isAfter || isBesideNumber
     }
 }

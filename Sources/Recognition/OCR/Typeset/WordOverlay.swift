@@ -31,8 +31,8 @@ struct WordOverlay {
         var marks: [PageBox]?
         /// Glyphs without a character.
         var glyphs: [PageBox]?
-        /// Short level lines that are not drawn as text.
-        var dashes: [PageBox] = []
+        /// Dots, dashes and bullets that are not drawn as text.
+        var smallMarks: [PageBox] = []
         /// The part of the page that images cover.
         var imageShare: Double = 0
         /// Whether its pictures complete words, so that they are part of its text.
