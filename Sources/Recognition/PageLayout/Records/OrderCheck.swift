@@ -160,10 +160,10 @@ package struct OrderCheck {
     /// Whether two passes down the page have common rows, and nothing shows that they are separate.
     private func mayBeFields(_ first: [Phrase], _ second: [Phrase]) -> Bool {
         let sides: [[Phrase]] = [Self.lines(of: first, beside: second), Self.lines(of: second, beside: first)]
-        guard sides.allSatisfy({ $0.count > 1 }), sides.contains(where: { $0.count >= Rules.leastRows }),
-            !areOneRecord(sides), !sides.allSatisfy(isOneCard)
-        else { return false }
+        guard sides.allSatisfy({ $0.count > 1 }), !sides.allSatisfy(isOneCard) else { return false }
         let pair: [PhraseColumn] = sides.map(PhraseColumn.init)
+        guard !areOneRecord(sides) else { return Self.areRowsUnderOneKey(pair) }
+        guard sides.contains(where: { $0.count >= Rules.leastRows }) else { return false }
         return pair.allSatisfy(\.isSubstantial) && (pair[0].isLevel(with: pair[1]) || Self.shareGaps(pair))
             && !Self.areSeparate(pair)
     }
@@ -191,6 +191,15 @@ package struct OrderCheck {
         }
         let rows: Set<[Int]?> = Set(sides.joined().map(row))
         return rows.count == 1 && !rows.contains(nil) && sides.contains { $0.count <= Rules.longestCell }
+    }
+
+    /// Whether two cells of a row list like items line by line, as under a merged cell. The first line may have its key.
+    private static func areRowsUnderOneKey(_ pair: [PhraseColumn]) -> Bool {
+        pair[0].lines.count == pair[1].lines.count && pair[0].isLevel(with: pair[1])
+            && pair.allSatisfy { cell in
+                let pattern: String = cell.lines.last?.pattern ?? ""
+                return cell.lines.allSatisfy { $0.pattern.hasSuffix(pattern) && !$0.beginsInLowerCase }
+            } && pair.contains(where: \.hasNames)
     }
 
     /// Whether numbers count the lines of some prose, in even steps and at even distances.
