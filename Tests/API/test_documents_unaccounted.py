@@ -37,12 +37,15 @@ class UnaccountedTests(DocumentTest):
         strips = " ".join(f"0 {3 * row} 32 3 re f" for row in range(6))
         for grey in (0, 1):
             self.write(f"in/strips-{grey}.pdf", pdf(f"{NAMED} {grey} g 1 0.02 -0.02 1 51 34 cm {strips}"))
+        signs = NAMED.replace("Miller", "#%$*")
+        self.write("in/signs.pdf", pdf(f"{signs} 1 g 1 0.02 -0.02 1 51 34 cm {strips}"))
         form = stream("/Subtype/Form/BBox[0 0 32 18]/Matrix[1 0.02 -0.02 1 51 34]", f"1 g {strips}".encode())
         self.write("in/form.pdf", pdf(f"{NAMED} /X Do", form, resources="/XObject<</X 5 0 R>>"))
         for name, (text, remark) in self.results().items():
             with self.subTest(name):
                 self.assertEqual(text, "Paid to on Monday")
-                self.assertRegex(remark, "(left out as covered|were not recognised)[^;]*: 1")
+                if name != "signs.pdf":
+                    self.assertRegex(remark, "(left out as covered|were not recognised)[^;]*: 1")
 
     def test_text_on_a_pattern_or_under_its_gaps_stays(self) -> None:
         self.write("in/on.pdf", patterned(COVER + NAMED, 3, "0.8 g 0 0 1 1 re f"))
@@ -80,6 +83,8 @@ class UnaccountedTests(DocumentTest):
             self.write(f"in/{name}-first.pdf", pdf(f"BT /F 12 Tf 60 40 Td ($5 in all samples) Tj ET {sign}"))
             turned = f"{NAMED} 0 1 -1 0 250 -35 cm BT /F 12 Tf 53 40 Td (47.10) Tj ET {sign}"
             self.write(f"in/{name}-turned.pdf", pdf(turned))
+        half = "BT /F 12 Tf 12 40 Td (Add 2) Tj /F 8 Tf 33 5 Td (1) Tj 0 -9 Td (2) Tj ET 44.5 43.3 5.5 0.5 re f"
+        self.write("in/fraction.pdf", pdf(half))
         results = self.results()
         self.assertIn("have no character: 1", results.pop("glyph.pdf")[1])
         self.assertEqual([name for name, (_, remark) in results.items() if "beside words: 1" not in remark], [])

@@ -27,6 +27,14 @@ extension TypesetWord {
             }
         }
     }
+
+    /// Whether a letter or a digit is seen, but has no stroke. In a word without any, a sign counts.
+    fileprivate func hasThinInk(_ ink: TextInk) -> Bool {
+        glyphs.contains { glyph in
+            glyph.isSeen && !ink.hasStroke(in: core(of: glyph))
+                && (glyph.scalar.isAlphanumeric || !scalars.contains(where: \.isAlphanumeric))
+        }
+    }
 }
 
 extension PDFDocument {
@@ -35,8 +43,11 @@ extension PDFDocument {
         /// The size at which a font is rendered, and the square that its strokes then fill, unlike any seam.
         static let fontSize: Double = 128
         static let strokeWidth: Int = 3
-        /// The ink of a smaller font is thin in any case.
+        /// A font that cannot be enlarged to this size has thin strokes too.
+        static let leastFontSize: Double = 48
         static let scaleLimit: Double = 12
+        /// poppler enlarges an image as a whole, however little of it is rendered.
+        static let imagePixelLimit: Double = 24e6
         /// Of one rendering, and the regions of a page that are rendered.
         static let pixelLimit: Double = 4e6
         static let regionLimit: Int = 3
@@ -88,12 +99,15 @@ extension PDFDocument {
         guard pageInfo(atPage: number).has_graphics || !overlaps.isEmpty else { return 0 }
         var groups: [SeamGroup] = []
         var uncheckedCount: Int = 0
-        for (index, word) in pieces.enumerated()
-        where word.glyphs.contains(where: {
-            $0.isSeen && $0.scalar.isAlphanumeric && !ink.hasStroke(in: word.core(of: $0))
-        }) {
-            let own = SeamGroup(indices: [index], box: word.pageBox, scale: SeamRules.fontSize / word.size)
-            guard own.scale <= SeamRules.scaleLimit else { continue }
+        let imageArea: Double = pageInfo(atPage: number).image_share * rendering.sheet.area
+        let scaleLimit: Double = min((SeamRules.imagePixelLimit / max(imageArea, 1)).squareRoot(), SeamRules.scaleLimit)
+        for (index, word) in pieces.enumerated() where word.hasThinInk(ink) {
+            let own = SeamGroup(
+                indices: [index], box: word.pageBox, scale: min(SeamRules.fontSize / word.size, scaleLimit))
+            guard own.scale * word.size >= SeamRules.leastFontSize else {
+                uncheckedCount += 1
+                continue
+            }
             let joined: [SeamGroup] = groups.map {
                 SeamGroup(indices: $0.indices + [index], box: $0.box.union(own.box), scale: max($0.scale, own.scale))
             }

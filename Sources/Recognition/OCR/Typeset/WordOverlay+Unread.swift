@@ -10,6 +10,8 @@ private enum UnreadRules {
     static let signGap: (words: Double, number: Double) = (0.6, 1.5)
     /// A line that is lower in the box of a word underlines a space.
     static let descent: Double = 0.3
+    /// Between the bar of a fraction and its terms.
+    static let fractionGap: Double = 0.4
 }
 
 extension WordOverlay.Word {
@@ -42,7 +44,8 @@ extension WordOverlay {
         for index in words.indices where words[index].placed.isTypeset && glyphs.contains(where: words[index].touches) {
             words[index].placed.confidence = Self.suspectWordConfidence
         }
-        let signCount: Int = rest.marks.map { $0 + rest.smallMarks }?.count { mayBeSign($0) && isUnread($0) } ?? 0
+        let signCount: Int =
+            rest.marks.map { $0 + rest.smallMarks }?.count { (mayBeSign($0) || isFractionBar($0)) && isUnread($0) } ?? 0
         if !glyphs.isEmpty { remarks.append("glyphs left out because they have no character: \(glyphs.count)") }
         if signCount > 0 { remarks.append("pictured signs left out beside words: \(signCount)") }
     }
@@ -58,5 +61,19 @@ extension WordOverlay {
             (isBefore, isAfter) = (isBefore || gap < 0, isAfter || gap > 0)
         }
         return isBefore && isAfter || isBesideNumber
+    }
+
+    /// Whether a mark is a line between two terms that are no longer than it. poppler may have joined them.
+    private func isFractionBar(_ mark: PageBox) -> Bool {
+        let terms: [(own: PageBox, bar: PageBox)] = words.compactMap { word in
+            let (own, bar) = (
+                word.box.levelled(quarterTurns: word.quarterTurns), mark.levelled(quarterTurns: word.quarterTurns)
+            )
+            let reach: PageBox = bar.grown(bar.width / 2, UnreadRules.fractionGap * own.height)
+            return reach.intersection(own).width >= own.width && reach.intersection(own).height > 0
+                && bar.width > 2 * bar.height && word.placed.isTypeset ? (own, bar) : nil
+        }
+        return terms.contains { $0.bar.top - $0.own.top > UnreadRules.descent * $0.own.height }
+            && terms.contains { $0.own.bottom - $0.bar.bottom > UnreadRules.descent * $0.own.height }
     }
 }
