@@ -53,19 +53,29 @@ class RecordTests(DocumentTest):
         self.assertLess(len(wrong), 0.04 * len(pages))
 
     def test_rows_under_a_merged_date_stay_together_or_are_listed_for_review(self) -> None:
-        grooms = [f"{given} {name}" for given in ("Walter", "Peter", "Henry") for name in ("Brown", "Jones", "Adams")]
-        brides = [f"{given} {name}" for given in ("Susan", "Jane", "Lucy") for name in ("Hill", "Ford", "Gray")]
-        for sizes, offset in itertools.product(((3, 3, 2), (2, 2, 2), (2, 4, 3)), (0, 8)):
+        surnames = ["Brown", "Jones", "Adams", "Miller", "Clark", "Lopez", "Smith", "Reed", "Wilde"]
+        given = ["Susan", "Jane", "Lucy", "Mary", "Ann", "Nora", "Edith", "Emma", "Clara"]
+        grooms, brides = [f"Peter {name}" for name in surnames], [f"{name} Hill" for name in given]
+        columns = [
+            (grooms, brides),
+            (surnames, given),
+            (grooms, [name + " widow" * (number % 2) for number, name in enumerate(brides)]),
+            (surnames, [str(20 + 7 * number % 11) for number in range(9)]),
+        ]
+        cases = list(itertools.product(columns, ((3, 3, 2), (2, 2, 2), (2, 4, 3)), (0, 8)))
+        for number, ((left, right), sizes, offset) in enumerate(cases):
             starts = [0, *itertools.accumulate(sizes)]
             dates = "".join(
                 paragraph([f"{start + 1} May 1851"], 20, 200 - 16 * start - offset * (size - 1), 16)
                 for start, size in zip(starts, sizes, strict=False))
-            names = paragraph(grooms[: starts[-1]], 130, 200, 16) + paragraph(brides[: starts[-1]], 270, 200, 16)
-            self.write(f"in/{sizes}{offset}.pdf", pdf(dates + names, size="432 216"))
-        for row in self.rows("in"):
-            with self.subTest(row["source"]):
-                are_paired = f"{grooms[1]} {brides[1]}" in " ".join(row["text"].split())
-                self.assertTrue(are_paired or "ambiguous" in row.get("remark", ""), row["text"])
+            names = paragraph(left[: starts[-1]], 130, 200, 16) + paragraph(right[: starts[-1]], 270, 200, 16)
+            self.write(f"in/{number:02}.pdf", pdf(dates + names, size="432 216"))
+        wrong = [
+            row["text"]
+            for ((left, right), _, _), row in zip(cases, self.rows("in"), strict=True)
+            if f"{left[1]} {right[1]}" not in " ".join(row["text"].split()) and "ambiguous" not in row.get("remark", "")
+        ]
+        self.assertEqual(wrong, [])
 
     def test_records_of_any_fields_stay_together_or_are_listed_for_review(self) -> None:
         pages = [RecordPage(family, seed) for family in ("irregular", "blocks") for seed in range(40 * len(SEEDS))]

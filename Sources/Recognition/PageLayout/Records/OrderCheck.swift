@@ -162,7 +162,9 @@ package struct OrderCheck {
         let sides: [[Phrase]] = [Self.lines(of: first, beside: second), Self.lines(of: second, beside: first)]
         guard sides.allSatisfy({ $0.count > 1 }), !sides.allSatisfy(isOneCard) else { return false }
         let pair: [PhraseColumn] = sides.map(PhraseColumn.init)
-        guard !areOneRecord(sides) else { return Self.areRowsUnderOneKey(pair) }
+        guard !areOneRecord(sides) else {
+            return pair.allSatisfy(\.isSubstantial) && pair[0].isLevel(with: pair[1]) && !areWholeCells(sides)
+        }
         guard sides.contains(where: { $0.count >= Rules.leastRows }) else { return false }
         return pair.allSatisfy(\.isSubstantial) && (pair[0].isLevel(with: pair[1]) || Self.shareGaps(pair))
             && !Self.areSeparate(pair)
@@ -193,13 +195,23 @@ package struct OrderCheck {
         return rows.count == 1 && !rows.contains(nil) && sides.contains { $0.count <= Rules.longestCell }
     }
 
-    /// Whether two cells of a row list like items line by line, as under a merged cell. The first line may have its key.
-    private static func areRowsUnderOneKey(_ pair: [PhraseColumn]) -> Bool {
-        pair[0].lines.count == pair[1].lines.count && pair[0].isLevel(with: pair[1])
-            && pair.allSatisfy { cell in
-                let pattern: String = cell.lines.last?.pattern ?? ""
-                return cell.lines.allSatisfy { $0.pattern.hasSuffix(pattern) && !$0.beginsInLowerCase }
-            } && pair.contains(where: \.hasNames)
+    /// Whether something shows that two texts of a row are whole cells, and not further rows beside a merged cell: one
+    /// wraps, both go on with another kind of field, or the PDF draws them in succession.
+    private func areWholeCells(_ sides: [[Phrase]]) -> Bool {
+        let wraps: Bool = sides.contains {
+            !$0[0].beginsInLowerCase && $0.dropFirst().share(where: \.beginsInLowerCase) >= 0.5
+                || PhraseColumn($0).isRunningText
+        }
+        let haveFields: Bool = sides.allSatisfy { Set($0.map(\.pattern.first)).count > 1 }
+        guard !wraps, !haveFields else { return true }
+        let ranks: [[Int]] = sides.map { $0.flatMap(\.words).compactMap(\.drawingRank) }
+        guard let end = ranks[0].max(), let start = ranks[1].min(), end < start else { return false }
+        let row: PageBox = sides.flatMap(\.self).box
+        return lines.allSatisfy { line in
+            line.words.allSatisfy {
+                $0.drawingRank.map((end..<start).contains) != true || $0.box.intersection(row).height > 0
+            }
+        }
     }
 
     /// Whether numbers count the lines of some prose, in even steps and at even distances.
