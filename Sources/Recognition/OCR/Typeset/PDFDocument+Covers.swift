@@ -43,6 +43,8 @@ extension PDFDocument {
         /// The size at which a font is rendered, and the square that its strokes then fill, unlike any seam.
         static let fontSize: Double = 128
         static let strokeWidth: Int = 3
+        /// Of the range of levels around a glyph, by which it differs from its ground if the page shows it.
+        static let shapeShare: Double = 0.5
         /// A font that cannot be enlarged to this size has thin strokes too.
         static let leastFontSize: Double = 48
         static let scaleLimit: Double = 12
@@ -147,13 +149,32 @@ extension PDFDocument {
                         uncovered = try rendered(without: [.graphics, .lines], moving: uncovering)
                         paper = try rendered(without: [.graphics, .lines, .painted])
                     }
-                    // A hairline is as thin without any cover.
-                    if hasStroke(in: core, of: uncovered, on: paper) {
+                    // A hairline is as thin without any cover, and a glyph adds little to a picture of itself.
+                    if hasStroke(in: core, of: uncovered, on: paper),
+                        !Self.hasShape(
+                            region.pixels(in: core).joined().map {
+                                (
+                                    ColourRegion.distance(uncovered[$0], paper[$0]) >= Self.leastContrast,
+                                    ColourRegion.distance(whole[$0], paper[$0])
+                                )
+                            })
+                    {
                         pieces[index].hideGlyph(at: position)
                     }
                 }
             }
         }
         return uncheckedCount
+    }
+
+    /// Whether the levels of a glyph's pixels stand out from those around them.
+    private static func hasShape(_ pixels: [(isOwn: Bool, level: Int)]) -> Bool {
+        func mean(ofOwn isOwn: Bool) -> Double {
+            let levels: [Int] = pixels.filter { $0.isOwn == isOwn }.map(\.level)
+            return Double(levels.reduce(0, +)) / Double(levels.count)
+        }
+        let range: Int = (pixels.map(\.level).max() ?? 0) - (pixels.map(\.level).min() ?? 0)
+        return range >= leastContrast
+            && abs(mean(ofOwn: true) - mean(ofOwn: false)) >= SeamRules.shapeShare * Double(range)
     }
 }

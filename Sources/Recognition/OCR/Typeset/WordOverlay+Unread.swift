@@ -10,8 +10,8 @@ private enum UnreadRules {
     static let signGap: (words: Double, number: Double) = (0.6, 1.5)
     /// A line that is lower in the box of a word underlines a space.
     static let descent: Double = 0.3
-    /// Between the bar of a fraction and its terms.
-    static let fractionGap: Double = 0.4
+    /// Above and below a word, where its accents or the bar of its fraction may lie.
+    static let reach: Double = 0.4
 }
 
 extension WordOverlay.Word {
@@ -40,7 +40,7 @@ extension WordOverlay {
     mutating func markUnread(_ rest: Rest) {
         let read: [PageBox] = (lines.flatMap(\.words) + words.map(\.placed).filter { !$0.isTypeset }).map(\.box)
         func isUnread(_ mark: PageBox) -> Bool { !read.contains { $0.intersection(mark).area > 0 } }
-        let glyphs: [PageBox] = rest.glyphs?.filter(isUnread) ?? []
+        let glyphs: [PageBox] = rest.glyphs?.filter { isUnread($0) && !isOverhang($0) } ?? []
         for index in words.indices where words[index].placed.isTypeset && glyphs.contains(where: words[index].touches) {
             words[index].placed.confidence = Self.suspectWordConfidence
         }
@@ -48,6 +48,19 @@ extension WordOverlay {
             rest.marks.map { $0 + rest.smallMarks }?.count { (mayBeSign($0) || isFractionBar($0)) && isUnread($0) } ?? 0
         if !glyphs.isEmpty { remarks.append("glyphs left out because they have no character: \(glyphs.count)") }
         if signCount > 0 { remarks.append("pictured signs left out beside words: \(signCount)") }
+    }
+
+    /// Whether a mark is part of a word whose font understates its height, like the dot of an `i`.
+    private func isOverhang(_ mark: PageBox) -> Bool {
+        words.contains { word in
+            let (own, other) = (
+                word.box.levelled(quarterTurns: word.quarterTurns), mark.levelled(quarterTurns: word.quarterTurns)
+            )
+            return own.grown(0, UnreadRules.reach * own.height).intersection(other).area > other.area / 2
+        }
+            && !words.contains { word in
+                word.gap(to: mark).map { $0 != 0 && abs($0) < UnreadRules.signGap.words } == true
+            }
     }
 
     /// Whether a mark stands between two words of a line, or beside a number.
@@ -69,7 +82,7 @@ extension WordOverlay {
             let (own, bar) = (
                 word.box.levelled(quarterTurns: word.quarterTurns), mark.levelled(quarterTurns: word.quarterTurns)
             )
-            let reach: PageBox = bar.grown(bar.width / 2, UnreadRules.fractionGap * own.height)
+            let reach: PageBox = bar.grown(bar.width / 2, UnreadRules.reach * own.height)
             return reach.intersection(own).width >= own.width && reach.intersection(own).height > 0
                 && bar.width > 2 * bar.height && word.placed.isTypeset ? (own, bar) : nil
         }
