@@ -60,16 +60,17 @@ class RecordTests(DocumentTest):
             (grooms, brides),
             (surnames, given),
             (grooms, [name + " widow" * (number % 2) for number, name in enumerate(brides)]),
+            ([("Jan {}", "van {}, Piet", "de {}, Kees")[row % 3].format(name) for row, name in enumerate(surnames)], brides),
             (surnames, [str(20 + 7 * number % 11) for number in range(9)]),
         ]
-        cases = list(itertools.product(columns, ((3, 3, 2), (2, 2, 2), (2, 4, 3)), (0, 8)))
+        cases = list(itertools.product(columns, ((3, 3, 3), (3, 3, 2), (2, 2, 2), (2, 4, 3)), (0, 8)))
         for number, ((left, right), sizes, offset) in enumerate(cases):
             starts = [0, *itertools.accumulate(sizes)]
             dates = "".join(
                 paragraph([f"{start + 1} May 1851"], 20, 200 - 16 * start - offset * (size - 1), 16)
                 for start, size in zip(starts, sizes, strict=False))
             names = paragraph(left[: starts[-1]], 130, 200, 16) + paragraph(right[: starts[-1]], 270, 200, 16)
-            self.write(f"in/{number:02}.pdf", pdf(dates + names, size="432 216"))
+            self.write(f"in/{number:02}.pdf", pdf((dates + names).replace("/F 9", "/F 12"), size="432 216"))
         wrong = [
             row["text"]
             for ((left, right), _, _), row in zip(cases, self.rows("in"), strict=True)

@@ -195,17 +195,15 @@ package struct OrderCheck {
         return rows.count == 1 && !rows.contains(nil) && sides.contains { $0.count <= Rules.longestCell }
     }
 
-    /// Whether something shows that two texts of a row are whole cells, and not further rows beside a merged cell: one
-    /// wraps, both go on with another kind of field, or the PDF draws them in succession.
+    /// Whether something shows that two texts of a row are whole cells, and not further rows beside a merged cell: one is
+    /// running text, or the PDF draws them in succession. Unless it draws whole columns, so does a change in the kind of
+    /// line within both.
     private func areWholeCells(_ sides: [[Phrase]]) -> Bool {
-        let wraps: Bool = sides.contains {
-            !$0[0].beginsInLowerCase && $0.dropFirst().share(where: \.beginsInLowerCase) >= 0.5
-                || PhraseColumn($0).isRunningText
-        }
-        let haveFields: Bool = sides.allSatisfy { Set($0.map(\.pattern.first)).count > 1 }
-        guard !wraps, !haveFields else { return true }
+        guard !sides.contains(where: { PhraseColumn($0).isRunningText }) else { return true }
         let ranks: [[Int]] = sides.map { $0.flatMap(\.words).compactMap(\.drawingRank) }
-        guard let end = ranks[0].max(), let start = ranks[1].min(), end < start else { return false }
+        guard let end = ranks[0].max(), let start = ranks[1].min(), end < start else {
+            return sides.allSatisfy { Set($0.map(\.pattern.first)).count > 1 }
+        }
         let row: PageBox = sides.flatMap(\.self).box
         return lines.allSatisfy { line in
             line.words.allSatisfy {
