@@ -63,6 +63,14 @@ class UnaccountedTests(DocumentTest):
             with self.subTest(name):
                 self.assertRegex(text, r"^Paid to [Il ]*on Monday$")
 
+    def test_a_sign_stays_if_its_digits_are_covered_and_typed_again(self) -> None:
+        for name, (sign, advance) in {"minus": ("-", 4), "dollar": ("$", 6.7), "less": ("<", 7)}.items():
+            old = f"BT /F 12 Tf 12 40 Td (Balance) Tj 60 0 Td ({sign}1,870) Tj ET"
+            new = f"1 g {72 + advance} 36 40 16 re f 0 g BT /F 12 Tf {72 + advance} 40 Td (94) Tj ET"
+            self.write(f"in/{name}.pdf", pdf(f"{old} {new}"))
+        texts = sorted(text for text, _ in self.results().values())
+        self.assertEqual(texts, ["Balance $94", "Balance -94", "Balance <94"])
+
     def test_a_drawn_glyph_that_claims_to_be_blank_is_read_or_has_a_remark(self) -> None:
         line = "Balance -250 or 12.50 since 1870"
         font = b"<</Type/Font/Subtype/Type1/BaseFont/Helvetica/ToUnicode 6 0 R>>"

@@ -30,7 +30,9 @@ extension TypesetWord {
             let gap = glyphs.indices.split(whereSeparator: { glyphs[$0].isSeen && !other.repeats(glyphs[$0]) })
                 .first(where: { $0.contains { !glyphs[$0].isSeen && level($0).intersection(typed).width > 0 } }),
             let first = gap.first, let last = gap.last,
-            (glyphs[..<first] + glyphs[(last + 1)...]).contains(where: { $0.isSeen && $0.scalar.isAlphanumeric })
+            (glyphs[..<first] + glyphs[(last + 1)...]).contains(where: {
+                $0.isSeen && ($0.scalar.isAlphanumeric || hasDigit && other.hasDigit)
+            })
         else { return nil }
         let before: Double = first > 0 ? typed.left - level(first - 1).right : .infinity
         let after: Double = last + 1 < glyphs.count ? level(last + 1).left - typed.right : .infinity

@@ -113,6 +113,8 @@ struct TypesetWord {
 
     var text: String { String(String.UnicodeScalarView(scalars)) }
 
+    var hasDigit: Bool { glyphs.contains { $0.scalar.properties.numericType != nil } }
+
     /// Its box as if its line were level.
     var levelBox: PageBox { box.levelled(quarterTurns: quarterTurns) }
 
@@ -234,7 +236,8 @@ struct TypesetWord {
     }
 
     /// The word without what is covered or clipped away, and split there. A sign has too little ink to be judged beside
-    /// letters, so it shares the fate of those before it, unless it shows and leads visible ones.
+    /// letters, so it shares the fate of those before it, unless it shows and leads visible ones, or is the sign or unit of a
+    /// number.
     var seenParts: [TypesetWord] {
         guard glyphs.contains(where: { !$0.isSeen }) else { return [self] }
         guard glyphs.contains(where: \.scalar.isAlphanumeric) else {
@@ -249,7 +252,9 @@ struct TypesetWord {
                 let next: Glyph? = glyphs[(index + 1)...].first(where: \.scalar.isAlphanumeric)
                 let leads: Bool =
                     glyph.isSeen && next?.isSeen == true && glyph.scalar.properties.generalCategory != .nonspacingMark
-                own.glyphs[index].isSeen = isSeen ? glyph.isSeen || next?.isSeen != false : leads
+                let isOuter: Bool = next == nil || !glyphs[..<index].contains(where: \.scalar.isAlphanumeric)
+                let standsAlone: Bool = glyph.isSeen && isOuter && glyph.scalar.isSign && hasDigit
+                own.glyphs[index].isSeen = isSeen ? glyph.isSeen || next?.isSeen != false : leads || standsAlone
             }
         }
         return own.parts { !$0.isSeen }
