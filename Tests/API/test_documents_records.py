@@ -78,6 +78,24 @@ class RecordTests(DocumentTest):
         ]
         self.assertEqual(wrong, [])
 
+    def test_a_name_in_lower_case_keeps_its_date_or_is_listed_for_review(self) -> None:
+        generator = random.Random(1)
+        registers = []
+        for number in range(40):
+            days = sorted([*range(11, 15), *generator.choices(range(11, 14), k=generator.randint(1, 2))])
+            surnames = generator.sample(["Frost", "Marsh", "Lund", "Dunn", "Berg", "Hale", "Ward"], len(days))
+            names = [f"{generator.choice(['van', 'Hugo', 'Ida'])} {name}" for name in surnames]
+            dates = ["" if day in days[:row] else f"{day} May 1850" for row, day in enumerate(days)]
+            rows = zip(dates, names, generator.choices(["tailor", "Smith", "miller"], k=len(days)), strict=True)
+            drawing = "".join(
+                paragraph([cell], 20 + 110 * x, 130 - 16 * y) for y, row in enumerate(rows) for x, cell in enumerate(row))
+            self.write(f"in/{number:02}.pdf", pdf(drawing, size="360 144"))
+            registers.append(list(zip(days, names, strict=True)))
+        for register, row in zip(registers, self.rows("in"), strict=True):
+            if "ambiguous" not in row.get("remark", ""):
+                read = [(int(re.findall(r"\d\d(?= May)", row["text"].partition(name)[0])[-1]), name) for _, name in register]
+                self.assertEqual(read, register)
+
     def test_records_of_any_fields_stay_together_or_are_listed_for_review(self) -> None:
         pages = [RecordPage(family, seed) for family in ("irregular", "blocks") for seed in range(40 * len(SEEDS))]
         for number, page in enumerate(pages):

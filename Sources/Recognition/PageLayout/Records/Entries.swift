@@ -12,10 +12,10 @@ struct Entries {
 
     /// The height at which each begins.
     let tops: [Double]
-    /// False if the entries may as well begin at their keys.
+    /// False if the entries may as well begin elsewhere.
     let areCertain: Bool
 
-    /// Nil where the entries begin at their keys, or where the keys do not account for the lines of `column`.
+    /// Nil where the entries certainly begin at their keys, or where the keys do not account for the lines of `column`.
     init?(of column: PhraseColumn, keyedBy key: PhraseColumn) {
         let (lines, keys): ([Phrase], [Phrase]) = (column.lines, key.measuredLines)
         guard key.hasValues, keys.count >= RecordRows.leastKeys, keys.count <= lines.count else { return nil }
@@ -43,6 +43,11 @@ struct Entries {
         ]
         guard let starts = divisions.compactMap(\.self).max(by: { lead($0) < lead($1) }) else { return nil }
         let first: Int = keys.firstIndex(where: \.hasDigit) ?? 0
+        // A short line may begin in lower case without continuing anything, as `van Dijk` does.
+        if lead(starts) >= Rules.lead, !column.isRunningText, starts[first] == level[first] {
+            (tops, areCertain) = (level.map { lines[$0].baseline - column.pitch / 2 }, false)
+            return
+        }
         areCertain = lead(starts) >= Rules.lead
         guard areCertain || lead(starts) >= 0 && starts[first] < level[first] && 3 * keys.count <= 2 * lines.count
         else { return nil }
