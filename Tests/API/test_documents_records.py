@@ -85,10 +85,13 @@ class RecordTests(DocumentTest):
             days = sorted([*range(11, 15), *generator.choices(range(11, 14), k=generator.randint(1, 2))])
             surnames = generator.sample(["Frost", "Marsh", "Lund", "Dunn", "Berg", "Hale", "Ward"], len(days))
             names = [f"{generator.choice(['van', 'Hugo', 'Ida'])} {name}" for name in surnames]
+            if number % 2:
+                names = [f"{name} was buried in the new yard by the vicar" for name in names]
             dates = ["" if day in days[:row] else f"{day} May 1850" for row, day in enumerate(days)]
             rows = zip(dates, names, generator.choices(["tailor", "Smith", "miller"], k=len(days)), strict=True)
             drawing = "".join(
-                paragraph([cell], 20 + 110 * x, 130 - 16 * y) for y, row in enumerate(rows) for x, cell in enumerate(row))
+                paragraph([cell], x, 130 - 16 * y)
+                for y, row in enumerate(rows) for x, cell in zip((20, 130, 240)[: 3 - number % 2], row, strict=False))
             self.write(f"in/{number:02}.pdf", pdf(drawing, size="360 144"))
             registers.append(list(zip(days, names, strict=True)))
         for register, row in zip(registers, self.rows("in"), strict=True):

@@ -453,7 +453,9 @@ private struct TypedPage {
             entry.enumerated().map { "\($0 == place ? date : "")|\($1)" }
         }
         let page = TypedPage(rows, seed: seed)
-        #expect(page.words == words(zip(dates, entries).flatMap { [$0] + $1 }) && !page.needsReview)
+        #expect(page.words == words(zip(dates, entries).flatMap { [$0] + $1 }))
+        // A date that is level with a line might begin its entry, whatever the wording suggests.
+        #expect(page.needsReview == (place != 3))
     }
 
     @Test(arguments: [false, true])

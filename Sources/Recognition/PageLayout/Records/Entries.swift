@@ -14,13 +14,16 @@ struct Entries {
     let tops: [Double]
     /// False if the entries may as well begin elsewhere.
     let areCertain: Bool
+    /// Whether each key is level with a line, so that only wording or spacing can show that it does not begin its entry.
+    let haveLevelKeys: Bool
 
     /// Nil where the entries certainly begin at their keys, or where the keys do not account for the lines of `column`.
     init?(of column: PhraseColumn, keyedBy key: PhraseColumn) {
         let (lines, keys): ([Phrase], [Phrase]) = (column.lines, key.measuredLines)
         guard key.hasValues, keys.count >= RecordRows.leastKeys, keys.count <= lines.count else { return nil }
         let level: [Int] = keys.compactMap { lines.firstIndex(where: $0.isLevel) }
-        guard level.count == keys.count else {
+        haveLevelKeys = level.count == keys.count
+        guard haveLevelKeys else {
             // The rows of a table with another spacing are beside the middle of one or two lines of any paragraph.
             guard let starts = Self.centred(column, on: keys, strayLimit: Rules.strayLimit),
                 !column.isRunningText || starts.share(where: { lines[$0].beginsInLowerCase }) < 0.5

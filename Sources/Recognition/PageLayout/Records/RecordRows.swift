@@ -131,6 +131,13 @@ struct RecordRows {
             .compactMap { Entries(of: $0, keyedBy: values) }.first
     }
 
+    /// Whether nothing but case and punctuation says which lines belong to a key. Names and abbreviations can mislead.
+    var restOnWording: Bool {
+        guard entries?.haveLevelKeys == true, let fullest = columns.max(by: { $0.lines.count < $1.lines.count })
+        else { return false }
+        return spacedTops == nil && Self.paragraphs(of: fullest, keyedBy: columns[key]) == nil
+    }
+
     /// Whether the columns look like lists that end at different heights, or like the short blocks of a letterhead.
     var mayBeBlocks: Bool {
         let fields: [PhraseColumn] = fields
