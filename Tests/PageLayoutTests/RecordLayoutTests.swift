@@ -458,6 +458,14 @@ private struct TypedPage {
         #expect(page.needsReview == (place != 3))
     }
 
+    @Test(arguments: seeds)
+    func `dates between lines that do not wrap need a review`(seed: UInt64) {
+        let rows = Self.grooms.enumerated().flatMap { day, groom in
+            ["|\(groom)", "\(day + 1) May 1801|", "|Anne Hall", "|"]
+        }
+        #expect(TypedPage(rows, seed: seed).needsReview)
+    }
+
     @Test(arguments: [false, true])
     func `two registers that were read as one table need a review`(areSorted: Bool) {
         let names = areSorted ? (Self.grooms + Self.brides).sorted() : Self.grooms + Self.brides

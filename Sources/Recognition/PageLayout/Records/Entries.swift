@@ -14,21 +14,25 @@ struct Entries {
     let tops: [Double]
     /// False if the entries may as well begin elsewhere.
     let areCertain: Bool
-    /// Whether each key is level with a line, so that only wording or spacing can show that it does not begin its entry.
-    let haveLevelKeys: Bool
+    /// Whether the positions of the keys and the wording both show them. Either may mislead: a name begins in lower case,
+    /// and a key may belong to one tall row instead of all the rows around it.
+    private(set) var areConfirmed: Bool = false
 
     /// Nil where the entries certainly begin at their keys, or where the keys do not account for the lines of `column`.
     init?(of column: PhraseColumn, keyedBy key: PhraseColumn) {
         let (lines, keys): ([Phrase], [Phrase]) = (column.lines, key.measuredLines)
         guard key.hasValues, keys.count >= RecordRows.leastKeys, keys.count <= lines.count else { return nil }
         let level: [Int] = keys.compactMap { lines.firstIndex(where: $0.isLevel) }
-        haveLevelKeys = level.count == keys.count
-        guard haveLevelKeys else {
+        guard level.count == keys.count else {
             // The rows of a table with another spacing are beside the middle of one or two lines of any paragraph.
             guard let starts = Self.centred(column, on: keys, strayLimit: Rules.strayLimit),
                 !column.isRunningText || starts.share(where: { lines[$0].beginsInLowerCase }) < 0.5
             else { return nil }
             (tops, areCertain) = (starts.map { lines[$0].baseline - column.pitch / 2 }, true)
+            areConfirmed = lines.indices.dropFirst(starts[0]).allSatisfy { index in
+                starts.contains(index) || lines[index].beginsInLowerCase
+                    || lines[index - 1].isLong && !lines[index - 1].hasRoom(for: lines[index], before: column.right)
+            }
             return
         }
         func lead(_ starts: [Int]) -> Double {

@@ -181,7 +181,7 @@ package struct RecordLayout {
             return [columns[..<records.range.lowerBound], columns[records.range], columns[records.range.upperBound...]]
                 .map { $0.flatMap(\.phrases) }
         }
-        if records.mayWrap || records.hasMergedWord || records.restOnWording { isAmbiguous = true }
+        if records.mayWrap || records.hasMergedWord || records.haveGuessedEntries { isAmbiguous = true }
         if case let sections = records.sections, sections.count > 1 { return sections }
         let evidence: RecordRows.Evidence = records.evidence
         if evidence != .strong, needsReview(records) { isAmbiguous = true }

@@ -131,9 +131,9 @@ struct RecordRows {
             .compactMap { Entries(of: $0, keyedBy: values) }.first
     }
 
-    /// Whether nothing but case and punctuation says which lines belong to a key. Names and abbreviations can mislead.
-    var restOnWording: Bool {
-        guard entries?.haveLevelKeys == true, let fullest = columns.max(by: { $0.lines.count < $1.lines.count })
+    /// Whether entries that do not begin at their keys are neither confirmed nor set off by space.
+    var haveGuessedEntries: Bool {
+        guard entries?.areConfirmed == false, let fullest = columns.max(by: { $0.lines.count < $1.lines.count })
         else { return false }
         return spacedTops == nil && Self.paragraphs(of: fullest, keyedBy: columns[key]) == nil
     }
