@@ -56,11 +56,12 @@ class RecordTests(DocumentTest):
         surnames = ["Brown", "Jones", "Adams", "Miller", "Clark", "Lopez", "Smith", "Reed", "Wilde"]
         given = ["Susan", "Jane", "Lucy", "Mary", "Ann", "Nora", "Edith", "Emma", "Clara"]
         grooms, brides = [f"Peter {name}" for name in surnames], [f"{name} Hill" for name in given]
+        dutch = [("Jan {}", "van {}, Piet", "de {}, Kees")[row % 3].format(name) for row, name in enumerate(surnames)]
         columns = [
             (grooms, brides),
             (surnames, given),
             (grooms, [name + " widow" * (number % 2) for number, name in enumerate(brides)]),
-            ([("Jan {}", "van {}, Piet", "de {}, Kees")[row % 3].format(name) for row, name in enumerate(surnames)], brides),
+            (dutch, brides),
             (surnames, [str(20 + 7 * number % 11) for number in range(9)]),
         ]
         cases = list(itertools.product(columns, ((3, 3, 3), (3, 3, 2), (2, 2, 2), (2, 4, 3)), (0, 8)))
@@ -96,8 +97,8 @@ class RecordTests(DocumentTest):
             registers.append(list(zip(days, names, strict=True)))
         for register, row in zip(registers, self.rows("in"), strict=True):
             if "ambiguous" not in row.get("remark", ""):
-                read = [(int(re.findall(r"\d\d(?= May)", row["text"].partition(name)[0])[-1]), name) for _, name in register]
-                self.assertEqual(read, register)
+                read = [re.findall(r"\d\d(?= May)", row["text"].partition(name)[0])[-1] for _, name in register]
+                self.assertEqual(read, [str(day) for day, _ in register], row["text"])
 
     def test_records_of_any_fields_stay_together_or_are_listed_for_review(self) -> None:
         pages = [RecordPage(family, seed) for family in ("irregular", "blocks") for seed in range(40 * len(SEEDS))]
