@@ -33,12 +33,19 @@ constexpr double widest_short_cell = 7, widest_amount = 6;
 constexpr size_t cell_line_limit = 5;
 // Lines that are so many times as far apart as those of a cell belong to different records.
 constexpr double record_spacing = 1.15;
+// The mean height of the rows of a grid is less.
+constexpr double highest_grid_row = 12;
 constexpr int depth_limit = 12;
 
 bool is_filled(const Phrase &cell) { return !cell.pieces.empty(); }
 bool is_split(const Row &row) { return row.phrases.size() > 1; }
 bool has_leader(const Row &row) {
     return std::any_of(row.phrases.begin(), row.phrases.end(), [](const Phrase &phrase) { return phrase.follows_leader; });
+}
+
+bool crosses(const Rule &horizontal, const Rule &vertical, double size) {
+    const double y = horizontal.at(vertical.at_begin), x = vertical.at(y);
+    return y > vertical.begin - size && y < vertical.end + size && horizontal.begin < x - 2 * size && horizontal.end > x + 2 * size;
 }
 
 template <typename Items, typename Test> size_t count_of(const Items &items, const Test &test) {
@@ -92,7 +99,12 @@ size_t period_of(const std::vector<Column> &columns, double size) {
 
 class Finder {
   public:
-    Finder(const Ink &ink, std::vector<Rule> column_rules) : ink(ink), size(ink.size), column_rules(std::move(column_rules)) {}
+    Finder(const Ink &ink, std::vector<Rule> column_rules) : ink(ink), size(ink.size), column_rules(std::move(column_rules)) {
+        std::copy_if(this->column_rules.begin(), this->column_rules.end(), std::back_inserter(grid_rules), [&](const Rule &rule) {
+            const size_t count = count_of(ink.horizontal_rules, [&](const Rule &other) { return crosses(other, rule, size); });
+            return count > least_marked_rows && rule.length() < highest_grid_row * size * static_cast<double>(count);
+        });
+    }
 
     std::vector<Table> tables;
 
@@ -100,11 +112,11 @@ class Finder {
         size_t taken = 0;
         for (size_t first = 0, last = 0; first < rows.size(); first = last + 1) {
             last = first;
-            if (!is_split(rows[first])) continue;
+            if (!is_split(rows[first]) && !is_in_grid(rows[first], rows[first])) continue;
             int singles = 0;
             for (size_t next = first + 1; next < rows.size() && singles <= single_row_limit; next++) {
                 const size_t before = rules_through(rows[next - 1], rows[next - 1]), both = rules_through(rows[next - 1], rows[next]);
-                const bool is_ruled = both >= 2;
+                const bool is_ruled = both >= 2 || is_in_grid(rows[next - 1], rows[next]);
                 if (!is_ruled && (before >= 2 || rules_through(rows[next], rows[next]) >= 2)) break;
                 if (!is_ruled && rows[next].middle - rows[next - 1].middle > widest_row_gap * size) break;
                 singles = is_split(rows[next]) || is_ruled ? 0 : singles + 1;
@@ -142,6 +154,23 @@ class Finder {
     // The column rules that run through both rows.
     size_t rules_through(const Row &upper, const Row &lower) const {
         return count_of(column_rules, [&](const Rule &rule) { return rule.begin < upper.middle + size && rule.end > lower.middle - size; });
+    }
+
+    // Whether a rule of a grid runs through both rows. A centred cell leaves each line of its row with one phrase.
+    bool is_in_grid(const Row &upper, const Row &lower) const {
+        return std::any_of(grid_rules.begin(), grid_rules.end(), [&](const Rule &rule) {
+            const auto is_near = [&](const Row &row) {
+                return std::any_of(row.phrases.begin(), row.phrases.end(), [&](const Phrase &phrase) { return is_on_grid(phrase, rule); });
+            };
+            return rule.begin < upper.middle && rule.end > lower.middle && is_near(upper) && is_near(lower);
+        });
+    }
+
+    // Whether a phrase is above a horizontal rule that crosses a column rule.
+    bool is_on_grid(const Phrase &phrase, const Rule &column_rule) const {
+        return std::any_of(ink.horizontal_rules.begin(), ink.horizontal_rules.end(), [&](const Rule &rule) {
+            return rule.begin < phrase.left + size && rule.end > phrase.right - size && crosses(rule, column_rule, size);
+        });
     }
 
     void examine(const Rows &rows, int depth) {
@@ -390,6 +419,8 @@ class Finder {
     const Ink &ink;
     const double size;
     const std::vector<Rule> column_rules;
+    // Those of them that many horizontal rules cross, unlike a rule between the columns of a page.
+    std::vector<Rule> grid_rules;
 };
 
 }  // namespace

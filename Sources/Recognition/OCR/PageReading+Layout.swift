@@ -25,15 +25,25 @@ extension PageReading {
         let regions: PageRegions? = survey?.regions?.areRivers(in: lines) == true ? nil : survey?.regions
         let ordered: [LinePart] = regions?.order(lines, isRightToLeft: isRightToLeft) ?? LinePart.whole(lines)
         let levelled: [LayoutLine] = tilt == nil ? lines : read.layout(in: survey, tilt: tilt, origins: origins)
-        let records = RecordLayout(ordered, of: levelled, isRightToLeft: isRightToLeft, findsTables: survey != nil)
-        let drawn = DrawnOrder(records.parts, of: levelled, isRightToLeft: isRightToLeft)
+        var rules: [PageInk.Rule] = tilt == nil ? survey.map { read.rules(of: $0, levelledBy: $0) } ?? [] : []
+        func joinRecords() -> RecordLayout {
+            RecordLayout(ordered, of: levelled, isRightToLeft: isRightToLeft, findsTables: survey != nil, rules: rules)
+        }
+        var records: RecordLayout = joinRecords()
+        // At plain quality, few pages are worth a survey.
+        if records.hasSharedKeys, survey == nil, tilt == nil, decoded.image != nil {
+            rules = read.rules(of: try PageSurvey(decoded, seeksColumns: false), levelledBy: nil)
+            if !rules.isEmpty { records = joinRecords() }
+        }
+        let drawn = DrawnOrder(records.parts, of: records.lines, isRightToLeft: isRightToLeft)
         // Records have their order from their words, whatever the regions.
         let followsRegions: Bool = regions != nil && 2 * records.parts.count { $0.record == nil } > records.parts.count
         let mayMixRows: Bool = records.parts.contains { $0.record != nil } && read.hasSeveralSkews
         hasAmbiguousLayout =
             mayMixRows || records.isAmbiguous || tilt?.isAmbiguous == true || read.contains(where: \.isOverprinted)
-            || drawn.isAmbiguous || OrderCheck(drawn.parts, of: levelled, isRightToLeft: isRightToLeft).needsReview
-            || FormFields(drawn.parts, of: levelled, isRightToLeft: isRightToLeft).areMispaired
+            || drawn.isAmbiguous
+            || OrderCheck(drawn.parts, of: levelled, isRightToLeft: isRightToLeft, rules: rules).needsReview
+            || FormFields(drawn.parts, of: records.lines, isRightToLeft: isRightToLeft).areMispaired
             || followsRegions
                 && survey?.dividedInk?.hasUnstableOrder(ordered, of: lines, isRightToLeft: isRightToLeft) == true
         guard drawn.parts != LinePart.whole(lines), survey != nil || !mayMixRows else { return }
@@ -108,16 +118,31 @@ extension [PositionedLine] {
         return slopes.quantile(share)
     }
 
-    /// The lines as `PageLayout` takes them, without the skew of a scan or the tilt of a PDF's text.
-    func layout(in survey: PageSurvey?, tilt: TiltedText? = nil, origins: TextOrigins? = nil) -> [LayoutLine] {
+    /// Removes the skew of a scan.
+    private func levelling(in survey: PageSurvey?) -> PageMap {
         let slope: Double = slope(atQuantile: 0.5)
-        var level = PageMap(a: 1, b: -slope, c: slope, d: 1, x: 0, y: 0)
+        let level = PageMap(a: 1, b: -slope, c: slope, d: 1, x: 0, y: 0)
         // In the ink, cells that are centred vertically may line up at a false angle.
         if let found = survey?.facts.to_level,
             abs(found.b - level.b) < Self.oneSkew.difference || contains(where: { $0.table != nil })
         {
-            level = found
+            return found
         }
+        return level
+    }
+
+    /// The horizontal rules of a page, in the coordinates of `layout(in: levelledBy)`.
+    fileprivate func rules(of survey: PageSurvey, levelledBy: PageSurvey?) -> [PageInk.Rule] {
+        let map: PageMap = survey.facts.to_level.inverse.then(levelling(in: levelledBy))
+        return survey.rules(areVertical: false).map {
+            let (begin, end) = (map.point($0.begin, $0.atBegin), map.point($0.end, $0.atEnd))
+            return PageInk.Rule(begin: begin.x, end: end.x, atBegin: begin.y, atEnd: end.y)
+        }
+    }
+
+    /// The lines as `PageLayout` takes them, without the skew of a scan or the tilt of a PDF's text.
+    func layout(in survey: PageSurvey?, tilt: TiltedText? = nil, origins: TextOrigins? = nil) -> [LayoutLine] {
+        let level: PageMap = levelling(in: survey)
         return map { line in
             // Like a sideways line, a stamp is no part of a record.
             let isStamp: Bool = line.words.allSatisfy { tilt?.isStamp($0.box) == true } && !line.words.isEmpty

@@ -82,19 +82,22 @@ final class PageSurvey {
     /// The flattened page, which the survey owns.
     func image(withoutTables: Bool) -> OpaquePointer { ocr_survey_image(handle, withoutTables) }
 
+    /// In level coordinates.
+    func rules(areVertical: Bool) -> [PageInk.Rule] {
+        copied(ocr_rule()) { ocr_survey_strokes(handle, areVertical, $0, $1) }
+            .map { PageInk.Rule(begin: $0.begin, end: $0.end, atBegin: $0.at_begin, atEnd: $0.at_end) }
+    }
+
+    private func copied<Item>(_ empty: Item, _ copy: (UnsafeMutablePointer<Item>?, Int) -> Int) -> [Item] {
+        var items = [Item](repeating: empty, count: copy(nil, 0))
+        _ = items.withUnsafeMutableBufferPointer { copy($0.baseAddress, $0.count) }
+        return items
+    }
+
     private var ink: PageInk {
-        func copied<Item>(_ empty: Item, _ copy: (UnsafeMutablePointer<Item>?, Int) -> Int) -> [Item] {
-            var items = [Item](repeating: empty, count: copy(nil, 0))
-            _ = items.withUnsafeMutableBufferPointer { copy($0.baseAddress, $0.count) }
-            return items
-        }
         func pieces(areMarks: Bool) -> [PageBox] {
             copied(ocr_area()) { ocr_survey_pieces(handle, areMarks, $0, $1) }
                 .map { PageBox(left: $0.left, top: $0.top, right: $0.right, bottom: $0.bottom) }
-        }
-        func rules(areVertical: Bool) -> [PageInk.Rule] {
-            copied(ocr_rule()) { ocr_survey_strokes(handle, areVertical, $0, $1) }
-                .map { PageInk.Rule(begin: $0.begin, end: $0.end, atBegin: $0.at_begin, atEnd: $0.at_end) }
         }
         return PageInk(
             size: facts.letter_size, pieces: pieces(areMarks: false), marks: pieces(areMarks: true),

@@ -18,6 +18,8 @@ package struct LayoutLine: Sendable {
         package var confidence: Float
         /// Of a PDF's own word: the index of the operator that draws it.
         package var drawingRank: Int?
+        /// Whether rules have determined its row, so that neither wording nor the order of drawing is evidence against that.
+        var isInRuledRow: Bool = false
 
         /// Without a `baseline`, it stands on the bottom of its box.
         package init(box: PageBox, text: String, baseline: Double? = nil, confidence: Float = 100) {

@@ -65,9 +65,8 @@ extension PDFDocument {
     }
 
     /// Hides the glyphs under shapes of their own run that leave small gaps, such as shaded blocks.
-    static func hideUnderMasks(_ pieces: inout [TypesetWord], hasInk: (PageBox) -> Bool) {
-        guard pieces.contains(where: \.mayBeMask) else { return }
-        for (own, other) in TypesetWord.overlaps(in: pieces, by: leastOverlap).flatMap({ [($0, $1), ($1, $0)] }) {
+    static func hideUnderMasks(_ pieces: inout [TypesetWord], overlaps: [(Int, Int)], hasInk: (PageBox) -> Bool) {
+        for (own, other) in overlaps.flatMap({ [($0, $1), ($1, $0)] }) {
             let (word, mask) = (pieces[own], pieces[other])
             guard mask.mayBeMask, word.glyphs[0].run == mask.glyphs[0].run,
                 word.glyphs.contains(where: \.scalar.isAlphanumeric)
@@ -94,33 +93,13 @@ extension PDFDocument {
     /// - Returns: the number of words with thin ink that were not checked.
     /// - Throws: `undecodable`, `outOfMemory`.
     func hideInSeams(
-        _ pieces: inout [TypesetWord], _ ink: TextInk, ofPage number: Int, _ rendering: Rendering,
-        limits: RecognitionLimits
+        _ pieces: inout [TypesetWord], overlaps: [(Int, Int)], _ ink: TextInk, ofPage number: Int,
+        _ rendering: Rendering, limits: RecognitionLimits
     ) throws(Failure) -> Int {
-        let overlaps: [(Int, Int)] = TypesetWord.overlaps(in: pieces, by: Self.leastOverlap)
         guard pageInfo(atPage: number).has_graphics || !overlaps.isEmpty else { return 0 }
-        var groups: [SeamGroup] = []
-        var uncheckedCount: Int = 0
         let imageArea: Double = pageInfo(atPage: number).image_share * rendering.sheet.area
-        let scaleLimit: Double = min((SeamRules.imagePixelLimit / max(imageArea, 1)).squareRoot(), SeamRules.scaleLimit)
-        for (index, word) in pieces.enumerated() where word.hasThinInk(ink) {
-            let own = SeamGroup(
-                indices: [index], box: word.pageBox, scale: min(SeamRules.fontSize / word.size, scaleLimit))
-            guard own.scale * word.size >= SeamRules.leastFontSize else {
-                uncheckedCount += 1
-                continue
-            }
-            let joined: [SeamGroup] = groups.map {
-                SeamGroup(indices: $0.indices + [index], box: $0.box.union(own.box), scale: max($0.scale, own.scale))
-            }
-            if let position = joined.firstIndex(where: \.fits) {
-                groups[position] = joined[position]
-            } else if own.fits, groups.count < SeamRules.regionLimit {
-                groups.append(own)
-            } else {
-                uncheckedCount += 1
-            }
-        }
+        let thin: [Int] = pieces.indices.filter { pieces[$0].hasThinInk(ink) }
+        let groups: [SeamGroup] = Self.seamGroups(of: thin, among: pieces, imageArea: imageArea)
         for group in groups {
             guard let region = ColourRegion(group.box, rendering, scale: group.scale) else { continue }
             let others: Set<Int> = Set(
@@ -164,7 +143,28 @@ extension PDFDocument {
                 }
             }
         }
-        return uncheckedCount
+        return thin.count - groups.flatMap(\.indices).count
+    }
+
+    /// Without the words that cannot be enlarged within `SeamRules`.
+    private static func seamGroups(of indices: [Int], among pieces: [TypesetWord], imageArea: Double) -> [SeamGroup] {
+        let scaleLimit: Double = min((SeamRules.imagePixelLimit / max(imageArea, 1)).squareRoot(), SeamRules.scaleLimit)
+        var groups: [SeamGroup] = []
+        for index in indices {
+            let word: TypesetWord = pieces[index]
+            let own = SeamGroup(
+                indices: [index], box: word.pageBox, scale: min(SeamRules.fontSize / word.size, scaleLimit))
+            guard own.scale * word.size >= SeamRules.leastFontSize else { continue }
+            let joined: [SeamGroup] = groups.map {
+                SeamGroup(indices: $0.indices + [index], box: $0.box.union(own.box), scale: max($0.scale, own.scale))
+            }
+            if let position = joined.firstIndex(where: \.fits) {
+                groups[position] = joined[position]
+            } else if own.fits, groups.count < SeamRules.regionLimit {
+                groups.append(own)
+            }
+        }
+        return groups
     }
 
     /// Whether the levels of a glyph's pixels stand out from those around them.
@@ -174,7 +174,7 @@ extension PDFDocument {
             return Double(levels.reduce(0, +)) / Double(levels.count)
         }
         let range: Int = (pixels.map(\.level).max() ?? 0) - (pixels.map(\.level).min() ?? 0)
-        return range >= leastContrast
+        return range >= leastContrast && pixels.contains { !$0.isOwn }
             && abs(mean(ofOwn: true) - mean(ofOwn: false)) >= SeamRules.shapeShare * Double(range)
     }
 }

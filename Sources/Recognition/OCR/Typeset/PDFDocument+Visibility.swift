@@ -69,13 +69,14 @@ extension PDFDocument {
         }
         try measureInColour(&pieces, ofPage: number, rendering, limits: limits)
         for index in pieces.indices { pieces[index].hideInSolidInk(ink) }
-        Self.hideUnderMasks(&pieces, hasInk: { hasInk(0, $0) })
+        let overlaps: [(Int, Int)] = TypesetWord.overlaps(in: pieces, by: Self.leastOverlap)
+        Self.hideUnderMasks(&pieces, overlaps: overlaps, hasInk: { hasInk(0, $0) })
         var (uncheckedCount, traceCount): (Int, Int) = (0, 0)
         if pageInfo(atPage: number).operator_byte_count > Self.complexByteCount {
-            let overlapping: [Int] = TypesetWord.overlaps(in: pieces, by: Self.leastOverlap).flatMap { [$0, $1] }
+            let overlapping: [Int] = overlaps.flatMap { [$0, $1] }
             uncheckedCount = Set(overlapping + pieces.indices.filter { pieces[$0].hasUnseenGlyphs }).count
         } else {
-            traceCount = try hideInSeams(&pieces, ink, ofPage: number, rendering, limits: limits)
+            traceCount = try hideInSeams(&pieces, overlaps: overlaps, ink, ofPage: number, rendering, limits: limits)
             try measureUnderStamps(&pieces, ofPage: number, rendering, limits: limits)
             try measureUnderLines(&pieces, ofPage: number, rendering, limits: limits)
         }

@@ -30,8 +30,10 @@ extension TypesetWord {
             let gap = glyphs.indices.split(whereSeparator: { glyphs[$0].isSeen && !other.repeats(glyphs[$0]) })
                 .first(where: { $0.contains { !glyphs[$0].isSeen && level($0).intersection(typed).width > 0 } }),
             let first = gap.first, let last = gap.last,
-            (glyphs[..<first] + glyphs[(last + 1)...]).contains(where: {
-                $0.isSeen && ($0.scalar.isAlphanumeric || hasDigit && other.hasDigit)
+            // A sign under the correction may have only the ink of that.
+            glyphs.indices.contains(where: {
+                !gap.contains($0) && glyphs[$0].isSeen
+                    && (glyphs[$0].scalar.isAlphanumeric || level($0).intersection(typed).width < level($0).width / 2)
             })
         else { return nil }
         let before: Double = first > 0 ? typed.left - level(first - 1).right : .infinity

@@ -15,9 +15,14 @@ private enum UnreadRules {
 }
 
 extension WordOverlay.Word {
+    /// Its box and another, turned so that it is level.
+    fileprivate func levelled(with mark: PageBox) -> (own: PageBox, mark: PageBox) {
+        (box.levelled(quarterTurns: quarterTurns), mark.levelled(quarterTurns: quarterTurns))
+    }
+
     /// Whether a glyph is on its line, and closer to it than a space would leave it.
     func touches(_ glyph: PageBox) -> Bool {
-        let (own, other) = (box.levelled(quarterTurns: quarterTurns), glyph.levelled(quarterTurns: quarterTurns))
+        let (own, other) = levelled(with: glyph)
         let shared: PageBox = own.grown(UnreadRules.glyphGap * own.height, 0).intersection(other)
         return shared.width > 0 && shared.height > other.height / 2
     }
@@ -25,7 +30,7 @@ extension WordOverlay.Word {
     /// In its heights, from it to a mark on its line, and negative for one before it.
     /// It is 0 for a mark within it, and nil for one on another line.
     fileprivate func gap(to mark: PageBox) -> Double? {
-        let (own, other) = (box.levelled(quarterTurns: quarterTurns), mark.levelled(quarterTurns: quarterTurns))
+        let (own, other) = levelled(with: mark)
         let isUnderline: Bool =
             own.bottom - other.top < UnreadRules.descent * own.height && other.width > 2 * other.height
         guard own.intersection(other).height >= other.height, !isUnderline else { return nil }
@@ -53,9 +58,7 @@ extension WordOverlay {
     /// Whether a mark is part of a word whose font understates its height, like the dot of an `i`.
     private func isOverhang(_ mark: PageBox) -> Bool {
         words.contains { word in
-            let (own, other) = (
-                word.box.levelled(quarterTurns: word.quarterTurns), mark.levelled(quarterTurns: word.quarterTurns)
-            )
+            let (own, other) = word.levelled(with: mark)
             return own.grown(0, UnreadRules.reach * own.height).intersection(other).area > other.area / 2
         }
             && !words.contains { word in
@@ -79,9 +82,7 @@ extension WordOverlay {
     /// Whether a mark is a line between two terms that are no longer than it. poppler may have joined them.
     private func isFractionBar(_ mark: PageBox) -> Bool {
         let terms: [(own: PageBox, bar: PageBox)] = words.compactMap { word in
-            let (own, bar) = (
-                word.box.levelled(quarterTurns: word.quarterTurns), mark.levelled(quarterTurns: word.quarterTurns)
-            )
+            let (own, bar) = word.levelled(with: mark)
             let reach: PageBox = bar.grown(bar.width / 2, UnreadRules.reach * own.height)
             return reach.intersection(own).width >= own.width && reach.intersection(own).height > 0
                 && bar.width > 2 * bar.height && word.placed.isTypeset ? (own, bar) : nil

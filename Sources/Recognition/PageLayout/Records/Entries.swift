@@ -62,7 +62,7 @@ struct Entries {
     }
 
     /// The first line of each entry, if each has its key beside its middle.
-    private static func centred(_ column: PhraseColumn, on keys: [Phrase], strayLimit: Int) -> [Int]? {
+    static func centred(_ column: PhraseColumn, on keys: [Phrase], strayLimit: Int) -> [Int]? {
         let heights: [Double] = column.lines.map(\.baseline)
         return (0...strayLimit).lazy.compactMap { (first: Int) -> [Int]? in
             var (starts, next): ([Int], Int) = ([], first)

@@ -54,7 +54,8 @@ package struct FormFields {
     package init(_ parts: [LinePart], of lines: [LayoutLine], isRightToLeft: Bool) {
         let runs: [[LayoutLine.Word]] = parts.filter { lines[$0.line].isLevel }.runs { $1.continuesLine }.flatMap {
             own in
-            let words: [LayoutLine.Word] = own.flatMap { lines[$0.line].words[$0.words] }.compactMap(Self.withoutFiller)
+            let words: [LayoutLine.Word] = own.flatMap { lines[$0.line].words[$0.words] }.filter { !$0.isInRuledRow }
+                .compactMap(Self.withoutFiller)
             return words.phrases(in: words.indices).map { Array(words[$0]) }
         }
         phrases = (runs.count <= RecordLayout.phraseLimit ? runs : []).enumerated()

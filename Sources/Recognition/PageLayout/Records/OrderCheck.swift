@@ -22,12 +22,15 @@ package struct OrderCheck {
 
     private let parts: [LinePart]
     private let lines: [LayoutLine]
+    private let rules: [PageInk.Rule]
     /// The phrases that are read in succession at one height.
     private let rows: [[Phrase]]
 
-    /// - Parameter parts: of `lines`, in reading order.
-    package init(_ parts: [LinePart], of lines: [LayoutLine], isRightToLeft: Bool) {
-        (self.parts, self.lines) = (parts, lines)
+    /// - Parameters:
+    ///   - parts: of `lines`, in reading order.
+    ///   - rules: the horizontal ones, in the coordinates of `lines`.
+    package init(_ parts: [LinePart], of lines: [LayoutLine], isRightToLeft: Bool, rules: [PageInk.Rule] = []) {
+        (self.parts, self.lines, self.rules) = (parts, lines, isRightToLeft ? rules.map(\.mirrored) : rules)
         rows = parts.enumerated().filter { lines[$1.line].isLevel }.flatMap { position, part in
             lines[part.line].words.phrases(in: part.words).map {
                 Phrase(Array(lines[part.line].words[$0]), position: position, isRightToLeft: isRightToLeft)
@@ -38,6 +41,32 @@ package struct OrderCheck {
     /// Whether a person should check the order.
     package var needsReview: Bool {
         maySeparateRows || mayMixCards || mayCrossColumns || hasDetachedValues || hasDisorderedHeadings
+            || mayMisfileLines
+    }
+
+    /// Whether a line may be read with another date than its own.
+    private var mayMisfileLines: Bool {
+        guard parts.count <= RecordLayout.phraseLimit else { return false }
+        return hasLateKey
+            || PhraseBand.columns(among: rows.flatMap(\.self)).flatMap(SharedKeys.all).contains { keys in
+                keys.mayBeMisfiled(between: rules, areOneRow: areOneRow)
+            }
+    }
+
+    /// Whether a date is read just after a line on its right that reaches down to it, or that lies between the same rules.
+    /// Unlike `SharedKeys`, this needs no columns.
+    private var hasLateKey: Bool {
+        rows.neighbours.contains { above, row in
+            let (line, key): (Phrase, Phrase) = (above[0], row[0])
+            guard key.mayBeDate, key.box.right < line.box.left, line.box.top < key.box.top else { return false }
+            let heights: [Double] = rules.filter { $0.begin < key.box.middle.x && $0.end > line.box.middle.x }
+                .map { $0.position(at: key.box.right) }
+            let reach: Double = Double(Rules.longestCell) * line.height
+            return line.box.bottom > key.box.top
+                || !heights.contains { $0 > line.box.middle.y && $0 < key.box.middle.y }
+                    && heights.contains { (line.box.top - reach..<line.box.middle.y).contains($0) }
+                    && heights.contains { (key.box.middle.y..<key.box.bottom + reach).contains($0) }
+        }
     }
 
     /// Whether two columns that are read one after the other may be the fields of rows.
@@ -186,13 +215,17 @@ package struct OrderCheck {
 
     /// Whether they are cells of one row.
     private func areOneRecord(_ sides: [[Phrase]]) -> Bool {
+        areOneRow(sides.flatMap(\.self)) && sides.contains { $0.count <= Rules.longestCell }
+    }
+
+    private func areOneRow(_ phrases: [Phrase]) -> Bool {
         func row(of line: Phrase) -> [Int]? {
             let part: LinePart = parts[line.positions[0]]
             if let record = part.record { return [0, record.block, record.row] }
             return lines[part.line].table.map { [1, $0, lines[part.line].cell?.row ?? 0] }
         }
-        let rows: Set<[Int]?> = Set(sides.joined().map(row))
-        return rows.count == 1 && !rows.contains(nil) && sides.contains { $0.count <= Rules.longestCell }
+        let rows: Set<[Int]?> = Set(phrases.map(row))
+        return rows.count == 1 && !rows.contains(nil)
     }
 
     /// Whether something shows that two texts of a row are whole cells, and not further rows beside a merged cell: one is

@@ -13,6 +13,10 @@ struct Phrase {
     /// In heights: the most by which the baselines of one row differ, and those of cells that were set together.
     private static let rowTolerance: Double = 0.55
     private static let baselineTolerance: Double = 0.3
+    private static let years: ClosedRange<Int> = 1000...2099
+    private static let days: ClosedRange<Int> = 1...31
+    /// In words.
+    private static let longestDate: Int = 5
 
     /// - Parameter words: at least one.
     init(_ words: [LayoutLine.Word], position: Int, isRightToLeft: Bool) {
@@ -38,12 +42,31 @@ struct Phrase {
     /// Of its words, those that were read with some confidence.
     var legibleShare: Double { words.share(where: \.isLegible) }
 
+    /// Whether it has a year, or a day and a word. An amount has decimals or a short unit instead.
+    var mayBeDate: Bool {
+        let hasMonth: Bool = words.contains { $0.text.count(where: \.isLetter) > 2 && !$0.hasDigit }
+        return words.count <= Self.longestDate
+            && words.contains { word in
+                let numbers: [Int] = word.text.split { !$0.isNumber }.compactMap { Int($0) }
+                let isAmount: Bool = numbers.count == 2 && numbers[1] < 100 && !word.text.contains("-")
+                return !isAmount && numbers.contains(where: Self.years.contains)
+                    || (numbers.count == 3 || numbers.count == 1 && hasMonth) && Self.days.contains(numbers[0])
+            }
+    }
+
     /// The kinds of its words, without repetition: "9A9" for "3 May 1801".
     var pattern: String {
         words.compactMap { $0.text.first { $0.isLetter || $0.isNumber } }.reduce(into: "") { pattern, first in
             let kind: Character = first.isNumber ? "9" : first.isLowercase ? "a" : "A"
             if pattern.last != kind { pattern.append(kind) }
         }
+    }
+
+    func moved(down distance: Double) -> Phrase {
+        var moved: Phrase = self
+        (moved.box.top, moved.box.bottom) = (box.top + distance, box.bottom + distance)
+        moved.baseline += distance
+        return moved
     }
 
     func isLevel(with other: Phrase) -> Bool {

@@ -42,7 +42,7 @@ struct PhraseColumn {
     let phrases: [Phrase]
     /// The phrases of each row, joined.
     let lines: [Phrase]
-    /// The lines, without those that only repeat the number or date above them.
+    /// The lines, without the heading of numbers or dates, and those that only repeat the one above them.
     private let stated: [Phrase]
     /// Where most lines begin and end.
     let left: Double
@@ -72,7 +72,9 @@ struct PhraseColumn {
             texts.share { $0.contains(",") }, texts.share { $0.contains(where: \.isLowercase) },
             lines.share(where: \.beginsInLowerCase),
         ]
-        stated = Self.withoutDittos(lines)
+        let body: [Phrase] = Self.withoutDittos(lines)
+        let hasHeading: Bool = body.count > RecordRows.leastKeys && body.lastIndex { !$0.hasDigit } == 0
+        stated = Array(body.dropFirst(hasHeading ? 1 : 0))
         let usual = Dictionary(grouping: stated, by: \.pattern).map { ($1.count, $0) }.max { $0 < $1 } ?? (0, "")
         (uniformity, pattern) = (Double(usual.0) / Double(max(stated.count, 1)), usual.1)
         isNumeric = numeric > 0.5
@@ -225,13 +227,7 @@ struct PhraseColumn {
         guard offsets.count >= RecordRows.leastKeys, abs(offset) < min(Rules.stagger.offset * labels.pitch, height),
             offsets.share(where: { abs($0 - offset) <= Rules.stagger.variation * height }) >= Rules.most
         else { return nil }
-        return PhraseColumn(
-            phrases.map { phrase in
-                var moved: Phrase = phrase
-                (moved.box.top, moved.box.bottom) = (phrase.box.top - offset, phrase.box.bottom - offset)
-                moved.baseline -= offset
-                return moved
-            })
+        return PhraseColumn(phrases.map { $0.moved(down: -offset) })
     }
 
     /// Whether both have the same rows, except perhaps for a heading.

@@ -33,8 +33,12 @@ package struct RecordLayout {
     package private(set) var parts: [LinePart]
     /// Whether some columns may be either separate lists or the fields of rows.
     package private(set) var isAmbiguous: Bool = false
+    /// Whether some keys stand beside several lines, so that the page's rules matter.
+    package private(set) var hasSharedKeys: Bool = false
+    /// As they were given, with the words of ruled rows marked.
+    package private(set) var lines: [LayoutLine]
 
-    private let lines: [LayoutLine]
+    private let rules: [PageInk.Rule]
     private let findsTables: Bool
     /// The part of each phrase, by its position.
     private var pieces: [LinePart] = []
@@ -46,8 +50,12 @@ package struct RecordLayout {
     /// - Parameters:
     ///   - parts: of `lines`, in the order so far.
     ///   - findsTables: whether rows of several fields become a table, instead of lines.
-    package init(_ parts: [LinePart], of lines: [LayoutLine], isRightToLeft: Bool, findsTables: Bool) {
+    ///   - rules: the horizontal ones, in the coordinates of `lines`.
+    package init(
+        _ parts: [LinePart], of lines: [LayoutLine], isRightToLeft: Bool, findsTables: Bool, rules: [PageInk.Rule] = []
+    ) {
         (self.parts, self.lines, self.findsTables) = (parts, lines, findsTables)
+        self.rules = isRightToLeft ? rules.map(\.mirrored) : rules
         pieces = parts.flatMap(split)
         guard pieces.count <= Self.phraseLimit else {
             isAmbiguous = true
@@ -106,6 +114,7 @@ package struct RecordLayout {
                 search(own.filter { !isJoined($0) }, depth: depth + 1)
                 continue
             }
+            if joinRuledRows(of: columns) { continue }
             var staggered: [Int] = []
             for index in columns.indices.dropFirst() {
                 let labels: PhraseColumn = columns[index - 1]
@@ -323,6 +332,29 @@ package struct RecordLayout {
 
     // MARK: Joining them
 
+    /// Returns whether rules show which rows share a key.
+    private mutating func joinRuledRows(of columns: [PhraseColumn]) -> Bool {
+        let shared: [SharedKeys] = SharedKeys.all(in: columns)
+        guard shared.count == 1, line(at: columns[0].lines[0].positions[0]).isLevel else { return false }
+        hasSharedKeys = true
+        guard let records = shared[0].ruledRows(of: columns, between: rules) else { return false }
+        let areMisfiled: Bool = shared[0].mayBeMisfiled(between: rules) { phrases in
+            let own: [LayoutLine] = phrases.flatMap(\.positions).map(line(at:))
+            return own.allSatisfy { $0.sharesTable(with: own[0]) && $0.cell?.row == own[0].cell?.row }
+        }
+        guard shared[0].areDates || areMisfiled, add(records, replacesTable: areMisfiled) else { return false }
+        let areWhole: Bool = records.haveWholeCells
+        if !areWhole && records.mayWrap || records.hasMergedWord || Self.mayMixTwoLists(columns, areJoined: true) {
+            isAmbiguous = true
+        }
+        // A cell of several lines may be two cells with a narrow gap, which only the order of drawing shows.
+        let certain: [RecordRows.Row] = areWhole ? records.rows.filter { $0.allSatisfy { $0.count <= 1 } } : []
+        for piece in certain.joined().joined().flatMap(\.positions).map({ pieces[$0] }) {
+            for word in piece.words { lines[piece.line].words[word].isInRuledRow = true }
+        }
+        return true
+    }
+
     /// Lists a pair of columns for review that only their offset relates. If they are read across, each value comes
     /// after its own label instead of the one above.
     private mutating func joinStaggered(_ pair: [PhraseColumn]) {
@@ -377,13 +409,17 @@ package struct RecordLayout {
         return margins.allSatisfy { $0.count <= Margins.rowLimit } && add(margins[0] + joined + margins[1])
     }
 
-    private mutating func add(_ records: RecordRows) {
+    /// - Parameter replacesTable: whether a table that was read cell by cell has other rows than the page.
+    /// - Returns: false if they need another order, but cannot be given it.
+    @discardableResult
+    private mutating func add(_ records: RecordRows, replacesTable: Bool = false) -> Bool {
         let rows: [RecordRows.Row] = records.rows
         let positions: [Int] = rows.joined().joined().flatMap(\.positions)
         let isInOrder: Bool = Self.areConsecutive(positions)
-        guard let block = positions.first, !areInTables(rows.joined().joined()) else { return }
+        guard let block = positions.first, replacesTable || !areInTables(rows.joined().joined()) else { return true }
         let isTable: Bool =
             findsTables && line(at: block).isLevel && records.isTable(inColumn: pieces[block].region > 0)
+            || replacesTable && positions.contains { line(at: $0).table != nil }
         let hasParagraphs: Bool = rows.joined().contains { $0.count > 1 }
         let filled: [Int] = rows[0].indices.filter { column in rows.contains { !$0[column].isEmpty } }
         var joined: [JoinedLine] = []
@@ -404,10 +440,11 @@ package struct RecordLayout {
         let mergesCells: Bool = joined.contains { cell in
             Set(cell.positions.filter { line(at: $0).table != nil }.map { pieces[$0].line }).count > 1
         }
-        if isTable, mergesCells { return }
-        guard isTable || !isInOrder || !areJoined, !add(joined) else { return }
+        if isTable, mergesCells, !replacesTable { return true }
+        guard isTable || !isInOrder || !areJoined, !add(joined) else { return true }
         let separated: Int = rows.count { !Self.areConsecutive($0.joined().flatMap(\.positions).sorted()) }
         if separated >= Rules.leastAmbiguousRows, 2 * separated > rows.count { isAmbiguous = true }
+        return false
     }
 
     /// Adds a group of new lines, unless that would take a part out of a table or a line. Returns whether it did.

@@ -38,6 +38,12 @@ struct RecordRows {
     let range: Range<Int>
     private let columns: [PhraseColumn]
     private let key: Int
+    /// The heights of the rules between the rows, where those leave nothing to guess.
+    private var ruledTops: [Double]?
+
+    init(_ columns: [PhraseColumn], key: Int, ruledTops: [Double]) {
+        (range, self.columns, self.key, self.ruledTops) = (columns.indices, columns, key, ruledTops)
+    }
 
     /// Nil where no neighbour belongs to the key.
     init?(_ all: [PhraseColumn], key index: Int) {
@@ -126,16 +132,26 @@ struct RecordRows {
     /// Those of the column with the most lines.
     var entries: Entries? {
         let fullest: Int = fields.map(\.lines.count).max() ?? 0
-        guard let values = fields.first(where: \.hasValues) else { return nil }
+        guard ruledTops == nil, let values = fields.first(where: \.hasValues) else { return nil }
         return fields.lazy.filter { $0.lines.count == fullest && !$0.hasValues }
             .compactMap { Entries(of: $0, keyedBy: values) }.first
     }
 
     /// Whether entries that do not begin at their keys are neither confirmed nor set off by space.
-    var haveGuessedEntries: Bool {
-        guard entries?.areConfirmed == false, let fullest = columns.max(by: { $0.lines.count < $1.lines.count })
-        else { return false }
-        return spacedTops == nil && Self.paragraphs(of: fullest, keyedBy: columns[key]) == nil
+    var haveGuessedEntries: Bool { entries?.areConfirmed == false && evidentTops == nil }
+
+    /// Where the records begin, if rules or space show it.
+    private var evidentTops: [Double]? {
+        let fullest: PhraseColumn = columns.max { $0.lines.count < $1.lines.count } ?? columns[key]
+        return ruledTops ?? spacedTops ?? Self.paragraphs(of: fullest, keyedBy: columns[key])
+    }
+
+    /// Whether rules leave no choice between cells that wrap and further rows: no two cells of a row have several lines.
+    var haveWholeCells: Bool {
+        guard let ruledTops else { return false }
+        return ([-.infinity] + ruledTops + [.infinity]).neighbours.allSatisfy { top, bottom in
+            columns.count { $0.lines.count { (top..<bottom).contains($0.baseline) } > 1 } <= 1
+        }
     }
 
     /// Whether the columns look like lists that end at different heights, or like the short blocks of a letterhead.
@@ -230,16 +246,19 @@ struct RecordRows {
 
     /// From top to bottom, without the headings and notes above and below them.
     var rows: [Row] {
-        let fullest: PhraseColumn = columns.max { $0.lines.count < $1.lines.count } ?? columns[key]
         let entries: Entries? = entries
         let hasEntries: Bool = entries?.areCertain == true
-        let paragraphs: [Double]? = spacedTops ?? Self.paragraphs(of: fullest, keyedBy: columns[key]) ?? entries?.tops
+        let paragraphs: [Double]? = evidentTops ?? entries?.tops
         let tops: [Double] = paragraphs ?? columns[key].lines.map { $0.baseline - $0.height / 2 }
         let rows: [Row] = ([-.infinity] + tops.sorted() + [.infinity]).neighbours.flatMap { top, bottom -> [Row] in
             let cells: Row = columns.map { $0.lines.filter { (top..<bottom).contains($0.baseline) } }
             let tall: [Int] = cells.indices.filter { $0 != key && cells[$0].count > 1 }
-            let amounts: [Phrase] = zip(columns, cells).dropFirst(key + 1).filter(\.0.isNumeric).flatMap(\.1)
-            if hasEntries && cells.count(where: { $0.count > Rules.longestAddress }) <= 1
+            let amounts: [Phrase] = zip(columns, cells).dropFirst(key + 1)
+                .filter { $0.isNumeric && (ruledTops == nil || $1.count == 1) }.flatMap(\.1)
+            // The fields of rows would begin at one height.
+            let areStaggered: Bool =
+                ruledTops != nil && tall.contains { !cells[$0][0].isLevel(with: cells[tall[0]][0]) }
+            if hasEntries && cells.count(where: { $0.count > Rules.longestAddress }) <= 1 || areStaggered
                 || paragraphs != nil && tall.count == 1 && amounts.allSatisfy({ $0.isLevel(with: amounts[0]) })
                 || tall.allSatisfy({ wraps(cells[$0], inColumn: $0) })
             {
@@ -249,11 +268,15 @@ struct RecordRows {
                 cells.map { $0.filter { line in row.contains { $0.positions == line.positions } } }
             }
         }
-        func isRecord(_ row: Row) -> Bool { row.count { !$0.isEmpty } > 1 }
+        let grid: [Double] = ruledTops ?? []
+        func isRecord(_ row: Row) -> Bool {
+            let baseline: Double = row.joined().first?.baseline ?? -.infinity
+            return row.count { !$0.isEmpty } > 1 || grid.contains { $0 < baseline } && grid.contains { $0 > baseline }
+        }
         guard let first = rows.firstIndex(where: isRecord), let last = rows.lastIndex(where: isRecord) else {
             return []
         }
-        return Array(rows[first...last])
+        return rows[first...last].filter { !$0.joined().isEmpty }
     }
 
     /// Where the records begin, if space across all columns separates them, and each has one key.

@@ -24,7 +24,7 @@ struct WordSequence {
     /// In heights of a line: a word that is nearer belongs to that line.
     private static let reach: Double = 0.4
 
-    /// One phrase for each level word that has a `drawingRank`, in that order.
+    /// One phrase for each level word that has a `drawingRank`, in that order. Not for those in ruled rows.
     let drawnWords: [Phrase]
     /// By position.
     private(set) var ranks: [Int]
@@ -55,7 +55,9 @@ struct WordSequence {
                 let phrase = Phrase(
                     [LayoutLine.Word(box: word.box, text: word.text)], position: entries.count,
                     isRightToLeft: isRightToLeft)
-                if let rank = word.drawingRank, source.isLevel { drawn.append((rank, word.box.left, phrase)) }
+                if let rank = word.drawingRank, source.isLevel, !word.isInRuledRow {
+                    drawn.append((rank, word.box.left, phrase))
+                }
                 entries.append(Entry(part: own, box: phrase.box, line: line, cell: cell))
             }
         }
