@@ -24,7 +24,7 @@ SECOND_LINES = ["of {name}, aged sixty", "{name} Farm"]
 #: The days are from 10 to 28, and no other number of a page is.
 DATES = [
     "{day} {month} 1841", "{month} {day}, 1841", "{day}.05.1841", "1841-05-{day}", "{day}/5/41", "{day} {month}",
-    "{month} {day}", "Monday, {day} {month} 1841", "{day} {month}\n1841",
+    "{month} {day}", "Monday, {day} {month} 1841", "{day} {month}\n1841", "{day}-Mar-41", "{day}.03.", "{day}:00", "{day}",
 ]
 RULES = ("none", "rows", "dates", "cells")
 
@@ -44,12 +44,14 @@ class DatedPage(RecordPage):
         """The first rows may continue a date of the page before."""
         pick, chance = self.chance.choice, self.chance
         wordings = [pick(WORDINGS), WORDINGS[0]][: pick([1, 1, 2])] + [["{amount}.50"]] * pick([0, 0, 0, 1])
+        wordings = [["{amount}"]] * pick([0, 0, 0, 1]) + wordings
         self.column, self.alignment = pick([0, 0, 0, 1, len(wordings)]), pick([0, 0, 0.5, 0.5, 1])
         wrapped, most, form = pick([0, 0, 0.3, 1]), pick([1, 2, 3, 4]), pick(DATES)
         names, days = iter(chance.sample(NAMES, len(NAMES))), sorted(chance.sample(range(10, 29), chance.randint(2, 7)))
 
         def cell(index: int) -> list[str]:
-            lines = [pick(wordings[index])] + [pick(SECOND_LINES)] * (index == 0 and chance.random() < wrapped)
+            lines = [pick(wordings[index])] + [pick(SECOND_LINES)] * (
+                wordings[index] in WORDINGS and index == 0 and chance.random() < wrapped)
             return [line.format(given=pick(FORENAMES), name=next(names), amount=pick(range(30, 99))) for line in lines]
 
         #: By day, which is empty for the rows before the first date.
@@ -58,7 +60,7 @@ class DatedPage(RecordPage):
             for day in [""] * (chance.random() < 0.15) + days
         }
         groups = [(day and form.format(day=day, month=pick(MONTHS)), rows) for day, rows in self.rows_by_day.items()]
-        heading = ("Date", [[["Entry"], ["Witness"], ["Fee"]][: len(wordings)]])
+        heading = ("Date", [[["Entry"], ["Name"], ["Witness"], ["Fee"]][: len(wordings)]])
         self.draw([heading] * (chance.random() < 0.4) + groups)
 
     def draw(self, groups: list[Group]) -> None:
@@ -85,7 +87,9 @@ class DatedPage(RecordPage):
             y += space
         edges.append((y - 0.35 - (leading + padding) / 2, True))
         columns = [[text for own, _, text in lines if own == index] for index in range(max(lines)[0] + 1)]
-        lefts = [0, *itertools.accumulate(self.measure(texts) + self.chance.uniform(2, 5) for texts in columns)]
+        # Only Courier is measured exactly.
+        gaps = (0.8, 1) if (self.rules, self.font) == ("cells", "Courier") and pick([False, True]) else (2, 5)
+        lefts = [0, *itertools.accumulate(self.measure(texts) + self.chance.uniform(*gaps) for texts in columns)]
         for column, y, text in pick([lines, sorted(lines), sorted(lines, key=lambda line: (line[1], line[0]))]):
             self.put(lefts[column], y, text)
         self.height, self.width = edges[-1][0], max(self.width, lefts[-1])

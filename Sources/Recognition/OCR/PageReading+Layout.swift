@@ -25,13 +25,13 @@ extension PageReading {
         let regions: PageRegions? = survey?.regions?.areRivers(in: lines) == true ? nil : survey?.regions
         let ordered: [LinePart] = regions?.order(lines, isRightToLeft: isRightToLeft) ?? LinePart.whole(lines)
         let levelled: [LayoutLine] = tilt == nil ? lines : read.layout(in: survey, tilt: tilt, origins: origins)
-        var rules: [PageInk.Rule] = tilt == nil ? survey.map { read.rules(of: $0, levelledBy: $0) } ?? [] : []
+        var rules: PageRules = (tilt == nil ? survey : nil).map { read.rules(of: $0, levelledBy: $0) } ?? PageRules()
         func joinRecords() -> RecordLayout {
             RecordLayout(ordered, of: levelled, isRightToLeft: isRightToLeft, findsTables: survey != nil, rules: rules)
         }
         var records: RecordLayout = joinRecords()
         // At plain quality, few pages are worth a survey.
-        if records.hasSharedKeys, survey == nil, tilt == nil, decoded.image != nil {
+        if records.needsRules, survey == nil, tilt == nil, text?.hasGraphics != false, decoded.image != nil {
             rules = read.rules(of: try PageSurvey(decoded, seeksColumns: false), levelledBy: nil)
             if !rules.isEmpty { records = joinRecords() }
         }
@@ -131,13 +131,18 @@ extension [PositionedLine] {
         return level
     }
 
-    /// The horizontal rules of a page, in the coordinates of `layout(in: levelledBy)`.
-    fileprivate func rules(of survey: PageSurvey, levelledBy: PageSurvey?) -> [PageInk.Rule] {
+    /// The rules of a page, in the coordinates of `layout(in: levelledBy)`.
+    fileprivate func rules(of survey: PageSurvey, levelledBy: PageSurvey?) -> PageRules {
         let map: PageMap = survey.facts.to_level.inverse.then(levelling(in: levelledBy))
-        return survey.rules(areVertical: false).map {
-            let (begin, end) = (map.point($0.begin, $0.atBegin), map.point($0.end, $0.atEnd))
-            return PageInk.Rule(begin: begin.x, end: end.x, atBegin: begin.y, atEnd: end.y)
-        }
+        return PageRules(
+            horizontal: survey.rules(areVertical: false).map {
+                let (begin, end) = (map.point($0.begin, $0.atBegin), map.point($0.end, $0.atEnd))
+                return PageInk.Rule(begin: begin.x, end: end.x, atBegin: begin.y, atEnd: end.y)
+            },
+            vertical: survey.rules(areVertical: true).map {
+                let (begin, end) = (map.point($0.atBegin, $0.begin), map.point($0.atEnd, $0.end))
+                return PageInk.Rule(begin: begin.y, end: end.y, atBegin: begin.x, atEnd: end.x)
+            })
     }
 
     /// The lines as `PageLayout` takes them, without the skew of a scan or the tilt of a PDF's text.

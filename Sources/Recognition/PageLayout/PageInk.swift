@@ -13,9 +13,6 @@ package struct PageInk: Sendable {
             (self.begin, self.end, self.atBegin, self.atEnd) = (begin, end, atBegin, atEnd)
         }
 
-        /// As the phrases of a right-to-left page are.
-        var mirrored: Rule { Rule(begin: -end, end: -begin, atBegin: atEnd, atEnd: atBegin) }
-
         func position(at along: Double) -> Double {
             atBegin + (atEnd - atBegin) * (along - begin) / max(end - begin, 1)
         }

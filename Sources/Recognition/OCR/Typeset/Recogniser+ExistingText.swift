@@ -24,6 +24,8 @@ struct ExistingText {
     fileprivate(set) var ink: TextInk?
     /// Whether a first reading has shown that its images are only a background.
     fileprivate var hasBackground: Bool = false
+    /// Whether the page draws anything but text, such as rules.
+    fileprivate(set) var hasGraphics: Bool = true
     /// For `TextOrigins`, in those pixels.
     fileprivate(set) var origins: [PageBox] = []
 
@@ -178,7 +180,7 @@ extension Recogniser {
             let rendering = try? document.rendering(ofPage: number, pageInfo, limits: job.limits)
         else { return nil }
         var text = ExistingText(rendering: rendering, rest: WordOverlay.Rest(imageShare: pageInfo.image_share))
-        text.hasBackground = job.hasBackground
+        (text.hasBackground, text.hasGraphics) = (job.hasBackground, pageInfo.has_graphics)
         do throws(Failure) {
             if !kinds.isDisjoint(with: .painted) {
                 try check(&text, ofPage: number, in: document, page, job, used: used)

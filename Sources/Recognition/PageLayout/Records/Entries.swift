@@ -25,7 +25,7 @@ struct Entries {
         let level: [Int] = keys.compactMap { lines.firstIndex(where: $0.isLevel) }
         guard level.count == keys.count else {
             // The rows of a table with another spacing are beside the middle of one or two lines of any paragraph.
-            guard let starts = Self.centred(column, on: keys, strayLimit: Rules.strayLimit),
+            guard let starts = Self.centred(column, on: keys, allowsStrays: true),
                 !column.isRunningText || starts.share(where: { lines[$0].beginsInLowerCase }) < 0.5
             else { return nil }
             (tops, areCertain) = (starts.map { lines[$0].baseline - column.pitch / 2 }, true)
@@ -46,7 +46,7 @@ struct Entries {
         let ending: [Int] = [0] + level.dropLast().map { min($0 + 1, lines.count - 1) }
         let endsAtKey: Bool = level.last == lines.count - 1
         let divisions: [[Int]?] = [
-            endsAtKey || lead(ending) >= Rules.lead ? ending : nil, Self.centred(column, on: keys, strayLimit: 0),
+            endsAtKey || lead(ending) >= Rules.lead ? ending : nil, Self.centred(column, on: keys, allowsStrays: false),
         ]
         guard let starts = divisions.compactMap(\.self).max(by: { lead($0) < lead($1) }) else { return nil }
         let first: Int = keys.firstIndex(where: \.hasDigit) ?? 0
@@ -62,7 +62,8 @@ struct Entries {
     }
 
     /// The first line of each entry, if each has its key beside its middle.
-    static func centred(_ column: PhraseColumn, on keys: [Phrase], strayLimit: Int) -> [Int]? {
+    static func centred(_ column: PhraseColumn, on keys: [Phrase], allowsStrays: Bool) -> [Int]? {
+        let strayLimit: Int = allowsStrays ? Rules.strayLimit : 0
         let heights: [Double] = column.lines.map(\.baseline)
         return (0...strayLimit).lazy.compactMap { (first: Int) -> [Int]? in
             var (starts, next): ([Int], Int) = ([], first)

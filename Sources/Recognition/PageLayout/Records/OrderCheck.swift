@@ -22,15 +22,14 @@ package struct OrderCheck {
 
     private let parts: [LinePart]
     private let lines: [LayoutLine]
-    private let rules: [PageInk.Rule]
+    private let rules: PageRules
+    private let isRightToLeft: Bool
     /// The phrases that are read in succession at one height.
     private let rows: [[Phrase]]
 
-    /// - Parameters:
-    ///   - parts: of `lines`, in reading order.
-    ///   - rules: the horizontal ones, in the coordinates of `lines`.
-    package init(_ parts: [LinePart], of lines: [LayoutLine], isRightToLeft: Bool, rules: [PageInk.Rule] = []) {
-        (self.parts, self.lines, self.rules) = (parts, lines, isRightToLeft ? rules.map(\.mirrored) : rules)
+    /// - Parameter parts: of `lines`, in reading order.
+    package init(_ parts: [LinePart], of lines: [LayoutLine], isRightToLeft: Bool, rules: PageRules = PageRules()) {
+        (self.parts, self.lines, self.rules, self.isRightToLeft) = (parts, lines, rules, isRightToLeft)
         rows = parts.enumerated().filter { lines[$1.line].isLevel }.flatMap { position, part in
             lines[part.line].words.phrases(in: part.words).map {
                 Phrase(Array(lines[part.line].words[$0]), position: position, isRightToLeft: isRightToLeft)
@@ -44,28 +43,32 @@ package struct OrderCheck {
             || mayMisfileLines
     }
 
-    /// Whether a line may be read with another date than its own.
+    /// Whether a line may be read with another key than its own, also where only rules divide the columns.
     private var mayMisfileLines: Bool {
         guard parts.count <= RecordLayout.phraseLimit else { return false }
-        return hasLateKey
-            || PhraseBand.columns(among: rows.flatMap(\.self)).flatMap(SharedKeys.all).contains { keys in
-                keys.mayBeMisfiled(between: rules, areOneRow: areOneRow)
-            }
+        let horizontal: [PageInk.Rule] = rules.horizontal(isRightToLeft: isRightToLeft)
+        let shared: [SharedKeys] = PhraseBand.columns(among: rows.flatMap(\.self)).flatMap(SharedKeys.all)
+        return hasLateKey(between: horizontal)
+            || shared.contains { $0.mayBeMisfiled(between: horizontal, areOneRow: areOneRow) }
+            || rules.widening(lines).map {
+                OrderCheck(parts, of: $0.lines, isRightToLeft: isRightToLeft, rules: $0.rules).mayMisfileLines
+            } == true
     }
 
-    /// Whether a date is read just after a line on its right that reaches down to it, or that lies between the same rules.
-    /// Unlike `SharedKeys`, this needs no columns.
-    private var hasLateKey: Bool {
+    /// Whether a key is read just after a line on its right that lies between the same rules, or a date after one that
+    /// reaches down to it. Unlike `SharedKeys`, this needs no columns.
+    private func hasLateKey(between rules: [PageInk.Rule]) -> Bool {
         rows.neighbours.contains { above, row in
             let (line, key): (Phrase, Phrase) = (above[0], row[0])
-            guard key.mayBeDate, key.box.right < line.box.left, line.box.top < key.box.top else { return false }
+            guard key.box.right < line.box.left, line.box.top < key.box.top else { return false }
+            if key.mayBeDate, line.box.bottom > key.box.top { return true }
             let heights: [Double] = rules.filter { $0.begin < key.box.middle.x && $0.end > line.box.middle.x }
-                .map { $0.position(at: key.box.right) }
-            let reach: Double = Double(Rules.longestCell) * line.height
-            return line.box.bottom > key.box.top
-                || !heights.contains { $0 > line.box.middle.y && $0 < key.box.middle.y }
-                    && heights.contains { (line.box.top - reach..<line.box.middle.y).contains($0) }
-                    && heights.contains { (key.box.middle.y..<key.box.bottom + reach).contains($0) }
+                .map { $0.position(at: key.box.right) }.sorted()
+            guard let (top, bottom) = heights.neighbours.first(where: { ($0..<$1).contains(key.box.middle.y) }),
+                top < line.box.middle.y
+            else { return false }
+            return abs((top + bottom) / 2 - key.box.middle.y) < key.height / 2
+                || key.mayBeDate && bottom - key.box.bottom < key.height
         }
     }
 

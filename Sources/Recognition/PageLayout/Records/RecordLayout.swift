@@ -19,6 +19,8 @@ package struct RecordLayout {
         static let leastAmbiguousRows: Int = 4
         /// A list has several fields in this share of its rows. From so many such rows it is long, and certain.
         static let list: (share: Double, long: Int, certain: Int) = (0.6, 8, 20)
+        /// In heights of a line. The indent of a paragraph is less.
+        static let keyWidth: Double = 2.5
         /// Tables that were read cell by cell stay if they have so many of the rows.
         static let tableShare: Double = 0.8
     }
@@ -33,8 +35,8 @@ package struct RecordLayout {
     package private(set) var parts: [LinePart]
     /// Whether some columns may be either separate lists or the fields of rows.
     package private(set) var isAmbiguous: Bool = false
-    /// Whether some keys stand beside several lines, so that the page's rules matter.
-    package private(set) var hasSharedKeys: Bool = false
+    /// Whether some keys may stand beside several lines, so that the page's rules matter.
+    package private(set) var needsRules: Bool = false
     /// As they were given, with the words of ruled rows marked.
     package private(set) var lines: [LayoutLine]
 
@@ -50,12 +52,12 @@ package struct RecordLayout {
     /// - Parameters:
     ///   - parts: of `lines`, in the order so far.
     ///   - findsTables: whether rows of several fields become a table, instead of lines.
-    ///   - rules: the horizontal ones, in the coordinates of `lines`.
     package init(
-        _ parts: [LinePart], of lines: [LayoutLine], isRightToLeft: Bool, findsTables: Bool, rules: [PageInk.Rule] = []
+        _ parts: [LinePart], of lines: [LayoutLine], isRightToLeft: Bool, findsTables: Bool,
+        rules: PageRules = PageRules()
     ) {
         (self.parts, self.lines, self.findsTables) = (parts, lines, findsTables)
-        self.rules = isRightToLeft ? rules.map(\.mirrored) : rules
+        self.rules = rules.horizontal(isRightToLeft: isRightToLeft)
         pieces = parts.flatMap(split)
         guard pieces.count <= Self.phraseLimit else {
             isAmbiguous = true
@@ -64,7 +66,9 @@ package struct RecordLayout {
         let phrases: [Phrase] = pieces.enumerated().map {
             Phrase(Array(lines[$1.line].words[$1.words]), position: $0, isRightToLeft: isRightToLeft)
         }
-        search(phrases.filter { line(at: $0.positions[0]).isLevel }, depth: 0)
+        let level: [Phrase] = phrases.filter { line(at: $0.positions[0]).isLevel }
+        needsRules = Self.mayHideKeys(level)
+        search(level, depth: 0)
         for turns in 1...3 { searchTurned(by: turns, among: phrases, isRightToLeft: isRightToLeft) }
         if lines.haveMarginalTable { isAmbiguous = true }
         let inverted: [Phrase] = phrases.filter {
@@ -89,6 +93,14 @@ package struct RecordLayout {
     }
 
     // MARK: Finding records
+
+    /// Whether several rows begin far to the left of the one above. Only a rule may divide them into a key and a text.
+    private static func mayHideKeys(_ phrases: [Phrase]) -> Bool {
+        Phrase.rows(of: phrases).neighbours.count { above, row in
+            row[0].box.left < above[0].box.left - Rules.keyWidth * row[0].height
+                && row[0].box.top < above[0].box.bottom + row[0].height
+        } > 1
+    }
 
     /// Searches the phrases of one orientation as if they were level. Those with other text among them are rather the
     /// headings of tables, or the labels of charts.
@@ -335,14 +347,19 @@ package struct RecordLayout {
     /// Returns whether rules show which rows share a key.
     private mutating func joinRuledRows(of columns: [PhraseColumn]) -> Bool {
         let shared: [SharedKeys] = SharedKeys.all(in: columns)
-        guard shared.count == 1, line(at: columns[0].lines[0].positions[0]).isLevel else { return false }
-        hasSharedKeys = true
-        guard let records = shared[0].ruledRows(of: columns, between: rules) else { return false }
-        let areMisfiled: Bool = shared[0].mayBeMisfiled(between: rules) { phrases in
+        guard line(at: columns[0].lines[0].positions[0]).isLevel else { return false }
+        if !shared.isEmpty { needsRules = true }
+        guard !rules.isEmpty, let records = SharedKeys.ruledRows(of: columns, keys: shared, between: rules) else {
+            return false
+        }
+        func areOneRow(_ phrases: [Phrase]) -> Bool {
             let own: [LayoutLine] = phrases.flatMap(\.positions).map(line(at:))
             return own.allSatisfy { $0.sharesTable(with: own[0]) && $0.cell?.row == own[0].cell?.row }
         }
-        guard shared[0].areDates || areMisfiled, add(records, replacesTable: areMisfiled) else { return false }
+        let areMisfiled: Bool = shared.contains { $0.mayBeMisfiled(between: rules, areOneRow: areOneRow) }
+        guard shared.contains(where: \.areDates) || areMisfiled, add(records, replacesTable: areMisfiled) else {
+            return false
+        }
         let areWhole: Bool = records.haveWholeCells
         if !areWhole && records.mayWrap || records.hasMergedWord || Self.mayMixTwoLists(columns, areJoined: true) {
             isAmbiguous = true

@@ -1,11 +1,12 @@
-// Dates that stand beside several lines, in a merged cell or above blank ones (docs/internals/workers.md#records).
-// Which lines a date has follows from the page alone, so any reading order can be held against it.
+// Dates and other keys that stand beside several lines, in a merged cell or above blank ones
+// (docs/internals/workers.md#records). Which lines a key has follows from the page alone, so any reading order can be
+// held against it.
 
-/// A column of keys with fewer entries than the columns beside it have lines.
+/// A column of short texts with fewer entries than another column has lines.
 struct SharedKeys {
     private enum Rules {
         /// In characters.
-        static let longestKey: Double = 30
+        static let longestKey: Double = 36
         /// In heights of a line: how far a key may miss the top, the middle or the bottom of its cell, and how far apart
         /// the two lines of a key are at most.
         static let alignment: Double = 0.8
@@ -14,75 +15,72 @@ struct SharedKeys {
         static let ruledShare: Double = 0.3
         /// In the least distance between lines: a wider gap ends an entry.
         static let entryGap: Double = 1.15
+        /// A single key is beside the middle of fewer lines by chance.
+        static let shortestEntry: Int = 5
     }
 
     /// The lines of `text`, and those of their key if they have one.
     private typealias Cell = (lines: [Phrase], key: [Phrase])
 
-    /// Among the columns that were given.
-    let index: Int
-    /// False for a first column of other short texts.
+    /// Whether they are several dates, which always apply to the lines around them. Other keys may be notes or sums.
     let areDates: Bool
+    /// Among the columns that were given.
+    private let index: Int
+    private let column: PhraseColumn
     /// The lines of each key, and those of the column's heading.
     private let keys: [[Phrase]]
+    /// The columns with more lines, and the one with the most.
     private let fields: [PhraseColumn]
-    /// The field with the most lines.
     private let text: PhraseColumn
-    private let column: PhraseColumn
 
-    /// One for each column of dates in a band, or else for its first column. Several may belong to separate lists.
+    /// Those of a band. Each column of dates may belong to a list of its own.
     static func all(in columns: [PhraseColumn]) -> [SharedKeys] {
-        let main: [Int] = columns.indices.filter { columns[$0].isSubstantial }
+        let main: [Int] = columns.indices.filter { !columns[$0].isDirt }
         let short: [Int] = main.filter { columns[$0].length <= Rules.longestKey && !columns[$0].isRunningText }
-        // Further right, any other number may be the sum of the lines above it.
         let dates: [Int] = short.filter {
-            columns[$0].lines.share(where: \.mayBeDate) > 0.5 || columns[$0].isDated && $0 == main[0]
+            columns[$0].isSubstantial
+                && (columns[$0].lines.share(where: \.mayBeDate) > 0.5 || columns[$0].isDated && $0 == main[0])
         }
-        guard let first = dates.first else {
-            return short.prefix(1).filter { $0 == main[0] }.compactMap {
-                SharedKeys(columns, index: $0, fields: Array(main.dropFirst()), areDates: false)
+        let lists: [[Int]] = main.runs { list, next in
+            guard dates.count > 1, list.contains(where: { !dates.contains($0) }) else { return true }
+            return !dates.contains(dates[0] == main[0] ? next : list[list.count - 1])
+        }
+        return lists.flatMap { list in
+            list.filter(short.contains).compactMap {
+                SharedKeys(columns, index: $0, beside: list.map { columns[$0] }, areDates: dates.contains($0))
             }
-        }
-        return dates.compactMap { index in
-            let before: [Int] = main.filter { $0 < index }.reversed().prefix { !dates.contains($0) }.reversed()
-            let after: [Int] = Array(main.filter { $0 > index }.prefix { !dates.contains($0) })
-            let own: [Int] = dates.count == 1 ? before + after : first == main[0] ? after : before
-            return SharedKeys(columns, index: index, fields: own, areDates: true)
         }
     }
 
-    private init?(_ columns: [PhraseColumn], index: Int, fields own: [Int], areDates: Bool) {
-        let beside: [PhraseColumn] = own.map { columns[$0] }
-        // Prose beside a whole table is another column of the page.
-        let fields: [PhraseColumn] = beside.allSatisfy(\.isProse) ? beside : beside.filter { !$0.isProse }
+    private init?(_ columns: [PhraseColumn], index: Int, beside: [PhraseColumn], areDates: Bool) {
         let lines: [Phrase] = columns[index].lines
-        let keys: [[Phrase]] = lines.runs { key, next in
-            areDates && key.count == 1 && key[0].hasDigit && next.hasDigit && key[0].pattern != next.pattern
-                && next.baseline - key[0].baseline < Rules.keyPitch * next.height
-                && 3 * lines.count { $0.pattern == next.pattern } > lines.count
-                && 3 * lines.count { $0.pattern == key[0].pattern } > lines.count && key[0].pattern.count > 1
+        func isUsual(_ line: Phrase) -> Bool {
+            line.hasDigit && 3 * lines.count { $0.pattern == line.pattern } > lines.count
         }
-        guard let text = fields.max(by: { $0.lines.count < $1.lines.count }), text.lines.count > keys.count,
-            keys.count(where: { $0[0].hasDigit }) > 1 || !areDates && keys.count >= RecordRows.leastKeys
-        else { return nil }
-        (self.index, self.areDates, self.keys, self.fields) = (index, areDates, keys, fields)
-        (self.text, column) = (text, columns[index])
+        let keys: [[Phrase]] = lines.runs { key, next in
+            key.count == 1 && key[0].pattern.count > 1 && key[0].pattern != next.pattern
+                && next.baseline - key[0].baseline < Rules.keyPitch * next.height && isUsual(key[0]) && isUsual(next)
+        }
+        let fuller: [PhraseColumn] = beside.filter { $0.lines.count > keys.count && $0.left != columns[index].left }
+        // Prose beside a whole table is another column of the page.
+        let isTable: Bool = beside.count { $0.isSubstantial && !$0.isProse } > 1
+        let fields: [PhraseColumn] = fuller.filter { !(isTable && $0.isProse) }
+        guard let text = fields.max(by: { $0.lines.count < $1.lines.count }) else { return nil }
+        self.areDates = areDates && keys.count { $0[0].hasDigit } > 1
+        (self.index, column, self.keys, self.fields, self.text) = (index, columns[index], keys, fields, text)
     }
 
     // MARK: What the page shows
 
-    /// The heights of the rules that run through some columns. They may be interrupted between those.
+    /// The heights of the rules that run through `text` and some columns. They may be interrupted between those.
     private func heights(of rules: [PageInk.Rule], across columns: [PhraseColumn]) -> [Double] {
-        let height: Double = text.lines[0].height
         func heights(in column: PhraseColumn) -> [Double] {
-            let middle: Double = (column.left + column.right) / 2
-            return rules.filter {
-                min($0.end, column.right) - max($0.begin, column.left) > Rules.ruledShare * (column.right - column.left)
-            }
-            .map { $0.position(at: middle) }
+            let least: Double = Rules.ruledShare * (column.right - column.left)
+            return rules.filter { min($0.end, column.right) - max($0.begin, column.left) > least }
+                .map { $0.position(at: (column.left + column.right) / 2) }
         }
-        let others: [[Double]] = columns.map(heights)
-        return heights(in: text).filter { y in others.allSatisfy { $0.contains { abs($0 - y) < height / 2 } } }.sorted()
+        let (others, slack): ([[Double]], Double) = (columns.map(heights), text.lines[0].height / 2)
+        return heights(in: text).filter { y in others.allSatisfy { $0.contains { abs($0 - y) < slack } } }.sorted()
     }
 
     /// The lines of `text` between some heights, with their keys. Nil unless each key has a cell of its own, and all stand
@@ -104,20 +102,20 @@ struct SharedKeys {
             }
         }
         // One key at the bottom may have lost the rule above it.
-        return areAligned(at: \.top) || areAligned(at: \.middle.y) || tall.count > 1 && areAligned(at: \.bottom)
-            ? cells : nil
+        let isAligned: Bool =
+            areAligned(at: \.top) || areAligned(at: \.middle.y) || tall.count > 1 && areAligned(at: \.bottom)
+        return isAligned && !edges.isEmpty ? cells : nil
     }
 
-    /// Where the cells of the keys begin, if rules divide them. Other keys than dates must span ruled rows, because the
-    /// boxes of a form have rules too.
-    private func ruledTops(_ rules: [PageInk.Rule]) -> [Double]? {
-        let edges: [Double] = heights(of: rules, across: fields + [column])
-        guard let cells = cells(between: edges) else { return nil }
-        let rowTops: [Double] = heights(of: rules, across: fields)
-        let isMerged: Bool = cells.contains { lines, key in
-            !key.isEmpty && rowTops.contains { $0 > lines[0].baseline && $0 < lines[lines.count - 1].baseline }
+    /// For each key between two rules, the heights of the rules in its cell that end at its column.
+    private func innerRules(_ rules: [PageInk.Rule]) -> [(key: [Phrase], heights: [Double])] {
+        let (edges, all): ([Double], [Double]) = (heights(of: rules, across: [column]), heights(of: rules, across: []))
+        return keys.compactMap { key in
+            guard let (top, bottom) = edges.neighbours.first(where: { ($0..<$1).contains(key[0].box.middle.y) })
+            else { return nil }
+            let rows: [Double] = text.lines.map(\.box.middle.y).filter((top..<bottom).contains)
+            return (key, all.filter { y in rows.contains { $0 < y } && rows.contains { $0 > y } })
         }
-        return areDates || isMerged ? edges : nil
     }
 
     /// Where the entries begin, if space divides them. A block without a key may belong to either neighbour.
@@ -128,55 +126,95 @@ struct SharedKeys {
         return cells(between: edges)?.dropLast().allSatisfy { !$0.key.isEmpty } == true ? edges : nil
     }
 
+    /// The line of `text` beside each key; nil if one stands between two.
+    private var levelLines: [Int]? {
+        let level: [Int] = keys.compactMap { key in
+            text.lines.firstIndex { key[0].isLevel(with: $0) || !key[0].hasDigit && $0.continuesLine(after: key[0]) }
+                ?? text.lines.firstIndex { key[0].box.intersection($0.box).height > 0.75 * key[0].box.height }
+        }
+        return level.count == keys.count ? level : nil
+    }
+
+    private func tops(at lines: [Int]) -> [Double] { lines.map { text.lines[$0].baseline - text.lines[$0].height } }
+
+    /// The first line of each entry, if each key is beside the middle of one and that is not always its first line.
+    private var centredLines: [Int]? {
+        let middles: [Phrase] = keys.map { $0[0].moved(down: ($0[$0.count - 1].baseline - $0[0].baseline) / 2) }
+        // With a heading or a note left over, keys that are level with lines would fit by chance.
+        let level: [Int]? = levelLines
+        return Entries.centred(text, on: middles, allowsStrays: level == nil).flatMap { $0 != level ? $0 : nil }
+    }
+
     /// Where the entries begin, if each key is level with a line, the first with the first, and they cannot as well stand
     /// at the middle or the end of their entries.
     private var levelTops: [Double]? {
-        let lines: [Phrase] = text.lines
-        let level: [Int] = keys.compactMap { key in
-            lines.firstIndex { key[0].isLevel(with: $0) || !key[0].hasDigit && $0.continuesLine(after: key[0]) }
-                ?? lines.firstIndex { key[0].box.intersection($0.box).height > 0.75 * key[0].box.height }
+        let (lines, first): ([Phrase], Int) = (text.lines, keys.firstIndex { $0[0].hasDigit } ?? 0)
+        guard let level = levelLines, level[first] == (first > 0 ? level[first - 1] + 1 : 0) else { return nil }
+        guard level.last == lines.count - 1 || centredLines != nil else { return tops(at: level) }
+        let wraps: Bool = lines.indices.dropFirst(level[first]).allSatisfy { index in
+            guard !level.contains(index) else { return !lines[index].beginsInLowerCase }
+            return lines[index - 1].characters.last == ","
+                || lines[index].beginsInLowerCase && !lines[index - 1].hasRoom(for: lines[index], before: text.right)
         }
-        let first: Int = keys.firstIndex { $0[0].hasDigit } ?? 0
-        guard level.count == keys.count, level[first] == (first > 0 ? level[first - 1] + 1 : 0) else { return nil }
-        let centred: [Int]? = Entries.centred(text, on: keys.map { $0[0] }, strayLimit: 0)
-        if level.last == lines.count - 1 || centred.map({ $0 != level }) == true {
-            let wraps: Bool = lines.indices.dropFirst(level[first]).allSatisfy { index in
-                guard !level.contains(index) else { return !lines[index].beginsInLowerCase }
-                return lines[index - 1].characters.last == ","
-                    || lines[index].beginsInLowerCase
-                        && !lines[index - 1].hasRoom(for: lines[index], before: text.right)
-            }
-            guard wraps else { return nil }
-        }
-        return level.map { lines[$0].baseline - lines[$0].height }
+        return wraps ? tops(at: level) : nil
     }
 
-    /// The rows between rules, with each key in the first row of its cell. Nil unless rules divide the keys.
-    ///
-    /// - Parameter columns: those in which the keys were found.
-    func ruledRows(of columns: [PhraseColumn], between rules: [PageInk.Rule]) -> RecordRows? {
-        let main: [PhraseColumn] = columns.filter(\.isSubstantial)
-        guard ruledTops(rules) != nil, let cells = cells(between: heights(of: rules, across: main)) else { return nil }
+    /// Where the entries begin, if the keys seem to stand at their middle or their end.
+    private var suspectedTops: [Double]? {
+        guard keys.count > 1 || text.lines.count >= Rules.shortestEntry else { return nil }
+        if let centredLines { return tops(at: centredLines) }
+        // Blank cells leave a key beside the first row, which may follow a heading.
+        guard let level = levelLines, level.count > 1, level.last == text.lines.count - 1, level[0] > 0 || level[1] > 1,
+            level.neighbours.count(where: { $1 > $0 + 1 }) + min(level[0], 1) > 1, !text.isProse
+        else { return nil }
+        return level[0] > 0 || !keys[0][0].hasDigit && keys[1][0].hasDigit
+            ? tops(at: level.map { $0 + 1 }.dropLast()) : nil
+    }
+
+    /// The rows between rules, with each key in the first row of its cell. Nil unless rules divide dates, or show merged
+    /// cells: the boxes of a form have rules too.
+    static func ruledRows(of columns: [PhraseColumn], keys all: [SharedKeys], between rules: [PageInk.Rule])
+        -> RecordRows?
+    {
+        let merged: [SharedKeys] = all.filter { $0.innerRules(rules).contains { !$0.heights.isEmpty } }
+        let chosen: [SharedKeys] = merged.isEmpty ? all.filter(\.areDates) : merged
+        let others: [PhraseColumn] = columns.indices.filter { index in !chosen.contains { $0.index == index } }
+            .map { columns[$0] }.filter(\.isSubstantial)
+        guard let first = chosen.first, !merged.isEmpty || chosen.count == 1 else { return nil }
         var moved: [PhraseColumn] = columns
-        moved[index] = PhraseColumn(
-            column.phrases.map { phrase in
-                let cell: Cell? = cells.first { $0.key.contains { $0.positions.contains(phrase.positions[0]) } }
-                return phrase.moved(down: cell.map { min($0.lines[0].baseline - $0.key[0].baseline, 0) } ?? 0)
-            })
-        return RecordRows(moved, key: index, ruledTops: heights(of: rules, across: fields))
+        for keys in chosen {
+            guard let cells = keys.cells(between: keys.heights(of: rules, across: others + [keys.column]))
+            else { return nil }
+            moved[keys.index] = PhraseColumn(
+                keys.column.phrases.map { phrase in
+                    let cell: Cell? = cells.first { $0.key.contains { $0.positions.contains(phrase.positions[0]) } }
+                    return phrase.moved(down: cell.map { min($0.lines[0].baseline - $0.key[0].baseline, 0) } ?? 0)
+                })
+        }
+        return RecordRows(moved, key: first.index, ruledTops: first.heights(of: rules, across: others))
     }
 
     // MARK: What a reading makes of it
 
-    /// Whether a line is read with another key than its own, or the page does not show which date it has. Other keys are
-    /// judged only between rules: they may be the numbers of a list, or notes in the margin.
+    /// Whether a line is read with another key than its own, or the page does not show which date it has.
     ///
     /// - Parameter areOneRow: whether some lines are read as one row of a table or one record.
     func mayBeMisfiled(between rules: [PageInk.Rule], areOneRow: ([Phrase]) -> Bool) -> Bool {
-        func unruledTops() -> [Double]? {
-            spacedTops ?? levelTops ?? Entries(of: text, keyedBy: column).flatMap { $0.areConfirmed ? $0.tops : nil }
+        let edges: [Double] = heights(of: rules, across: fields + [column])
+        let inner: [(key: [Phrase], heights: [Double])] = innerRules(rules)
+        var tops: [Double]? = cells(between: edges).map { _ in edges }
+        if tops == nil, inner.contains(where: { key, heights in heights.contains { $0 < key[0].baseline } }) {
+            return true
         }
-        guard let tops = ruledTops(rules) ?? (areDates ? unruledTops() : nil) else { return areDates }
+        if areDates {
+            tops =
+                tops ?? spacedTops ?? levelTops
+                ?? Entries(of: text, keyedBy: column).flatMap { $0.areConfirmed ? $0.tops : nil }
+        } else {
+            tops = tops ?? (keys.count > 1 ? spacedTops : nil) ?? suspectedTops
+        }
+        guard let tops else { return areDates }
+        let isCertain: Bool = areDates || inner.contains { !$0.heights.isEmpty }
         let rowTops: [Double] = heights(of: rules, across: fields)
         var end: Int = 0
         for (top, bottom) in ([-.infinity] + tops + [.infinity]).neighbours {
@@ -185,17 +223,21 @@ struct SharedKeys {
             let key: [Phrase] = keys.first { isInside($0[0]) } ?? []
             let positions: [Int] = (cells.joined() + key).flatMap(\.positions)
             guard let first = positions.min(), let last = positions.max() else { continue }
-            guard first >= end, !Self.areTorn(cells, at: rowTops) else { return true }
+            if first < end, isCertain || keys.count >= RecordRows.leastKeys { return true }
+            if isCertain, Self.areTorn(cells, at: rowTops) { return true }
             end = last
-            let earlier: [Phrase] = cells.joined().filter { line in
-                key.prefix(1).contains { (line.positions[0], line.box.left) < ($0.positions[0], $0.box.left) }
-            }
-            guard earlier.allSatisfy({ $0.box.left < column.left }),
-                Phrase.rows(of: earlier).count <= 1
-                    || areOneRow(earlier + key) && keys.count(where: { areOneRow($0 + key) }) == 1
-            else { return true }
+            if isLate(key, among: cells.flatMap(\.self), mayBeSum: !isCertain, areOneRow: areOneRow) { return true }
         }
         return false
+    }
+
+    /// Whether a key is read after a line on its right, or after the first row of its entry.
+    private func isLate(_ key: [Phrase], among lines: [Phrase], mayBeSum: Bool, areOneRow: ([Phrase]) -> Bool) -> Bool {
+        guard let own = key.first else { return false }
+        let earlier: [Phrase] = lines.filter { ($0.positions[0], $0.box.left) < (own.positions[0], own.box.left) }
+        guard earlier.allSatisfy({ $0.box.left < column.left }) else { return true }
+        return Phrase.rows(of: earlier).count > 1 && !(mayBeSum && earlier.count == lines.count)
+            && !(areOneRow(earlier + key) && keys.count { areOneRow($0 + key) } == 1)
     }
 
     /// Whether two cells are read one after the other, although they may be the fields of several rows.
