@@ -50,8 +50,8 @@ class DatedPage(RecordPage):
         names, days = iter(chance.sample(NAMES, len(NAMES))), sorted(chance.sample(range(10, 29), chance.randint(2, 7)))
 
         def cell(index: int) -> list[str]:
-            lines = [pick(wordings[index])] + [pick(SECOND_LINES)] * (
-                wordings[index] in WORDINGS and index == 0 and chance.random() < wrapped)
+            lines, second = [pick(wordings[index])], pick(SECOND_LINES)
+            lines += [second] * (wordings[index] in WORDINGS and index == 0 and chance.random() < wrapped)
             return [line.format(given=pick(FORENAMES), name=next(names), amount=pick(range(30, 99))) for line in lines]
 
         #: By day, which is empty for the rows before the first date.

@@ -72,12 +72,14 @@ class UnaccountedTests(DocumentTest):
         self.assertEqual(texts, ["Balance $94", "Balance -94", "Balance <94"])
 
     def test_brackets_stay_around_a_word_that_is_covered_and_typed_again(self) -> None:
-        for name, (left, right) in {"quotes": '""', "brackets": "[]"}.items():
+        expected = {}
+        cases = itertools.product(('""', "[]"), (("Jones", 10), ("Lee", 10), ("Schmidt", 6.5)))
+        for number, ((left, right), (name, size)) in enumerate(cases):
             old = f"BT /F 10 Tf 12 40 Td (Paid to {left}Smith{right} today) Tj ET"
-            new = "1 g 66 36 30 14 re f 0 g BT /F 10 Tf 66 40 Td (Jones) Tj ET"
-            self.write(f"in/{name}.pdf", pdf(f"{old} {new}", font="Courier"))
-        texts = sorted(text for text, _ in self.results().values())
-        self.assertEqual(texts, ['Paid to "Jones" today', "Paid to [Jones] today"])
+            new = f"1 g 66 36 30 14 re f 0 g BT /F {size} Tf 66 40 Td ({name}) Tj ET"
+            self.write(f"in/{number}.pdf", pdf(f"{old} {new}", font="Courier"))
+            expected[f"{number}.pdf"] = f"Paidto{left}{name}{right}today"
+        self.assertEqual({name: "".join(text.split()) for name, (text, _) in self.results().items()}, expected)
 
     def test_a_drawn_glyph_that_claims_to_be_blank_is_read_or_has_a_remark(self) -> None:
         line = "Balance -250 or 12.50 since 1870"

@@ -236,8 +236,7 @@ struct TypesetWord {
     }
 
     /// The word without what is covered or clipped away, and split there. A sign has too little ink to be judged beside
-    /// letters, so it shares the fate of those before it, unless it shows and leads visible ones, or is the sign or unit of a
-    /// number.
+    /// letters, so it shares the fate of those before it, unless it shows and leads visible ones, or begins or ends the word.
     var seenParts: [TypesetWord] {
         guard glyphs.contains(where: { !$0.isSeen }) else { return [self] }
         guard glyphs.contains(where: \.scalar.isAlphanumeric) else {
@@ -253,7 +252,8 @@ struct TypesetWord {
                 let leads: Bool =
                     glyph.isSeen && next?.isSeen == true && glyph.scalar.properties.generalCategory != .nonspacingMark
                 let isOuter: Bool = next == nil || !glyphs[..<index].contains(where: \.scalar.isAlphanumeric)
-                let standsAlone: Bool = glyph.isSeen && isOuter && glyph.scalar.isSign && hasDigit
+                let standsAlone: Bool =
+                    glyph.isSeen && isOuter && glyph.scalar.properties.generalCategory != .nonspacingMark
                 own.glyphs[index].isSeen = isSeen ? glyph.isSeen || next?.isSeen != false : leads || standsAlone
             }
         }

@@ -20,18 +20,18 @@ struct SharedKeys {
     }
 
     /// The lines of `text`, and those of their key if they have one.
-    private typealias Cell = (lines: [Phrase], key: [Phrase])
+    typealias Cell = (lines: [Phrase], key: [Phrase])
 
     /// Whether they are several dates, which always apply to the lines around them. Other keys may be notes or sums.
     let areDates: Bool
     /// Among the columns that were given.
     private let index: Int
-    private let column: PhraseColumn
+    let column: PhraseColumn
     /// The lines of each key, and those of the column's heading.
-    private let keys: [[Phrase]]
+    let keys: [[Phrase]]
     /// The columns with more lines, and the one with the most.
-    private let fields: [PhraseColumn]
-    private let text: PhraseColumn
+    let fields: [PhraseColumn]
+    let text: PhraseColumn
 
     /// Those of a band. Each column of dates may belong to a list of its own.
     static func all(in columns: [PhraseColumn]) -> [SharedKeys] {
@@ -53,7 +53,7 @@ struct SharedKeys {
     }
 
     private init?(_ columns: [PhraseColumn], index: Int, beside: [PhraseColumn], areDates: Bool) {
-        let lines: [Phrase] = columns[index].lines
+        let lines: [Phrase] = columns[index].measuredLines
         func isUsual(_ line: Phrase) -> Bool {
             line.hasDigit && 3 * lines.count { $0.pattern == line.pattern } > lines.count
         }
@@ -61,7 +61,10 @@ struct SharedKeys {
             key.count == 1 && key[0].pattern.count > 1 && key[0].pattern != next.pattern
                 && next.baseline - key[0].baseline < Rules.keyPitch * next.height && isUsual(key[0]) && isUsual(next)
         }
-        let fuller: [PhraseColumn] = beside.filter { $0.lines.count > keys.count && $0.left != columns[index].left }
+        let dittoCount: Int = columns[index].lines.count - lines.count
+        let fuller: [PhraseColumn] = beside.filter {
+            $0.lines.count > keys.count + dittoCount && $0.left != columns[index].left
+        }
         // Prose beside a whole table is another column of the page.
         let isTable: Bool = beside.count { $0.isSubstantial && !$0.isProse } > 1
         let fields: [PhraseColumn] = fuller.filter { !(isTable && $0.isProse) }
@@ -70,10 +73,8 @@ struct SharedKeys {
         (self.index, column, self.keys, self.fields, self.text) = (index, columns[index], keys, fields, text)
     }
 
-    // MARK: What the page shows
-
     /// The heights of the rules that run through `text` and some columns. They may be interrupted between those.
-    private func heights(of rules: [PageInk.Rule], across columns: [PhraseColumn]) -> [Double] {
+    func heights(of rules: [PageInk.Rule], across columns: [PhraseColumn]) -> [Double] {
         func heights(in column: PhraseColumn) -> [Double] {
             let least: Double = Rules.ruledShare * (column.right - column.left)
             return rules.filter { min($0.end, column.right) - max($0.begin, column.left) > least }
@@ -85,7 +86,7 @@ struct SharedKeys {
 
     /// The lines of `text` between some heights, with their keys. Nil unless each key has a cell of its own, and all stand
     /// at the top, in the middle or at the bottom of theirs.
-    private func cells(between edges: [Double]) -> [Cell]? {
+    func cells(between edges: [Double]) -> [Cell]? {
         var cells: [Cell] = []
         for (top, bottom) in ([-.infinity] + edges + [.infinity]).neighbours {
             let lines: [Phrase] = text.lines.filter { (top..<bottom).contains($0.box.middle.y) }
@@ -108,7 +109,7 @@ struct SharedKeys {
     }
 
     /// For each key between two rules, the heights of the rules in its cell that end at its column.
-    private func innerRules(_ rules: [PageInk.Rule]) -> [(key: [Phrase], heights: [Double])] {
+    func innerRules(_ rules: [PageInk.Rule]) -> [(key: [Phrase], heights: [Double])] {
         let (edges, all): ([Double], [Double]) = (heights(of: rules, across: [column]), heights(of: rules, across: []))
         return keys.compactMap { key in
             guard let (top, bottom) = edges.neighbours.first(where: { ($0..<$1).contains(key[0].box.middle.y) })
@@ -119,7 +120,7 @@ struct SharedKeys {
     }
 
     /// Where the entries begin, if space divides them. A block without a key may belong to either neighbour.
-    private var spacedTops: [Double]? {
+    var spacedTops: [Double]? {
         let pitch: Double = text.lines.neighbours.map { $1.baseline - $0.baseline }.min() ?? 0
         let edges: [Double] = text.lines.neighbours.filter { $1.baseline - $0.baseline > Rules.entryGap * pitch }
             .map { ($0.box.middle.y + $1.box.middle.y) / 2 }
@@ -139,7 +140,9 @@ struct SharedKeys {
 
     /// The first line of each entry, if each key is beside the middle of one and that is not always its first line.
     private var centredLines: [Int]? {
-        let middles: [Phrase] = keys.map { $0[0].moved(down: ($0[$0.count - 1].baseline - $0[0].baseline) / 2) }
+        // A key that was read as part of a line has the baseline of that.
+        let descent: Double = text.lines.map { $0.baseline - $0.box.middle.y }.quantile(0.5)
+        let middles: [Phrase] = keys.map { $0[0].moved(down: $0.box.middle.y + descent - $0[0].baseline) }
         // With a heading or a note left over, keys that are level with lines would fit by chance.
         let level: [Int]? = levelLines
         return Entries.centred(text, on: middles, allowsStrays: level == nil).flatMap { $0 != level ? $0 : nil }
@@ -147,10 +150,12 @@ struct SharedKeys {
 
     /// Where the entries begin, if each key is level with a line, the first with the first, and they cannot as well stand
     /// at the middle or the end of their entries.
-    private var levelTops: [Double]? {
+    var levelTops: [Double]? {
         let (lines, first): ([Phrase], Int) = (text.lines, keys.firstIndex { $0[0].hasDigit } ?? 0)
         guard let level = levelLines, level[first] == (first > 0 ? level[first - 1] + 1 : 0) else { return nil }
-        guard level.last == lines.count - 1 || centredLines != nil else { return tops(at: level) }
+        // Entries of two lines each would also fit as entries of one line and three, in turn.
+        let areEqual: Bool = Set((level[first...] + [lines.count]).neighbours.map { $1 - $0 }).count == 1
+        guard level.last == lines.count - 1 || centredLines != nil && !areEqual else { return tops(at: level) }
         let wraps: Bool = lines.indices.dropFirst(level[first]).allSatisfy { index in
             guard !level.contains(index) else { return !lines[index].beginsInLowerCase }
             return lines[index - 1].characters.last == ","
@@ -160,7 +165,7 @@ struct SharedKeys {
     }
 
     /// Where the entries begin, if the keys seem to stand at their middle or their end.
-    private var suspectedTops: [Double]? {
+    var suspectedTops: [Double]? {
         guard keys.count > 1 || text.lines.count >= Rules.shortestEntry else { return nil }
         if let centredLines { return tops(at: centredLines) }
         // Blank cells leave a key beside the first row, which may follow a heading.
@@ -192,62 +197,5 @@ struct SharedKeys {
                 })
         }
         return RecordRows(moved, key: first.index, ruledTops: first.heights(of: rules, across: others))
-    }
-
-    // MARK: What a reading makes of it
-
-    /// Whether a line is read with another key than its own, or the page does not show which date it has.
-    ///
-    /// - Parameter areOneRow: whether some lines are read as one row of a table or one record.
-    func mayBeMisfiled(between rules: [PageInk.Rule], areOneRow: ([Phrase]) -> Bool) -> Bool {
-        let edges: [Double] = heights(of: rules, across: fields + [column])
-        let inner: [(key: [Phrase], heights: [Double])] = innerRules(rules)
-        var tops: [Double]? = cells(between: edges).map { _ in edges }
-        if tops == nil, inner.contains(where: { key, heights in heights.contains { $0 < key[0].baseline } }) {
-            return true
-        }
-        if areDates {
-            tops =
-                tops ?? spacedTops ?? levelTops
-                ?? Entries(of: text, keyedBy: column).flatMap { $0.areConfirmed ? $0.tops : nil }
-        } else {
-            tops = tops ?? (keys.count > 1 ? spacedTops : nil) ?? suspectedTops
-        }
-        guard let tops else { return areDates }
-        let isCertain: Bool = areDates || inner.contains { !$0.heights.isEmpty }
-        let rowTops: [Double] = heights(of: rules, across: fields)
-        var end: Int = 0
-        for (top, bottom) in ([-.infinity] + tops + [.infinity]).neighbours {
-            func isInside(_ line: Phrase) -> Bool { line.box.middle.y >= top && line.box.middle.y < bottom }
-            let cells: [[Phrase]] = fields.map { $0.lines.filter(isInside) }
-            let key: [Phrase] = keys.first { isInside($0[0]) } ?? []
-            let positions: [Int] = (cells.joined() + key).flatMap(\.positions)
-            guard let first = positions.min(), let last = positions.max() else { continue }
-            if first < end, isCertain || keys.count >= RecordRows.leastKeys { return true }
-            if isCertain, Self.areTorn(cells, at: rowTops) { return true }
-            end = last
-            if isLate(key, among: cells.flatMap(\.self), mayBeSum: !isCertain, areOneRow: areOneRow) { return true }
-        }
-        return false
-    }
-
-    /// Whether a key is read after a line on its right, or after the first row of its entry.
-    private func isLate(_ key: [Phrase], among lines: [Phrase], mayBeSum: Bool, areOneRow: ([Phrase]) -> Bool) -> Bool {
-        guard let own = key.first else { return false }
-        let earlier: [Phrase] = lines.filter { ($0.positions[0], $0.box.left) < (own.positions[0], own.box.left) }
-        guard earlier.allSatisfy({ $0.box.left < column.left }) else { return true }
-        return Phrase.rows(of: earlier).count > 1 && !(mayBeSum && earlier.count == lines.count)
-            && !(areOneRow(earlier + key) && keys.count { areOneRow($0 + key) } == 1)
-    }
-
-    /// Whether two cells are read one after the other, although they may be the fields of several rows.
-    private static func areTorn(_ cells: [[Phrase]], at rowTops: [Double]) -> Bool {
-        cells.neighbours.contains { left, right in
-            guard min(left.count, right.count) > 1, left[1].positions[0] < right[0].positions[0] else { return false }
-            let (top, bottom) = (left[0].box.middle.y, left[1].box.middle.y)
-            return rowTops.contains { $0 > top && $0 < bottom }
-                || zip(left, right).allSatisfy { $0.isLevel(with: $1) }
-                    && [left, right].contains { $0.dropFirst().allSatisfy { !$0.beginsInLowerCase } }
-        }
     }
 }
