@@ -24,7 +24,8 @@ SECOND_LINES = ["of {name}, aged sixty", "{name} Farm"]
 #: The days are from 10 to 28, and no other number of a page is.
 DATES = [
     "{day} {month} 1841", "{month} {day}, 1841", "{day}.05.1841", "1841-05-{day}", "{day}/5/41", "{day} {month}",
-    "{month} {day}", "Monday, {day} {month} 1841", "{day} {month}\n1841", "{day}-Mar-41", "{day}.03.", "{day}:00", "{day}",
+    "{month} {day}", "Monday, {day} {month} 1841", "{day} {month}\n1841", "{day}-Mar-41", "{day}.03.",
+    "{day}:00", "{day}",
 ]
 RULES = ("none", "rows", "dates", "cells")
 
@@ -79,7 +80,7 @@ class DatedPage(RecordPage):
                 for column, cell in enumerate(row):
                     own = column + (column >= self.column)
                     texts += [(own, y + index * leading, line) for index, line in enumerate(cell)]
-                is_alone = len(rows) == 1 or number == 0 and self.rules == "rows"
+                is_alone = len(rows) == 1 or (number == 0 and self.rules == "rows")
                 ends.append(y + (max(len(row[0]), len(dates) * is_alone) - 1) * leading)
                 y = ends[-1] + leading + padding * (self.rules != "dates" or number == len(rows) - 1)
             top += self.alignment * (ends[0 if self.rules == "rows" else -1] - top - (len(dates) - 1) * leading)
@@ -101,7 +102,7 @@ class DatedPage(RecordPage):
         for (y, begins), (column, ends) in itertools.product(edges, enumerate(itertools.pairwise(lefts))):
             drawn = {"none": False, "rows": True, "dates": begins, "cells": begins or column != self.column}
             strokes += [(ends[0], y, ends[1], y)] * drawn[self.rules]
-        if self.rules == "cells" or self.rules != "none" and self.chance.random() < 0.5:
+        if self.rules == "cells" or (self.rules != "none" and self.chance.random() < 0.5):
             strokes += [(x, edges[0][0], x, edges[-1][0]) for x in lefts]
         self.drawing += [f"0.05 w {x0:.2f} {-y0:.2f} m {x1:.2f} {-y1:.2f} l S" for x0, y0, x1, y1 in strokes]
 
@@ -116,7 +117,8 @@ class DatedPage(RecordPage):
         def are_ordered(words: list[str]) -> bool:
             return words == sorted(words, key=found.__getitem__)
 
-        wrong, before = [], []
+        wrong: list[str] = []
+        before: list[str] = []
         for day, rows in self.rows_by_day.items():
             firsts, date = [names([cell[0] for cell in row]) for row in rows], [day] * (day in found)
             own, ordered = sorted(names(rows) + date, key=found.__getitem__), list(itertools.chain(*firsts))

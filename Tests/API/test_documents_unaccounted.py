@@ -73,7 +73,7 @@ class UnaccountedTests(DocumentTest):
 
     def test_brackets_stay_around_a_word_that_is_covered_and_typed_again(self) -> None:
         expected = {}
-        cases = itertools.product(('""', "[]"), (("Jones", 10), ("Lee", 10), ("Schmidt", 6.5)))
+        cases = itertools.product((('"', '"'), ("[", "]")), (("Jones", 10), ("Lee", 10), ("Schmidt", 6.5)))
         for number, ((left, right), (name, size)) in enumerate(cases):
             old = f"BT /F 10 Tf 12 40 Td (Paid to {left}Smith{right} today) Tj ET"
             new = f"1 g 66 36 30 14 re f 0 g BT /F {size} Tf 66 40 Td ({name}) Tj ET"
