@@ -88,7 +88,7 @@ struct SharedKeys {
     /// at the top, in the middle or at the bottom of theirs.
     func cells(between edges: [Double]) -> [Cell]? {
         var cells: [Cell] = []
-        for (top, bottom) in ([-.infinity] + edges + [.infinity]).neighbours {
+        for (top, bottom) in ([-.infinity] + edges.sorted() + [.infinity]).neighbours {
             let lines: [Phrase] = text.lines.filter { (top..<bottom).contains($0.box.middle.y) }
             let own: [[Phrase]] = keys.filter { (top..<bottom).contains($0[0].box.middle.y) }
             guard own.count <= 1 else { return nil }
