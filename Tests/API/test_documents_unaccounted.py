@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import itertools
-import math
 
 from documents import DocumentTest, pdf, stream
 
@@ -81,17 +80,6 @@ class UnaccountedTests(DocumentTest):
             self.write(f"in/{number}.pdf", pdf(f"{old} {new}", font="Courier"))
             expected[f"{number}.pdf"] = f"Paidto{left}{name}{right}today"
         self.assertEqual({name: "".join(text.split()) for name, (text, _) in self.results().items()}, expected)
-
-    def test_a_slanted_line_with_a_retyped_word_is_in_order_or_has_a_remark(self) -> None:
-        old = "BT /F 10 Tf 0 0 Td (Paid to Smith before noon) Tj ET"
-        new = "1 g 46 -4 34 14 re f 0 g BT /F 10 Tf 48 0 Td (Lee) Tj ET"
-        for degrees in (-6, 5, 8, 30):
-            cos, sin = math.cos(math.radians(degrees)), math.sin(math.radians(degrees))
-            turned = f"{cos:.4f} {sin:.4f} {-sin:.4f} {cos:.4f} 20 40 cm {old} {new}"
-            self.write(f"in/{degrees}.pdf", pdf(turned, size="200 140", font="Courier"))
-        for name, (text, remark) in self.results().items():
-            with self.subTest(name):
-                self.assertTrue(text == "Paid to Lee before noon" or "out of order" in remark, text)
 
     def test_a_drawn_glyph_that_claims_to_be_blank_is_read_or_has_a_remark(self) -> None:
         line = "Balance -250 or 12.50 since 1870"

@@ -62,6 +62,8 @@ extension PDFDocument {
     private static let markStep: Double = 1e-9
     /// Text that rises by more is slanted.
     private static let levelDegrees: Double = 0.15
+    /// The error of an angle whose matrix has three decimals.
+    private static let roundedDegrees: Double = 0.05
     /// The size at which every other angle is read.
     private static let curveShare: Double = 0.9
     /// Of its width. poppler takes the letters of a narrower copy for duplicates.
@@ -102,7 +104,7 @@ extension PDFDocument {
         let runs: [pdf_run] = runs(ofPage: number)
         let scale: Double = rendering.unitResolution / 72
         let (width, height) = (Double(rendering.width), Double(rendering.height))
-        let slants: [TypesetWord.Slant?] = runs.map { run in
+        let slants: [TypesetWord.Slant?] = Self.withSharedAngles(runs).map { run in
             kinds.rawValue & run.kind == 0 ? nil : Self.slant(of: run, around: .shift(width / 2, height / 2))
         }
         let areLevel: [Bool] = zip(runs, slants).map { kinds.rawValue & $0.kind != 0 && $1 == nil }
@@ -174,6 +176,21 @@ extension PDFDocument {
         return try withExcerpt(ofPage: number, without: [.icon, .graphics], moving: moves, limits: limits) {
             $0.pieces(ofPage: 1)
         }.compactMap { Self.word($0, .scale(scale / share, scale), slant: nil) }
+    }
+
+    /// Gives the slanted runs in front one angle where theirs differ only by the rounding of their matrices.
+    private static func withSharedAngles(_ given: [pdf_run]) -> [pdf_run] {
+        var (runs, angles): ([pdf_run], [Double: Double]) = (given, [:])
+        for (index, run) in given.enumerated()
+        where run.kind == TextKinds.inFront.rawValue && abs(run.degrees.remainder(dividingBy: 90)) > levelDegrees {
+            let step: Double = (run.degrees / roundedDegrees).rounded()
+            if let angle = angles[step] ?? angles[step - 1] ?? angles[step + 1] {
+                runs[index].degrees = angle
+            } else {
+                angles[step] = run.degrees
+            }
+        }
+        return runs
     }
 
     /// Nil for a run that poppler reads as it stands.

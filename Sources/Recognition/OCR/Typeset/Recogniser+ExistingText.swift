@@ -109,6 +109,10 @@ struct ExistingText {
             let completed: PositionedWord? = word.completion.map {
                 PositionedWord(text: $0.text, box: moved($0.box), confidence: $0.confidence)
             }
+            let direction = CrossingText.Direction(
+                degrees: word.slant?.degrees ?? 0, quarterTurns: word.quarterTurns,
+                isMirrored: word.slant?.isMirrored == true)
+            let isStraight: Bool = word.trust != .kept && !word.isCurved && !word.isVertical && !word.isOverprint
             return WordOverlay.Word(
                 placed: completed
                     ?? PositionedWord(
@@ -117,7 +121,8 @@ struct ExistingText {
                 trust: word.trust, quarterTurns: (word.quarterTurns + (runsLeftward ? 2 : 0) + turns) & 3,
                 phrase: word.phrase,
                 isErased: isUncovered && Self.isErased(word),
-                isSteep: word.isOverprint || abs(word.slant?.degrees ?? 0) > Self.steepDegrees
+                isSteep: word.isOverprint || abs(word.slant?.degrees ?? 0) > Self.steepDegrees,
+                levelled: isStraight ? (direction, word.levelBox) : nil
             )
         }
     }

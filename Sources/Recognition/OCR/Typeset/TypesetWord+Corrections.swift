@@ -24,7 +24,8 @@ extension TypesetWord {
     private func corrected(by other: TypesetWord) -> TypesetWord? {
         func level(_ index: Int) -> PageBox { glyphs[index].box.levelled(quarterTurns: quarterTurns) }
         let (typed, slack): (PageBox, Double) = (other.levelBox, Self.correctionGap * size)
-        guard hasUnseenGlyphs, !other.hasUnseenGlyphs, slant == nil, other.slant == nil,
+        guard hasUnseenGlyphs, !other.hasUnseenGlyphs, slant?.degrees == other.slant?.degrees,
+            slant?.isMirrored == other.slant?.isMirrored,
             quarterTurns == other.quarterTurns, abs(size - other.size) < size / 3,
             abs(levelBox.bottom - typed.bottom) < size / 4,
             let gap = glyphs.indices.split(whereSeparator: { glyphs[$0].isSeen && !other.repeats(glyphs[$0]) })
@@ -53,6 +54,6 @@ extension TypesetWord {
         let trailing: [Glyph] = after < slack ? [] : covered { $0 > typed.right }
         return TypesetWord(
             Array(glyphs[..<first]) + leading + other.glyphs + trailing + Array(glyphs[(last + 1)...]), size: size,
-            quarterTurns: quarterTurns, hasSpaceAfter: hasSpaceAfter)
+            quarterTurns: quarterTurns, hasSpaceAfter: hasSpaceAfter, slant: slant)
     }
 }

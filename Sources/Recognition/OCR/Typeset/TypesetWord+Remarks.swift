@@ -10,8 +10,6 @@ extension [TypesetWord] {
     private static let curveAngles: Int = 3
     /// So many steep lines may be the headings of columns.
     private static let slantedLines: Int = 3
-    /// More steep phrases are not compared with each other, and all count.
-    private static let steepPhraseLimit: Int = 2_000
 
     /// Of the words of which only some letters are seen.
     var partialCount: Int {
@@ -66,31 +64,13 @@ extension [TypesetWord] {
         return count(where: \.isCurved) + (Set(letters).count >= Self.curveAngles ? letters.count : 0)
     }
 
-    /// Of the lines that are steep beside the others, if they are too many for a stamp, or else of the parts of steep lines.
+    /// Of the lines that are steep beside the others, if they are too many for a stamp.
     var slantedCount: Int {
         let usual: Double = map { $0.slant?.degrees ?? 0 }.quantile(0.5)
         let steep: [TypesetWord] = filter {
             abs(($0.slant?.degrees ?? 0) - usual) > ExistingText.steepDegrees && !$0.isCurved
         }
         let lineCount: Int = Set(steep.map(\.phrase)).count
-        return lineCount < Self.slantedLines ? steepPartCount : lineCount
-    }
-
-    /// Of the steep phrases that another continues, as where a word was typed again. Each is read as a line of its own.
-    private var steepPartCount: Int {
-        let phrases: [[TypesetWord]] = filter {
-            abs($0.slant?.degrees ?? 0) > ExistingText.steepDegrees && !$0.isCurved
-        }
-        .runs { $0[0].phrase == $1.phrase }
-        guard phrases.count <= Self.steepPhraseLimit else { return phrases.count }
-        return phrases.count { phrase in
-            let last: TypesetWord = phrase[phrase.count - 1]
-            let (own, toLevel): (PageBox, PageMap) = (last.levelBox, last.levelToPage.inverse)
-            return phrases.contains { other in
-                let start = other[0].levelToPage.then(toLevel).point(other[0].levelBox.left, other[0].levelBox.middle.y)
-                return other[0].phrase != last.phrase && abs(start.y - own.middle.y) < own.height / 2
-                    && start.x > own.middle.x
-            }
-        }
+        return lineCount < Self.slantedLines ? 0 : lineCount
     }
 }

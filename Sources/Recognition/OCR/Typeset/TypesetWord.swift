@@ -88,6 +88,8 @@ struct TypesetWord {
 
     /// Of a font's size. A glyph that advances by less has its ink beyond its box.
     static let leastAdvance: Double = 0.02
+    /// Along each side of the core of a slanted glyph.
+    private static let cellCount: Int = 6
     /// Unicode counts it as a symbol, but it shows nothing.
     private static let brailleBlank: Unicode.Scalar = "\u{2800}"
     /// A hyphen is more than so many times as wide as high.
@@ -129,29 +131,47 @@ struct TypesetWord {
 
     /// The box on the page in which a glyph must have ink to be seen. Neighbours reach into its own box, and a letter shows at
     /// the edge of what covers it, but neither in its middle. It has at least two pixels each way.
-    func core(of glyph: Glyph) -> PageBox {
+    func core(of glyph: Glyph) -> PageBox { onPage(levelCore(of: glyph)) }
+
+    private func levelCore(of glyph: Glyph) -> PageBox {
         var own: PageBox = glyph.box.levelled(quarterTurns: quarterTurns)
         if own.width < Self.leastAdvance * size, glyph.scalar.isAlphanumeric { own.right = own.left + size / 2 }
-        let core: PageBox =
-            switch glyph.scalar.properties.generalCategory {
-            case .uppercaseLetter, .lowercaseLetter, .decimalNumber:
-                own.grown(-min(own.width, own.height) / 6, -own.height / 4)
-            // Other scripts have letters that lie below or above the middle.
-            case .otherLetter, .control: own.grown(-min(own.width, own.height) / 8, -own.height / 8)
-            case .dashPunctuation where own.width > size / 8: own.grown(-own.width / 4, 0)
-            case _ where own.width > size / 8 && glyph.scalar != "_" && glyphs.contains(where: \.scalar.isAlphanumeric):
-                own.grown(-own.width / 8, 0)
-            default: own.grown(own.width > size / 8 ? 0 : size / 2, glyph.scalar == "_" ? own.height / 4 : 0)
-            }
+        return switch glyph.scalar.properties.generalCategory {
+        case .uppercaseLetter, .lowercaseLetter, .decimalNumber:
+            own.grown(-min(own.width, own.height) / 6, -own.height / 4)
+        // Other scripts have letters that lie below or above the middle.
+        case .otherLetter, .control: own.grown(-min(own.width, own.height) / 8, -own.height / 8)
+        case .dashPunctuation where own.width > size / 8: own.grown(-own.width / 4, 0)
+        case _ where own.width > size / 8 && glyph.scalar != "_" && glyphs.contains(where: \.scalar.isAlphanumeric):
+            own.grown(-own.width / 8, 0)
+        default: own.grown(own.width > size / 8 ? 0 : size / 2, glyph.scalar == "_" ? own.height / 4 : 0)
+        }
+    }
+
+    private func onPage(_ core: PageBox) -> PageBox {
         let onPage: PageBox = slant == nil && quarterTurns == 0 ? core : core.mapped(levelToPage)
         return onPage.grown(max(1 - onPage.width / 2, 0), max(1 - onPage.height / 2, 0))
     }
 
     /// Notes which glyphs the rendering shows.
     ///
-    /// - Parameter hasInk: told the index of a glyph and its `core`.
+    /// - Parameter hasInk: told the index of a glyph and its `core`, or a cell of that.
     mutating func noteInk(_ hasInk: (Int, PageBox) -> Bool) {
-        for index in glyphs.indices { glyphs[index].isSeen = hasInk(index, core(of: glyphs[index])) }
+        for index in glyphs.indices {
+            let core: PageBox = levelCore(of: glyphs[index])
+            // The corners of the box around a slanted core reach into its neighbours.
+            glyphs[index].isSeen =
+                hasInk(index, onPage(core))
+                && (slant == nil || Self.cells(of: core).contains { hasInk(index, onPage($0)) })
+        }
+    }
+
+    private static func cells(of box: PageBox) -> [PageBox] {
+        let (width, height) = (box.width / Double(cellCount), box.height / Double(cellCount))
+        return (0..<cellCount * cellCount).map { cell in
+            let (left, top) = (box.left + Double(cell % cellCount) * width, box.top + Double(cell / cellCount) * height)
+            return PageBox(left: left, top: top, right: left + width, bottom: top + height)
+        }
     }
 
     /// Notes that a glyph is not seen after all.

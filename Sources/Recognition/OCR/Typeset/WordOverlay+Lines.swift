@@ -115,6 +115,7 @@ extension WordOverlay {
             }
         }
         var added: [PositionedLine] = []
+        let crossing: [PositionedLine] = takeCrossingLines(from: &phrases)
         for phrase in phrases {
             let first: Word = words[phrase[0]]
             let isStamp: Bool = stamps.contains(first.phrase)
@@ -124,14 +125,41 @@ extension WordOverlay {
                 add(phrase[0], to: row)
                 continue
             }
-            var line = PositionedLine(
-                words: phrase.map { words[$0].placed }, box: phrase.reduce(first.box) { $0.union(words[$1].box) },
-                quarterTurns: words[phrase[phrase.count / 2]].quarterTurns, mayJoin: !isStamp && !first.isSteep,
-                rank: phrase[0])
+            var line: PositionedLine = newLine(of: phrase)
+            line.mayJoin = !isStamp && !first.isSteep
             line.beginsBlock = !(added.last.map { Self.continues($0, with: line) } ?? false)
             added.append(line)
         }
-        lines += added
+        lines += added + crossing
+    }
+
+    private func newLine(of indices: [Int]) -> PositionedLine {
+        PositionedLine(
+            words: indices.map { words[$0].placed },
+            box: indices.reduce(words[indices[0]].box) { $0.union(words[$1].box) },
+            quarterTurns: words[indices[indices.count / 2]].quarterTurns, rank: indices[0])
+    }
+
+    /// Removes the phrases that are steep or turned, and makes lines of them. Their blocks are placed by their position on
+    /// the page, which says little of their order.
+    private mutating func takeCrossingLines(from phrases: inout [[Int]]) -> [PositionedLine] {
+        var directions: [CrossingText.Direction: [CrossingText.Part]] = [:]
+        phrases.removeAll { phrase in
+            let (first, own) = (words[phrase[0]], phrase.compactMap { words[$0].levelled })
+            guard first.isSteep || first.quarterTurns != 0, own.count == phrase.count else { return false }
+            directions[own[0].direction, default: []].append(CrossingText.Part(words: phrase, boxes: own.map(\.box)))
+            return true
+        }
+        let texts: [CrossingText] = directions.values.sorted { $0[0].words[0] < $1[0].words[0] }.map(CrossingText.init)
+        let count: Int = texts.map(\.blocks.count).filter { $0 > 1 }.reduce(0, +)
+        if count > 0 { remarks.append("blocks of slanted or turned text, which may be out of order: \(count)") }
+        return texts.flatMap(\.blocks).flatMap { block in
+            block.enumerated().map { index, part in
+                var line: PositionedLine = newLine(of: part.words)
+                line.beginsBlock = index == 0
+                return line
+            }
+        }
     }
 
     /// The horizontal distance between two words; negative if they overlap.
@@ -217,11 +245,9 @@ extension WordOverlay {
     }
 
     private static func continues(_ line: PositionedLine, with next: PositionedLine) -> Bool {
-        let (own, other) = (
-            line.box.levelled(quarterTurns: line.quarterTurns), next.box.levelled(quarterTurns: next.quarterTurns)
-        )
-        return line.quarterTurns == next.quarterTurns && other.top > own.top && other.left < own.right
-            && other.right > own.left && other.top - own.bottom < Self.leading * min(own.height, other.height)
+        line.quarterTurns == next.quarterTurns
+            && line.box.levelled(quarterTurns: line.quarterTurns)
+                .isContinued(by: next.box.levelled(quarterTurns: next.quarterTurns))
     }
 }
 

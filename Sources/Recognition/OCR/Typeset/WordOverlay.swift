@@ -20,6 +20,8 @@ struct WordOverlay {
         var isSteep: Bool = false
         /// The index of the operator that draws it.
         var drawingRank: Int?
+        /// Of a painted word on a straight line: its direction, and its box as if it were level.
+        var levelled: (direction: CrossingText.Direction, box: PageBox)?
 
         var box: PageBox { placed.box }
         var counts: Bool { trust != .refuted && trust != .hidden }
