@@ -538,6 +538,15 @@ private struct TypedPage {
         #expect(page.words.sorted() == words(rows).sorted())
     }
 
+    @Test(arguments: seeds) func `a line that is read after the one below it needs a review`(seed: UInt64) {
+        let page = TypedPage(Self.grooms, seed: seed)
+        let whole = LinePart.whole(page.lines)
+        #expect(!page.failsCheck(whole))
+        for late in whole.indices.dropLast() {
+            #expect(page.failsCheck(whole.filter { $0.line != late } + [whole[late]]), "\(late)")
+        }
+    }
+
     @Test func `prices apart from their rows are noticed`() {
         for values in [[560, 1_000, 180, 200, 250], [560, 1_000], [12, 14], [1, 2, 3, 4, 5]] {
             let page = TypedPage(values.map { "a small painting|\($0)" }, seed: 1)

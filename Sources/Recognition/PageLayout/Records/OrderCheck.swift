@@ -12,6 +12,8 @@ package struct OrderCheck {
         static let alignment: Double = 0.5
         /// In line pitches: the padding of a cell adds more.
         static let rowGap: Double = 1.2
+        /// In heights of a line: the widest gap between double-spaced lines.
+        static let leading: Double = 1.7
         /// A row with longer cells is rather several rows that were merged.
         static let longestCell: Int = 5
         /// So many numbers in a row are a column, which belongs to the texts if this share of them stands beside one.
@@ -40,7 +42,21 @@ package struct OrderCheck {
     /// Whether a person should check the order.
     package var needsReview: Bool {
         maySeparateRows || mayMixCards || mayCrossColumns || hasDetachedValues || hasDisorderedHeadings
-            || mayMisfileLines
+            || mayMisfileLines || hasLateLine
+    }
+
+    /// Whether a line of a PDF's own words is read after the one just below it, which no layout calls for.
+    private var hasLateLine: Bool {
+        let own: [PageBox] = rows.joined().filter { $0.words.allSatisfy { $0.confidence == 100 } }.map(\.box)
+        guard own.count <= RecordLayout.phraseLimit else { return false }
+        return own.indices.contains { index in
+            let late: PageBox = own[index]
+            return own[..<index].contains { below in
+                let height: Double = min(late.height, below.height)
+                return (-height / 4..<Rules.leading * height).contains(below.top - late.bottom)
+                    && below.intersection(late).width > min(late.width, below.width) / 2
+            }
+        }
     }
 
     /// Whether a line may be read with another key than its own, also where only rules divide the columns.
