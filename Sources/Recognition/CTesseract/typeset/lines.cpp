@@ -205,16 +205,18 @@ PageText with_lines(const PageText &recognised, const ocr_line *next, const ocr_
     for (size_t index = 0; index < text.blocks.size(); index++) {
         if (text.blocks[index].kind == Block::Kind::table) fill_empty_cells(text.blocks[index], recognised.blocks[index]);
     }
-    PageText added;
+    // Lines that may join no block cross the page, so that their heights on it do not give their order.
+    PageText added, crossing;
     for (bool has_joined = false; next != end; next++) {
         Line line;
         line.box = rectangle(next->box);
         fill(line, *next, true);
-        const bool begins_block = next->begins_block || has_joined || added.blocks.empty();
+        std::vector<Block> &blocks = (next->may_join ? added : crossing).blocks;
+        const bool begins_block = next->begins_block || has_joined || blocks.empty() || next->may_join != next[-1].may_join;
         has_joined = next->may_join && line.is_level() && join(text, line);
         if (has_joined) continue;
-        if (begins_block) added.blocks.emplace_back().paragraphs.emplace_back();
-        added.blocks.back().paragraphs[0].lines.push_back(std::move(line));
+        if (begins_block) blocks.emplace_back().paragraphs.emplace_back();
+        blocks.back().paragraphs[0].lines.push_back(std::move(line));
     }
     text.tidy();
     // Without a layout, the added lines are all there is, and their indents and gaps give the paragraphs.
@@ -226,6 +228,8 @@ PageText with_lines(const PageText &recognised, const ocr_line *next, const ocr_
     added.tidy();
     for (Block &block : added.blocks) text.insert(std::move(block));
     untangle(text);
+    crossing.tidy();
+    for (Block &block : crossing.blocks) text.insert(std::move(block));
     sort_by_rank(text);
     return text;
 }

@@ -87,6 +87,7 @@ extension PDFDocument {
         var hidden: [TypesetWord] = TypesetWord.assembled(pieces.filter { $0.seenParts.isEmpty })
         for index in hidden.indices { hidden[index].trust = .hidden }
         var visible: [TypesetWord] = TypesetWord.assembled(pieces.flatMap(\.seenParts))
+        visible = TypesetWord.joiningPhrases(of: visible, across: hidden)
         ink.revealDrawnBlanks(in: &visible)
         for index in visible.indices { visible[index].isOverInk = ink.isOverMarks(visible[index].pageBox) }
         let counts: [(what: String, count: Int)] = [

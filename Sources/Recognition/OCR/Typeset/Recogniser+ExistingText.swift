@@ -122,6 +122,7 @@ struct ExistingText {
                 phrase: word.phrase,
                 isErased: isUncovered && Self.isErased(word),
                 isSteep: word.isOverprint || abs(word.slant?.degrees ?? 0) > Self.steepDegrees,
+                followsCover: word.followsCover,
                 levelled: isStraight ? (direction, word.levelBox) : nil
             )
         }

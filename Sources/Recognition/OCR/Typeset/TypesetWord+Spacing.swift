@@ -101,7 +101,7 @@ extension TypesetWord {
     }
 
     /// Equal or adjacent for the words of one line.
-    private var band: Int { Int(min(max(box.bottom / 4, -1e9), 1e9)) }
+    var band: Int { Int(min(max(levelBox.bottom / 4, -1e9), 1e9)) }
 
     private var isLetter: Bool { glyphs.count == 1 && glyphs[0].scalar.properties.isCased }
 

@@ -54,7 +54,9 @@ struct TypesetWord {
     private(set) var isVertical: Bool = false
     private(set) var isCurved: Bool = false
     /// Equal for words that follow each other closely on a line.
-    private(set) var phrase: Int = 0
+    var phrase: Int = 0
+    /// A covered word lies before it or under it, within its phrase.
+    var followsCover: Bool = false
     /// It overlaps another word or the edge of its form field, so that its ink cannot be read.
     private(set) var isOverlapped: Bool = false
     /// Its line is printed over another line, as a second stamp may be.

@@ -172,6 +172,7 @@ extension WordOverlay {
             let usual: Double = LineRules.space.ratio * zip(phrase, phrase.dropFirst()).map(gap).quantile(0.25)
             return phrase.runs { _, next in
                 lineIndices[next] == lineIndices[next - 1]
+                    || words[next].followsCover && lineIndices[next].flatMap { lines[$0].table } == nil
                     || gap(from: next - 1, to: next)
                         <= max(LineRules.space.width * words[next].box.height, phrase.count > 3 ? usual : 0)
                         && (words[next].drawingRank != nil && words[next].drawingRank == words[next - 1].drawingRank

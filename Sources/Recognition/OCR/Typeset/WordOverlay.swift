@@ -18,6 +18,8 @@ struct WordOverlay {
         var isErased: Bool = false
         /// It crosses the lines of the page, and is part of none.
         var isSteep: Bool = false
+        /// The gap before it is that of a covered word.
+        var followsCover: Bool = false
         /// The index of the operator that draws it.
         var drawingRank: Int?
         /// Of a painted word on a straight line: its direction, and its box as if it were level.
