@@ -93,11 +93,13 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         #expect(texts(TypesetWord.assembled(pieces)) == ["Le\u{301}a"])
     }
 
-    @Test func `a word loses the glyphs that are not seen, and the signs of covered letters`() throws {
+    @Test func `a word loses the glyphs that are not seen, and keeps a visible sign at its end`() throws {
         var (clipped, covered) = (try typeset("141,157"), try typeset("Fenwick,"))
         clipped.noteInk { _, box in box.left < 60 }
         covered.noteInk { index, _ in index == 7 }
-        #expect(texts(clipped.seenParts + covered.seenParts) == ["141"])
+        #expect(texts(clipped.seenParts + covered.seenParts) == ["141", ","])
+        covered.noteInk { _, _ in false }
+        #expect(covered.seenParts.isEmpty)
     }
 
     @Test func `stacked characters become columns from the right`() throws {
