@@ -60,7 +60,7 @@ class SlantedTests(DocumentTest):
 
     def test_lines_of_any_length_keep_their_order(self) -> None:
         for degrees in DEGREES:
-            drawing = text("the clerk", y=-26) + text("of Monday", 11, -13) + text("by noon", y=-13) + text("Paid")
+            drawing = text("Paid") + text("of Monday", 11, -13) + text("by noon", y=-13) + text("the clerk", y=-26)
             self.write(f"in/{degrees}.pdf", page(turned(drawing, degrees)))
         self.expect("Paid by noon of Monday the clerk")
 
@@ -86,3 +86,32 @@ class SlantedTests(DocumentTest):
         for degrees in (-40, -20, 20, 40):
             self.write(f"in/{degrees}.pdf", page(turned(drawing, degrees)))
         self.expect("Paid on Monday before the noon by Lee")
+
+    def test_turned_columns_are_not_read_across_a_narrow_gutter(self) -> None:
+        columns = (["Ann Lee of Leeds", "born in May 1870", "died in the town"], ["Tom Fox of York", "born in 1871"])
+        drawing = "".join(
+            f"BT /F 10 Tf {103.5 * number - 20} {-12 * row} Td ({line}) Tj ET "
+            for number, column in enumerate(columns)
+            for row, line in enumerate(column)
+        )
+        for degrees in (90, 270, 25):
+            self.write(f"in/{degrees}.pdf", page(turned(drawing, degrees)))
+        for name, (read, remark) in self.results().items():
+            with self.subTest(name):
+                self.assertIn(" ".join(columns[0]), read)
+                self.assertIn("out of order", remark)
+
+    def test_a_word_that_is_retyped_at_another_angle_has_a_remark(self) -> None:
+        for line, word in ((20, 19.7), (30, 28), (90, 89), (180, 179), (8, 0), (270, 0)):
+            drawing = turned(text("Paid 4 to Smith") + cover(10, 5), line) + turned(text("Lee", 10), word)
+            self.write(f"in/{line}.pdf", page(drawing))
+            added = turned(text("Paid to"), line) + turned(text("Lee", 8), word or line - 2)
+            self.write(f"in/added{line}.pdf", page(added))
+        self.assertEqual([name for name, (_, remark) in self.results().items() if "out of order" not in remark], [])
+
+    def test_turned_headings_are_read_as_they_are_drawn(self) -> None:
+        names = ["Births", "Deaths", "Marriages", "Burials"]
+        for degrees, step in ((90, -16), (270, 16)):
+            drawing = "".join(text(name, y=step * number) for number, name in enumerate(names))
+            self.write(f"in/{degrees}.pdf", page(turned(drawing, degrees)))
+        self.expect(" ".join(names))

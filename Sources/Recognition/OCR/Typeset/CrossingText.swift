@@ -9,6 +9,9 @@ struct CrossingText {
         let degrees: Double
         let quarterTurns: Int
         let isMirrored: Bool
+
+        /// Clockwise from level text.
+        var angle: Double { degrees + 90 * Double(quarterTurns) }
     }
 
     /// A phrase, or the phrases of a line.
@@ -18,10 +21,13 @@ struct CrossingText {
         /// Of each, as if it were level.
         private(set) var boxes: [PageBox]
         private(set) var box: PageBox
+        /// The index of the operator that draws its start, if that is known.
+        let drawingRank: Int?
 
         /// - Parameter boxes: not empty.
-        init(words: [Int], boxes: [PageBox]) {
-            (self.words, self.boxes, box) = (words, boxes, boxes.reduce(boxes[0]) { $0.union($1) })
+        init(words: [Int], boxes: [PageBox], drawingRank: Int?) {
+            (self.words, self.boxes, self.drawingRank) = (words, boxes, drawingRank)
+            box = boxes.reduce(boxes[0]) { $0.union($1) }
         }
 
         fileprivate mutating func append(_ other: Part) {
@@ -29,10 +35,20 @@ struct CrossingText {
             boxes += other.boxes
             box = box.union(other.box)
         }
+
+        /// Turned headings of columns stand like the lines of a block too, but may be drawn from the last to the first.
+        fileprivate func isContinued(by next: Part) -> Bool {
+            guard let own = drawingRank, let other = next.drawingRank else { return box.isContinued(by: next.box) }
+            return own <= other && box.isContinued(by: next.box, leading: CrossingText.widestLeading)
+        }
     }
 
     /// In heights of a line: the widest gap within it, as a covered word leaves one.
     private static let widestGap: Double = 6
+    /// In heights of a line: the widest gap between lines that are drawn in their order.
+    private static let widestLeading: Double = 3
+    /// In heights of a line: a wider gap that recurs in the next line is a gutter.
+    private static let narrowestGutter: Double = 0.4
 
     /// The lines of each block.
     private(set) var blocks: [[Part]] = []
@@ -47,10 +63,10 @@ struct CrossingText {
             let around: [[Part]] = [index - 1, index + 1].filter(rows.indices.contains).map { rows[$0] }
             open.removeAll { block in
                 let last: PageBox = blocks[block][blocks[block].count - 1].box
-                return row[0].box.top - last.bottom > 2 * WordOverlay.leading * last.height
+                return row[0].box.top - last.bottom > Self.widestLeading * last.height
             }
             for line in Self.lines(of: row, between: around) {
-                if let block = open.last(where: { blocks[$0].last?.box.isContinued(by: line.box) == true }) {
+                if let block = open.last(where: { blocks[$0].last?.isContinued(by: line) == true }) {
                     blocks[block].append(line)
                 } else {
                     open.append(blocks.count)
@@ -58,6 +74,7 @@ struct CrossingText {
                 }
             }
         }
+        blocks.sort { $0[0].drawingRank ?? .max < $1[0].drawingRank ?? .max }
     }
 
     private static func lines(of row: [Part], between around: [[Part]]) -> [Part] {
@@ -70,7 +87,7 @@ struct CrossingText {
     /// Whether a phrase belongs to the line before it: it overprints none of its words, and no gutter is between them.
     private static func continues(_ line: Part, with next: Part, between around: [[Part]]) -> Bool {
         let (gap, height) = (next.box.left - line.box.right, min(line.box.height, next.box.height))
-        guard gap > TypesetWord.Gap.phrase * height else {
+        guard gap > narrowestGutter * height else {
             return !line.boxes.contains { own in
                 next.boxes.contains { 2 * own.intersection($0).width > min(own.width, $0.width) }
             }
@@ -78,7 +95,7 @@ struct CrossingText {
         return gap <= widestGap * height
             && !around.contains { row in
                 zip(row, row.dropFirst()).contains { left, right in
-                    min(right.box.left, next.box.left) - max(left.box.right, line.box.right) > height
+                    min(right.box.left, next.box.left) - max(left.box.right, line.box.right) > narrowestGutter * height
                         && -left.box.intersection(line.box).height < WordOverlay.leading * height
                 }
             }
@@ -87,8 +104,10 @@ struct CrossingText {
 
 extension PageBox {
     /// Whether the box of a level line is that of the next line of its block.
-    func isContinued(by next: PageBox) -> Bool {
+    ///
+    /// - Parameter leading: the widest gap between them, in heights of a line.
+    func isContinued(by next: PageBox, leading: Double = WordOverlay.leading) -> Bool {
         next.top > top && next.left < right && next.right > left
-            && next.top - bottom < WordOverlay.leading * min(height, next.height)
+            && next.top - bottom < leading * min(height, next.height)
     }
 }

@@ -145,7 +145,16 @@ struct ExistingText {
             placed[index].isSteep = true
         }
         let origins = TextOrigins(self, on: page)
-        for index in placed.indices { placed[index].drawingRank = origins.rank(of: placed[index].box) }
+        for (index, word) in words.enumerated() {
+            guard placed[index].isSteep || placed[index].quarterTurns != 0, placed[index].box.area > 0 else {
+                placed[index].drawingRank = origins.rank(of: placed[index].box)
+                continue
+            }
+            let (x, y) = word.levelToPage.point(word.levelBox.left, word.levelBox.typesetBaseline)
+            let start: PageBox = toPage(PageBox(left: x, top: y, right: x, bottom: y))
+            placed[index].drawingRank = origins.rank(
+                at: start.middle, height: min(placed[index].box.width, placed[index].box.height))
+        }
         placed.removeAll { $0.trust == .hidden || !($0.placed.box.area > 0) }
         if let tilt = TiltedText(self, on: page) {
             for index in placed.indices where tilt.hasSeveralAngles || tilt.isStamp(placed[index].placed.box) {

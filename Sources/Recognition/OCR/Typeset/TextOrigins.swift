@@ -35,5 +35,14 @@ struct TextOrigins {
         return nearest.rank
     }
 
+    /// The index of the first operator that begins where a word of any direction does.
+    func rank(at start: (x: Double, y: Double), height: Double) -> Int? {
+        let slack: Double = Self.slack * height
+        guard slack > 0, abs(start.y) + slack < Double(Int32.max) else { return nil }
+        let near: ClosedRange<Int> = Self.band(at: start.y - slack)...Self.band(at: start.y + slack)
+        let origins: [(rank: Int, x: Double, y: Double)] = near.flatMap { bands[$0] ?? [] }
+        return origins.filter { max(abs($0.x - start.x), abs($0.y - start.y)) < slack }.map(\.rank).min()
+    }
+
     private static func band(at y: Double) -> Int { Int(y / bandHeight) }
 }

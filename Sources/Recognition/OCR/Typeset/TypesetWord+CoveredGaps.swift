@@ -3,9 +3,6 @@
 import PageLayout
 
 extension TypesetWord {
-    /// In heights of a word: the gaps that may be a space.
-    private static let spaces: ClosedRange<Double> = 0...0.8
-
     /// The words with one phrase for those before, on and after each covered stretch of a line.
     ///
     /// - Parameter hidden: in the order of their lines.
@@ -48,7 +45,7 @@ extension TypesetWord {
     }
 
     private func isOneSpace(before next: TypesetWord) -> Bool {
-        gap(to: next).map(Self.spaces.contains) == true && !isVertical && !next.isVertical
+        gap(to: next).map((0...Gap.widestSpace).contains) == true && !isVertical && !next.isVertical
             && abs(levelBox.bottom - next.levelBox.bottom) < Gap.spacedOut * size
     }
 }

@@ -37,6 +37,24 @@ extension [TypesetWord] {
         return Set(overtyped + indices.filter { self[$0].glyphs.contains(where: \.isObscured) }).count
     }
 
+    /// Of the visible words that stand on a covered word of their size, but at another angle, so that they join no line.
+    var askewCount: Int {
+        guard contains(where: \.hasUnseenGlyphs), contains(where: { $0.slant != nil || $0.quarterTurns != 0 }) else {
+            return 0
+        }
+        let pairs: [(old: Int, new: Int)] = TypesetWord.overlaps(in: self, by: TypesetWord.Gap.overlap).flatMap {
+            [($0, $1), ($1, $0)]
+        }
+        return Set(
+            pairs.filter { pair in
+                let (old, new): (TypesetWord, TypesetWord) = (self[pair.old], self[pair.new])
+                return old.hasUnseenGlyphs && !new.hasUnseenGlyphs
+                    && (old.slant?.degrees != new.slant?.degrees || old.quarterTurns != new.quarterTurns)
+                    && new.size < PDFDocument.stampSize * old.size
+            }.map(\.new)
+        ).count
+    }
+
     /// Of the signs without ink that stay in a visible word, or stand before a visible number. Such a sign may be erased,
     /// or only struck through.
     var unseenSignCount: Int {

@@ -79,6 +79,8 @@ struct TypesetWord {
         static let raised: Double = 0.2
         static let curved: Double = 0.2
         static let space: Double = 0.22
+        /// That of a typewriter.
+        static let widestSpace: Double = 0.8
         static let overlap: Double = 0.3
         /// The greatest distance between the lines of vertical text.
         static let verticalLines: Double = 2.2
