@@ -60,7 +60,7 @@ class SlantedTests(DocumentTest):
 
     def test_lines_of_any_length_keep_their_order(self) -> None:
         for degrees in DEGREES:
-            drawing = text("Paid") + text("of Monday", 11, -13) + text("by noon", y=-13) + text("the clerk", y=-26)
+            drawing = text("Paid") + text("by noon    of Monday", y=-13) + text("the clerk", y=-26)
             self.write(f"in/{degrees}.pdf", page(turned(drawing, degrees)))
         self.expect("Paid by noon of Monday the clerk")
 
@@ -115,3 +115,15 @@ class SlantedTests(DocumentTest):
             drawing = "".join(text(name, y=step * number) for number, name in enumerate(names))
             self.write(f"in/{degrees}.pdf", page(turned(drawing, degrees)))
         self.expect(" ".join(names))
+
+    def test_labels_on_one_baseline_are_no_line(self) -> None:
+        paragraph = ["Paid on Monday", "by the clerk"]
+        for degrees in (20, 90, 270):
+            labels = "".join(text(f"No.{number}", 8 * number) for number in range(3))
+            self.write(f"in/labels{degrees}.pdf", page(turned(labels, degrees)))
+            note = text(paragraph[0]) + text(paragraph[1], y=-12) + text("No.3", 16)
+            self.write(f"in/note{degrees}.pdf", page(turned(note, degrees)))
+        for row in self.rows("in"):
+            with self.subTest(row["source"]):
+                self.assertNotRegex(row["text"], r" No\.")
+                self.assertIn("out of order", row["remark"])

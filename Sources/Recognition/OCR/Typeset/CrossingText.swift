@@ -43,7 +43,7 @@ struct CrossingText {
         }
     }
 
-    /// In heights of a line: the widest gap within it, as a covered word leaves one.
+    /// In heights of a line: the widest gap within the text of one operator.
     private static let widestGap: Double = 6
     /// In heights of a line: the widest gap between lines that are drawn in their order.
     private static let widestLeading: Double = 3
@@ -92,7 +92,9 @@ struct CrossingText {
                 next.boxes.contains { 2 * own.intersection($0).width > min(own.width, $0.width) }
             }
         }
-        return gap <= widestGap * height
+        // The labels of separate records may stand on one baseline.
+        let isOneOperator: Bool = line.drawingRank != nil && next.drawingRank == nil
+        return gap <= (isOneOperator ? widestGap : TypesetWord.Gap.widestSpace) * height
             && !around.contains { row in
                 zip(row, row.dropFirst()).contains { left, right in
                     min(right.box.left, next.box.left) - max(left.box.right, line.box.right) > narrowestGutter * height
