@@ -60,16 +60,18 @@ class SlantedTests(DocumentTest):
 
     def test_lines_of_any_length_keep_their_order(self) -> None:
         for degrees in DEGREES:
-            drawing = text("Paid") + text("by noon    of Monday", y=-13) + text("the clerk", y=-26)
+            drawing = text("Paid") + text("by   noon of Monday", y=-13) + text("the clerk", y=-26)
             self.write(f"in/{degrees}.pdf", page(turned(drawing, degrees)))
         self.expect("Paid by noon of Monday the clerk")
 
-    def test_blocks_of_one_direction_have_a_remark(self) -> None:
+    def test_blocks_without_a_certain_place_have_a_remark(self) -> None:
         self.write("in/apart.pdf", page(turned(text("Paid") + text("Smith", 20), 90)))
         self.write("in/columns.pdf", page(turned(text("Ann     Lee") + text("Tom     Fox", y=-13), 180)))
         self.write("in/stamp.pdf", page(turned(text("Paid") + text("on Monday", y=-13), 15)))
+        footer = text(HEADING, 2, 20)
+        self.write("in/amid.pdf", page(footer + turned(text("Paid"), 15)))
         remarked = {name for name, (_, remark) in self.results().items() if "out of order" in remark}
-        self.assertEqual(remarked, {"apart.pdf", "columns.pdf"})
+        self.assertEqual(remarked, {"amid.pdf", "apart.pdf", "columns.pdf"})
 
     def test_the_gap_of_a_covered_word_is_no_gutter(self) -> None:
         old = text("ensign galley cargo barrel") + text("island 1870 of", y=-12)
@@ -121,6 +123,9 @@ class SlantedTests(DocumentTest):
         for degrees in (20, 90, 270):
             labels = "".join(text(f"No.{number}", 8 * number) for number in range(3))
             self.write(f"in/labels{degrees}.pdf", page(turned(labels, degrees)))
+            self.write(f"in/padded{degrees}.pdf", page(turned(text("  No.1   No.2   No.3"), degrees)))
+            backward = "".join(text(f"No.{number}", 5 * number) for number in (2, 1, 0))
+            self.write(f"in/backward{degrees}.pdf", page(turned(backward, degrees)))
             note = text(paragraph[0]) + text(paragraph[1], y=-12) + text("No.3", 16)
             self.write(f"in/note{degrees}.pdf", page(turned(note, degrees)))
         for row in self.rows("in"):

@@ -18,23 +18,12 @@ struct CrossingText {
     struct Part {
         /// Indices that mean something to the caller.
         var words: [Int]
-        /// Of each, as if it were level.
-        private(set) var boxes: [PageBox]
-        private(set) var box: PageBox
+        /// As if it were level.
+        var box: PageBox
         /// The index of the operator that draws its start, if that is known.
         let drawingRank: Int?
-
-        /// - Parameter boxes: not empty.
-        init(words: [Int], boxes: [PageBox], drawingRank: Int?) {
-            (self.words, self.boxes, self.drawingRank) = (words, boxes, drawingRank)
-            box = boxes.reduce(boxes[0]) { $0.union($1) }
-        }
-
-        fileprivate mutating func append(_ other: Part) {
-            words += other.words
-            boxes += other.boxes
-            box = box.union(other.box)
-        }
+        /// Whether it is drawn just after the text before it on its baseline.
+        let continuesDrawing: Bool
 
         /// Turned headings of columns stand like the lines of a block too, but may be drawn from the last to the first.
         fileprivate func isContinued(by next: Part) -> Bool {
@@ -43,12 +32,10 @@ struct CrossingText {
         }
     }
 
-    /// In heights of a line: the widest gap within the text of one operator.
-    private static let widestGap: Double = 6
+    /// In heights of a line: the widest space of a justified one.
+    private static let widestGap: Double = 3
     /// In heights of a line: the widest gap between lines that are drawn in their order.
     private static let widestLeading: Double = 3
-    /// In heights of a line: a wider gap that recurs in the next line is a gutter.
-    private static let narrowestGutter: Double = 0.4
 
     /// The lines of each block.
     private(set) var blocks: [[Part]] = []
@@ -80,26 +67,23 @@ struct CrossingText {
     private static func lines(of row: [Part], between around: [[Part]]) -> [Part] {
         row.reduce(into: []) { lines, next in
             guard let last = lines.last, continues(last, with: next, between: around) else { return lines.append(next) }
-            lines[lines.count - 1].append(next)
+            lines[lines.count - 1].words += next.words
+            lines[lines.count - 1].box = last.box.union(next.box)
         }
     }
 
-    /// Whether a phrase belongs to the line before it: it overprints none of its words, and no gutter is between them.
+    /// Whether a phrase belongs to the line before it. The labels of separate records may stand on one baseline too, so a
+    /// gap that is wider than a space needs a paragraph around it.
     private static func continues(_ line: Part, with next: Part, between around: [[Part]]) -> Bool {
         let (gap, height) = (next.box.left - line.box.right, min(line.box.height, next.box.height))
-        guard gap > narrowestGutter * height else {
-            return !line.boxes.contains { own in
-                next.boxes.contains { 2 * own.intersection($0).width > min(own.width, $0.width) }
-            }
+        guard next.continuesDrawing, (TypesetWord.Gap.glued.lowerBound...widestGap).contains(gap / height) else {
+            return false
         }
-        // The labels of separate records may stand on one baseline.
-        let isOneOperator: Bool = line.drawingRank != nil && next.drawingRank == nil
-        return gap <= (isOneOperator ? widestGap : TypesetWord.Gap.widestSpace) * height
-            && !around.contains { row in
-                zip(row, row.dropFirst()).contains { left, right in
-                    min(right.box.left, next.box.left) - max(left.box.right, line.box.right) > narrowestGutter * height
-                        && -left.box.intersection(line.box).height < WordOverlay.leading * height
-                }
+        let space = PageBox(left: line.box.right, top: line.box.top, right: next.box.left, bottom: line.box.bottom)
+        return gap <= TypesetWord.Gap.widestSpace * height
+            || around.joined().contains {
+                let shared: PageBox = $0.box.intersection(space)
+                return 2 * shared.width > gap && -shared.height < WordOverlay.leading * height
             }
     }
 }

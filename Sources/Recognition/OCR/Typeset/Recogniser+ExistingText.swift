@@ -152,8 +152,9 @@ struct ExistingText {
             }
             let (x, y) = word.levelToPage.point(word.levelBox.left, word.levelBox.typesetBaseline)
             let start: PageBox = toPage(PageBox(left: x, top: y, right: x, bottom: y))
-            placed[index].drawingRank = origins.rank(
-                at: start.middle, height: min(placed[index].box.width, placed[index].box.height))
+            let rank: Int? = origins.rank(at: start.middle, height: word.levelBox.height)
+            placed[index].drawingRank = rank
+            placed[index].continuesDrawing = rank.map { follows(word, at: $0) } ?? true
         }
         placed.removeAll { $0.trust == .hidden || !($0.placed.box.area > 0) }
         if let tilt = TiltedText(self, on: page) {
@@ -174,6 +175,13 @@ struct ExistingText {
             }
         }
         return (placed + read, rest)
+    }
+
+    /// Whether the operator before that of a word begins on its baseline, and before it.
+    private func follows(_ word: TypesetWord, at rank: Int) -> Bool {
+        guard rank > 0 else { return false }
+        let (own, last) = (word.levelBox, origins[rank - 1].mapped(word.levelToPage.inverse).middle)
+        return last.x < own.left && abs(last.y - own.typesetBaseline) < own.height / 2
     }
 }
 

@@ -18,8 +18,6 @@ extension WordOverlay {
         static let gutter: (lineCount: Int, alignment: Double, reach: Double) = (3, 0.1, 8)
         /// Characters of a cell that layout analysis drops as a speck.
         static let speckLength: Int = 3
-        /// Blocks whose angles differ by less may be one text, as where a word was added by hand.
-        static let relatedDegrees: Double = 10
         /// More lines above and below a scan may be a table.
         static let stampLineCount: Int = 3
     }
@@ -133,48 +131,6 @@ extension WordOverlay {
             added.append(line)
         }
         lines += added + crossing
-    }
-
-    private func newLine(of indices: [Int]) -> PositionedLine {
-        PositionedLine(
-            words: indices.map { words[$0].placed },
-            box: indices.reduce(words[indices[0]].box) { $0.union(words[$1].box) },
-            quarterTurns: words[indices[indices.count / 2]].quarterTurns, rank: indices[0])
-    }
-
-    /// Removes the phrases that are steep or turned, and makes lines of them. Their blocks are placed by their position on
-    /// the page, which says little of their order.
-    private mutating func takeCrossingLines(from phrases: inout [[Int]]) -> [PositionedLine] {
-        var directions: [CrossingText.Direction: [CrossingText.Part]] = [:]
-        phrases.removeAll { phrase in
-            let (first, own) = (words[phrase[0]], phrase.compactMap { words[$0].levelled })
-            guard first.isSteep || first.quarterTurns != 0, own.count == phrase.count else { return false }
-            let parts: [[Int]] = own.indices.runs { _, next in
-                let (last, box): (PageBox, PageBox) = (own[next - 1].box, own[next].box)
-                return words[phrase[next]].followsCover
-                    || box.left - last.right <= TypesetWord.Gap.widestSpace * box.height
-            }
-            directions[own[0].direction, default: []] += parts.map { part in
-                CrossingText.Part(
-                    words: part.map { phrase[$0] }, boxes: part.map { own[$0].box },
-                    drawingRank: words[phrase[part[0]]].drawingRank)
-            }
-            return true
-        }
-        let texts: [(angle: Double, blocks: [[CrossingText.Part]])] =
-            directions
-            .sorted { $0.value[0].words[0] < $1.value[0].words[0] }.map { ($0.angle, CrossingText($1).blocks) }
-        let angles: [Double] = texts.flatMap { repeatElement($0.angle, count: $0.blocks.count) }.sorted()
-        let count: Int = angles.runs { $1 - $0[$0.count - 1] <= LineRules.relatedDegrees }.map(\.count)
-            .filter { $0 > 1 }.reduce(0, +)
-        if count > 0 { remarks.append("blocks of slanted or turned text, which may be out of order: \(count)") }
-        return texts.flatMap(\.blocks).flatMap { block in
-            block.enumerated().map { index, part in
-                var line: PositionedLine = newLine(of: part.words)
-                line.beginsBlock = index == 0
-                return line
-            }
-        }
     }
 
     /// The horizontal distance between two words; negative if they overlap.

@@ -22,6 +22,8 @@ struct WordOverlay {
         var followsCover: Bool = false
         /// The index of the operator that draws it.
         var drawingRank: Int?
+        /// False for a steep or turned word that is not drawn just after the text before it on its baseline.
+        var continuesDrawing: Bool = true
         /// Of a painted word on a straight line: its direction, and its box as if it were level.
         var levelled: (direction: CrossingText.Direction, box: PageBox)?
 
