@@ -97,7 +97,7 @@ extension PDFDocument {
             ("form fields whose clipped text was left out, because it meets other text", cutFieldCount),
             ("words whose sign does not show, and may be wrong", pieces.unseenSignCount),
             ("words on a curve, which may be divided or out of order", visible.curvedCount),
-            ("words typed over others at another angle, which may be out of order", pieces.askewCount),
+            ("words typed over others at another angle, which may be out of order", pieces.skewedCorrectionCount),
             ("slanted lines, which may be out of order", visible.slantedCount),
             ("words kept although other text or a line crosses them", crossedCount),
             ("words kept unchecked although their ink is very thin", traceCount),

@@ -38,7 +38,7 @@ extension [TypesetWord] {
     }
 
     /// Of the visible words that stand on a covered word of their size, but at another angle, so that they join no line.
-    var askewCount: Int {
+    var skewedCorrectionCount: Int {
         guard contains(where: \.hasUnseenGlyphs), contains(where: { $0.slant != nil || $0.quarterTurns != 0 }) else {
             return 0
         }
