@@ -25,29 +25,40 @@ extension PageReading {
         let regions: PageRegions? = survey?.regions?.areRivers(in: lines) == true ? nil : survey?.regions
         let ordered: [LinePart] = regions?.order(lines, isRightToLeft: isRightToLeft) ?? LinePart.whole(lines)
         let levelled: [LayoutLine] = tilt == nil ? lines : read.layout(in: survey, tilt: tilt, origins: origins)
-        var rules: PageRules = (tilt == nil ? survey : nil).map { read.rules(of: $0, levelledBy: $0) } ?? PageRules()
+        var pageRules: PageRules? = survey.map { read.rules(of: $0, levelledBy: $0) }
+        // At plain quality, few pages are worth a survey.
+        func findRules() throws(Failure) {
+            guard pageRules == nil, text?.hasGraphics != false, decoded.image != nil else { return }
+            pageRules = read.rules(of: try PageSurvey(decoded, seeksColumns: false), levelledBy: nil)
+        }
+        // Tilted words are levelled without their rules.
+        var rules: PageRules { (tilt == nil ? pageRules : nil) ?? PageRules() }
         func joinRecords() -> RecordLayout {
             RecordLayout(ordered, of: levelled, isRightToLeft: isRightToLeft, findsTables: survey != nil, rules: rules)
         }
         var records: RecordLayout = joinRecords()
-        // At plain quality, few pages are worth a survey.
-        if records.needsRules, survey == nil, tilt == nil, text?.hasGraphics != false, decoded.image != nil {
-            rules = read.rules(of: try PageSurvey(decoded, seeksColumns: false), levelledBy: nil)
+        if records.needsRules, survey == nil, tilt == nil {
+            try findRules()
             if !rules.isEmpty { records = joinRecords() }
         }
         let drawn = DrawnOrder(records.parts, of: records.lines, isRightToLeft: isRightToLeft)
+        let check = OrderCheck(drawn.parts, of: levelled, isRightToLeft: isRightToLeft, rules: rules)
+        let turned: [LayoutLine] = zip(lines, levelled).map {
+            LayoutLine(words: $0.words, quarterTurns: $1.quarterTurns, table: $0.table, cell: $0.cell)
+        }
+        if FramedOrder.needsRules(drawn.parts, of: turned) { try findRules() }
+        let framed = FramedOrder(drawn.parts, of: turned, rules: pageRules ?? PageRules(), cards: records.cardBoxes)
         // Records have their order from their words, whatever the regions.
         let followsRegions: Bool = regions != nil && 2 * records.parts.count { $0.record == nil } > records.parts.count
         let mayMixRows: Bool = records.parts.contains { $0.record != nil } && read.hasSeveralSkews
         hasAmbiguousLayout =
             mayMixRows || records.isAmbiguous || tilt?.isAmbiguous == true || read.contains(where: \.isOverprinted)
-            || drawn.isAmbiguous
-            || OrderCheck(drawn.parts, of: levelled, isRightToLeft: isRightToLeft, rules: rules).needsReview
+            || drawn.isAmbiguous || framed.isAmbiguous || check.needsReview
             || FormFields(drawn.parts, of: records.lines, isRightToLeft: isRightToLeft).areMispaired
             || followsRegions
                 && survey?.dividedInk?.hasUnstableOrder(ordered, of: lines, isRightToLeft: isRightToLeft) == true
-        guard drawn.parts != LinePart.whole(lines), survey != nil || !mayMixRows else { return }
-        try write(drawn.parts, of: decoded, number: number, profile: profile)
+        guard framed.parts != LinePart.whole(lines), survey != nil || !mayMixRows else { return }
+        try write(framed.parts, of: decoded, number: number, profile: profile)
     }
 
     /// Reads a PDF's own words row by row, also where boxes and rules have kept layout analysis from finding the rows.

@@ -30,6 +30,11 @@ package struct PageBox: Hashable, Sendable {
             bottom: min(bottom, other.bottom))
     }
 
+    func contains(middleOf other: PageBox) -> Bool {
+        let (x, y): (Double, Double) = other.middle
+        return left < x && x < right && top < y && y < bottom
+    }
+
     /// With margins at the sides, and above and below.
     package func grown(_ across: Double, _ down: Double) -> PageBox {
         PageBox(left: left - across, top: top - down, right: right + across, bottom: bottom + down)

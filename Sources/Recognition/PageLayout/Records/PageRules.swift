@@ -7,7 +7,8 @@ package struct PageRules {
     private static let dropout: Double = 2
 
     let horizontal: [PageInk.Rule]
-    private let vertical: [PageInk.Rule]
+    /// In short parts, which follow their bends.
+    let vertical: [PageInk.Rule]
 
     package init(horizontal: [PageInk.Rule] = [], vertical: [PageInk.Rule] = []) {
         (self.horizontal, self.vertical) = (horizontal, vertical)

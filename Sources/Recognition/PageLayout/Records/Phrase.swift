@@ -21,7 +21,7 @@ struct Phrase {
     /// - Parameter words: at least one.
     init(_ words: [LayoutLine.Word], position: Int, isRightToLeft: Bool) {
         (self.words, positions) = (words, [position])
-        box = words.reduce(words[0].box) { $0.union($1.box) }
+        box = words.box
         if isRightToLeft { (box.left, box.right) = (-box.right, -box.left) }
         (baseline, height) = (words.map(\.baseline).quantile(0.5), words.map(\.box.height).quantile(0.75))
     }
@@ -108,6 +108,9 @@ extension [Phrase] {
 extension [LayoutLine.Word] {
     /// In widths of a character: a wider gap ends a phrase.
     private static let widestSpace: Double = 1.8
+
+    /// Around all of them, of which there is at least one.
+    var box: PageBox { reduce(self[0].box) { $0.union($1.box) } }
 
     /// Divides some words of a line at its wide gaps.
     func phrases(in range: Range<Int>) -> [Range<Int>] {

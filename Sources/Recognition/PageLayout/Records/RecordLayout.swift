@@ -37,6 +37,8 @@ package struct RecordLayout {
     package private(set) var isAmbiguous: Bool = false
     /// Whether some keys may stand beside several lines, so that the page's rules matter.
     package private(set) var needsRules: Bool = false
+    /// Around the lines of each level card.
+    package private(set) var cardBoxes: [PageBox] = []
     /// As they were given, with the words of ruled rows marked.
     package private(set) var lines: [LayoutLine]
 
@@ -395,6 +397,9 @@ package struct RecordLayout {
                 !cards.blocks.allSatisfy({ Self.areConsecutive($0.flatMap(\.positions)) })
             {
                 isAmbiguous = true
+            }
+            if line(at: cards.blocks[0][0].positions[0]).isLevel {
+                cardBoxes += cards.blocks.filter { $0.count > 1 }.map { $0.flatMap(\.words).box }
             }
             return true
         }

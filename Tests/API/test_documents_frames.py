@@ -1,0 +1,65 @@
+"""A note or a stamp stays with the card on which it stands."""
+
+from __future__ import annotations
+
+import itertools
+import math
+import re
+
+from documents import DocumentTest, pdf
+
+NAMES = ["Adams", "Baker", "Clark", "Davis", "Evans", "Foster"]
+PARISHES = ["Leeds", "York", "Hull", "Bath", "Derby", "Dover"]
+# The angle of a note, and its position on a card.
+NOTES = [(0, 30, 20), (2, 60, 22), (14, 60, 22), (-8, 60, 30), (90, 14, 30), (80, 14, 30), (270, 195, 90)]
+
+
+def text(words: str, x: float, y: float, degrees: float = 0) -> str:
+    cos, sin = math.cos(math.radians(degrees)), math.sin(math.radians(degrees))
+    return f"BT /F 10 Tf {cos:.5f} {sin:.5f} {-sin:.5f} {cos:.5f} {x} {y} Tm ({words}) Tj ET "
+
+
+def cards(count: int, owner: int, note: tuple[int, int, int], gap: int | None) -> bytes:
+    """Two cards in each row, with frames that are `gap` apart or without any. The note is drawn last."""
+    corners = [(20 + 225 * (number % 2), 270 - 120 * (number // 2)) for number in range(count)]
+    drawing = ""
+    for number, (x, y) in enumerate(corners):
+        if gap is not None:
+            drawing += f"{x} {y} {225 - gap} {120 - gap} re S "
+        lines = [f"Name: John {NAMES[number]}", f"Born: {number + 3} May 185{number}", f"Parish: {PARISHES[number]}"]
+        drawing += "".join(text(line, x + 30, y + 90 - 14 * row) for row, line in enumerate(lines))
+    (degrees, left, bottom), (x, y) = note, corners[owner]
+    return pdf(drawing + text("Deceased 1901", x + left, y + bottom, degrees), size="480 400")
+
+
+def owner_of(read: str) -> int | None:
+    """The card whose name is the last before the note."""
+    names = re.findall("|".join(NAMES), read.partition("Deceased 1901")[0])
+    return NAMES.index(names[-1]) if names and "Deceased 1901" in read else None
+
+
+class FrameTests(DocumentTest):
+    def misfiled(self, *options: str) -> dict[str, str]:
+        """The remark of each file whose note is not with the card that its name begins with."""
+        rows = {row["source"].rpartition("/")[2]: row for row in self.rows("in", *options)}
+        return {name: row.get("remark") or "" for name, row in rows.items() if owner_of(row["text"]) != int(name[0])}
+
+    def test_a_note_stays_in_its_frame(self) -> None:
+        for (count, owner, gap), note in itertools.product([(2, 0, 10), (6, 4, 10), (6, 1, 0)], NOTES):
+            self.write(f"in/{owner}-{note[0]}.pdf", cards(count, owner, note, gap))
+        self.assertEqual(self.misfiled(), {})
+
+    def test_a_note_beside_a_card_without_a_frame_is_not_misfiled_silently(self) -> None:
+        for (count, owner), note in itertools.product([(2, 0), (6, 4)], NOTES[:-1]):
+            self.write(f"in/{owner}-{note[0]}.pdf", cards(count, owner, note, None))
+        self.assertEqual([name for name, remark in self.misfiled().items() if not remark], [])
+
+    def test_turned_labels_of_several_rows_are_not_joined_silently(self) -> None:
+        drawing = ""
+        for number, name in enumerate(NAMES):
+            y = 60 + 36 * number
+            drawing += f"30 {y} 400 36 re S " + text(f"{number + 3} May 1850", 70, y + 16) + text(name, 180, y + 16)
+        drawing += "".join(text(f"Vol. 1{number}", 48, 62 + 36 * number, 90) for number in range(len(NAMES)))
+        self.write("in/rows.pdf", pdf(drawing, size="480 400"))
+        [row] = self.rows("in")
+        self.assertIn("ambiguous layout", row.get("remark") or "")
