@@ -19,13 +19,16 @@ def text(words: str, x: float, y: float, degrees: float = 0) -> str:
     return f"BT /F 10 Tf {cos:.5f} {sin:.5f} {-sin:.5f} {cos:.5f} {x} {y} Tm ({words}) Tj ET "
 
 
-def cards(count: int, owner: int, note: tuple[int, int, int], gap: int | None) -> bytes:
-    """Two cards in each row, with frames that are `gap` apart or without any. The note is drawn last."""
+def cards(count: int, owner: int, note: tuple[int, int, int], gap: int | None, inner: str = "") -> bytes:
+    """Two cards in each row, with frames that are `gap` apart or without any. Each has the `inner` rules.
+
+    The note is drawn last.
+    """
     corners = [(20 + 225 * (number % 2), 270 - 120 * (number // 2)) for number in range(count)]
     drawing = ""
     for number, (x, y) in enumerate(corners):
         if gap is not None:
-            drawing += f"{x} {y} {225 - gap} {120 - gap} re S "
+            drawing += f"{x} {y} {225 - gap} {120 - gap} re S q 1 0 0 1 {x} {y} cm {inner} S Q "
         lines = [f"Name: John {NAMES[number]}", f"Born: {number + 3} May 185{number}", f"Parish: {PARISHES[number]}"]
         drawing += "".join(text(line, x + 30, y + 90 - 14 * row) for row, line in enumerate(lines))
     (degrees, left, bottom), (x, y) = note, corners[owner]
@@ -45,14 +48,28 @@ class FrameTests(DocumentTest):
         return {name: row.get("remark") or "" for name, row in rows.items() if owner_of(row["text"]) != int(name[0])}
 
     def test_a_note_stays_in_its_frame(self) -> None:
-        for (count, owner, gap), note in itertools.product([(2, 0, 10), (6, 4, 10), (6, 1, 0)], NOTES):
-            self.write(f"in/{owner}-{note[0]}.pdf", cards(count, owner, note, gap))
+        for (count, owner), note in itertools.product([(2, 0), (6, 4), (6, 1)], NOTES):
+            self.write(f"in/{owner}-{note[0]}.pdf", cards(count, owner, note, 10))
+        self.write("in/4-divided.pdf", cards(6, 4, NOTES[0], 10, "0 45 m 215 45 l"))
+        self.write("in/4-lined.pdf", cards(6, 4, NOTES[0], 10, "".join(f"0 {y} m 215 {y} l " for y in range(16, 99, 14))))
+        self.write("in/2-margin.pdf", cards(6, 2, NOTES[4], 10, "22 0 m 22 110 l"))
         self.assertEqual(self.misfiled(), {})
 
-    def test_a_note_beside_a_card_without_a_frame_is_not_misfiled_silently(self) -> None:
-        for (count, owner), note in itertools.product([(2, 0), (6, 4)], NOTES[:-1]):
-            self.write(f"in/{owner}-{note[0]}.pdf", cards(count, owner, note, None))
+    def test_a_note_on_a_card_without_its_own_frame_is_not_misfiled_silently(self) -> None:
+        for (count, owner), note, gap in itertools.product([(2, 0), (6, 4)], NOTES[:-1], (None, 0)):
+            self.write(f"in/{owner}-{note[0]}-{gap}.pdf", cards(count, owner, note, gap))
         self.assertEqual([name for name, remark in self.misfiled().items() if not remark], [])
+
+    def test_the_columns_of_a_ledger_are_no_cards(self) -> None:
+        expected = {}
+        for count, gap in itertools.product((2, 3, 6), (0, 8)):
+            lines = [line for number in range(count) for line in (f"{number + 3} May 1850", f"John {NAMES[number]}")]
+            drawing = f"30 100 {100 - gap} 270 re S 130 100 300 270 re S "
+            drawing += "".join(text(line, 36 + 100 * (row % 2), 350 - 18 * row) for row, line in enumerate(lines))
+            self.write(f"in/{count}-{gap}.pdf", pdf(drawing, size="480 400"))
+            expected[f"{count}-{gap}.pdf"] = " ".join(lines)
+        read = {row["source"].rpartition("/")[2]: " ".join(row["text"].split()) for row in self.rows("in")}
+        self.assertEqual(read, expected)
 
     def test_turned_labels_of_several_rows_are_not_joined_silently(self) -> None:
         drawing = ""

@@ -14,6 +14,9 @@ package struct FramedOrder {
         static let enclosedShare: Double = 0.9
     }
 
+    /// In how many stretches the text of a frame is read, and the words that those span.
+    private typealias Reading = (frame: PageBox, count: Int, span: ClosedRange<Int>)
+
     /// In reading order.
     package private(set) var parts: [LinePart]
     /// Whether the text of a frame or card is still read apart.
@@ -22,8 +25,7 @@ package struct FramedOrder {
     private let lines: [LayoutLine]
     /// The usual one of a word.
     private let height: Double
-    /// By line and word.
-    private let frames: [[PageBox?]]
+    private let frames: PageFrames
 
     /// Whether the order leaves the way down the page, so that its rules matter.
     package static func needsRules(_ parts: [LinePart], of lines: [LayoutLine]) -> Bool {
@@ -38,39 +40,45 @@ package struct FramedOrder {
         (self.parts, self.lines) = (parts, lines)
         let height: Double = lines.flatMap(\.words).map(\.box.height).quantile(0.5)
         self.height = height
-        let isChecked: Bool = parts.count <= RecordLayout.phraseLimit
-        let all = PageFrames(isChecked ? rules : PageRules(), height: height)
-        frames = lines.map { $0.words.map { all.frame(around: $0.box) } }
-        let dividedFrames: [PageBox] = Self.stretches(of: places(otherwise: [])).filter { $0.count > 1 }.map(\.frame)
-        for frame in dividedFrames { gather(in: frame) }
-        let unframed: [PageBox] = cards.filter { card in
-            all.frame(around: card).map { cards.count(where: $0.contains) } != 1
+        frames = PageFrames(
+            parts.count <= RecordLayout.phraseLimit ? rules : PageRules(), around: lines, height: height)
+        let divided: [PageBox] = Self.readings(of: places(frames.outlines)).filter { $0.count > 1 }.map(\.frame)
+        for frame in divided {
+            // Frames that alternate may be the columns of a table.
+            gather(in: frame, movesLevelLines: !divided.contains { $0 != frame && $0.intersection(frame).height > 0 })
         }
-        isAmbiguous = Self.isInterrupted(places(otherwise: unframed)) || joinsTurnedLabels
+        let outlines: Set<PageBox> = Set(frames.outlines.joined().compactMap(\.self))
+        let unframed: [PageBox] = cards.filter { card in
+            !outlines.contains { $0.contains(middleOf: card) && cards.count(where: $0.contains) == 1 }
+        }
+        isAmbiguous =
+            joinsTurnedLabels
+            || [places(frames.outlines), places(frames.cells), places(near: unframed)].contains(
+                where: Self.isInterrupted)
     }
 
     private static func box(of part: LinePart, in lines: [LayoutLine]) -> PageBox {
         Array(lines[part.line].words[part.words]).box
     }
 
-    /// For each word, in reading order: the nearest of some cards that it may belong to, or else its frame.
-    private func places(otherwise cards: [PageBox]) -> [PageBox?] {
-        parts.flatMap { part in
-            part.words.map { index in
-                let word: PageBox = lines[part.line].words[index].box
-                let near: [(card: PageBox, distance: Double)] = cards.compactMap { card in
-                    let gap: PageBox = card.intersection(word)
-                    let (beside, below) = (max(-gap.width, 0) / height, max(-gap.height, 0) / height)
-                    return word.bottom > card.top && beside < Rules.reach.beside && below < Rules.reach.below
-                        ? (card, beside + below) : nil
-                }
-                return near.min { $0.distance < $1.distance }?.card ?? frames[part.line][index]
+    /// The frame of each word, in reading order.
+    private func places(_ frames: [[PageBox?]]) -> [PageBox?] { parts.flatMap { frames[$0.line][$0.words] } }
+
+    /// For each word, in reading order: the nearest of some cards that it may belong to.
+    private func places(near cards: [PageBox]) -> [PageBox?] {
+        parts.flatMap { lines[$0.line].words[$0.words] }.map { word in
+            let near: [(card: PageBox, distance: Double)] = cards.compactMap { card in
+                let gap: PageBox = card.intersection(word.box)
+                let (beside, below) = (max(-gap.width, 0) / height, max(-gap.height, 0) / height)
+                return word.box.bottom > card.top && beside < Rules.reach.beside && below < Rules.reach.below
+                    ? (card, beside + below) : nil
             }
+            return near.min { $0.distance < $1.distance }?.card
         }
     }
 
-    /// For each frame, in the order in which they begin: in how many stretches it is read, and the words that those span.
-    private static func stretches(of places: [PageBox?]) -> [(frame: PageBox, count: Int, span: ClosedRange<Int>)] {
+    /// In the order in which they begin.
+    private static func readings(of places: [PageBox?]) -> [Reading] {
         Dictionary(grouping: places.indices) { places[$0] }.compactMap { frame, own in
             frame.map { ($0, 1 + own.neighbours.count { $1 > $0 + 1 }, own[0]...own[own.count - 1]) }
         }.sorted { $0.span.lowerBound < $1.span.lowerBound }
@@ -78,11 +86,11 @@ package struct FramedOrder {
 
     /// Whether a frame begins amid the text of another, of which it is no part. The columns of a table alternate more often.
     private static func isInterrupted(_ places: [PageBox?]) -> Bool {
-        let all: [(frame: PageBox, count: Int, span: ClosedRange<Int>)] = stretches(of: places)
+        let all: [Reading] = readings(of: places)
         return all.contains { outer in
-            outer.count == 2
+            outer.count > 1
                 && all.contains {
-                    $0.count <= 2 && outer.span.contains($0.span.lowerBound)
+                    ($0.count == 1 || $0.count == 2 && outer.count == 2) && outer.span.contains($0.span.lowerBound)
                         && !outer.frame.contains(middleOf: $0.frame)
                 }
         }
@@ -94,7 +102,7 @@ package struct FramedOrder {
             let line: LayoutLine = lines[part.line]
             let own: [PageBox] = part.words.compactMap { index in
                 let word: PageBox = line.words[index].box
-                return frames[part.line][index].flatMap {
+                return frames.cells[part.line][index].flatMap {
                     $0.intersection(word).area > Rules.enclosedShare * word.area ? $0 : nil
                 }
             }
@@ -103,14 +111,14 @@ package struct FramedOrder {
     }
 
     /// Moves the lines of a frame to its main stretch, unless they may be parts of several rows.
-    private mutating func gather(in frame: PageBox) {
+    private mutating func gather(in frame: PageBox, movesLevelLines: Bool) {
         let boxes: [PageBox] = parts.map { Self.box(of: $0, in: lines) }
         let own: [Int] = parts.indices.filter { index in
             lines[parts[index].line].words[parts[index].words].contains { frame.contains(middleOf: $0.box) }
         }
         let areLoose: Bool = own.allSatisfy { index in
             let part: LinePart = parts[index]
-            return frames[part.line][part.words].allSatisfy { $0 == frame } && lines[part.line].table == nil
+            return frames.outlines[part.line][part.words].allSatisfy { $0 == frame } && lines[part.line].table == nil
                 && part.record?.column == nil
         }
         let stretches: [[Int]] = own.runs { $0.last == $1 - 1 }
@@ -127,6 +135,7 @@ package struct FramedOrder {
             let main = anchors.first ?? stretches.max(by: { $0.count(where: isLevel) < $1.count(where: isLevel) })
         else { return }
         let strays: [Int] = own.filter { !main.contains($0) }
+        guard movesLevelLines || !strays.contains(where: isLevel) else { return }
         func leads(_ index: Int) -> Bool { index < main[0] && isLevel(index) && boxes[index].top < boxes[main[0]].top }
         let gathered: [LinePart] = (strays.filter(leads) + main + strays.filter { !leads($0) }).map { index in
             var part: LinePart = parts[index]
