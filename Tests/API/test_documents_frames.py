@@ -51,7 +51,11 @@ class FrameTests(DocumentTest):
         for (count, owner), note in itertools.product([(2, 0), (6, 4), (6, 1)], NOTES):
             self.write(f"in/{owner}-{note[0]}.pdf", cards(count, owner, note, 10))
         self.write("in/4-divided.pdf", cards(6, 4, NOTES[0], 10, "0 45 m 215 45 l"))
-        self.write("in/4-lined.pdf", cards(6, 4, NOTES[0], 10, "".join(f"0 {y} m 215 {y} l " for y in range(16, 99, 14))))
+        lined = "".join(f"0 {y} m 215 {y} l " for y in range(16, 99, 14))
+        self.write("in/4-lined.pdf", cards(6, 4, NOTES[0], 10, lined))
+        note_box, fields_box = "24 6 140 36 re ", "24 54 150 50 re "
+        for name, inner in {"note": note_box, "fields": fields_box, "both": note_box + fields_box}.items():
+            self.write(f"in/4-{name}.pdf", cards(6, 4, NOTES[0], 10, inner))
         self.write("in/2-margin.pdf", cards(6, 2, NOTES[4], 10, "22 0 m 22 110 l"))
         self.assertEqual(self.misfiled(), {})
 
@@ -70,6 +74,20 @@ class FrameTests(DocumentTest):
             expected[f"{count}-{gap}.pdf"] = " ".join(lines)
         read = {row["source"].rpartition("/")[2]: " ".join(row["text"].split()) for row in self.rows("in")}
         self.assertEqual(read, expected)
+
+    def test_cells_at_different_heights_stay_in_their_ruled_row_or_are_flagged(self) -> None:
+        rows = [(f"{n + 3} May 1850", f"John {name} of {PARISHES[n]}", f"Mary {name}") for n, name in enumerate(NAMES)]
+        for drop, has_rules in itertools.product((12, 24), (True, False)):
+            drawing = ""
+            for number, cells in enumerate(rows):
+                for column, cell in enumerate(cells):
+                    x, y = 30 + 140 * column, 300 - 44 * number
+                    drawing += f"{x} {y} 140 44 re S " * has_rules + text(cell, x + 6, y + 31 - drop * (column == 2))
+            self.write(f"in/{drop}-{has_rules}.pdf", pdf(drawing, size="480 400"))
+        for row in self.rows("in"):
+            with self.subTest(row["source"]):
+                if row["source"].endswith("True.pdf") or not row.get("remark"):
+                    self.assertEqual(" ".join(row["text"].split()), " ".join(itertools.chain(*rows)))
 
     def test_turned_labels_of_several_rows_are_not_joined_silently(self) -> None:
         drawing = ""

@@ -47,7 +47,9 @@ extension PageReading {
             LayoutLine(words: $0.words, quarterTurns: $1.quarterTurns, table: $0.table, cell: $0.cell)
         }
         if FramedOrder.needsRules(drawn.parts, of: turned) { try findRules() }
-        let framed = FramedOrder(drawn.parts, of: turned, rules: pageRules ?? PageRules(), cards: records.cardBoxes)
+        let framed = FramedOrder(
+            drawn.parts, of: turned, isRightToLeft: isRightToLeft, rules: pageRules ?? PageRules(),
+            cards: records.cardBoxes)
         // Records have their order from their words, whatever the regions.
         let followsRegions: Bool = regions != nil && 2 * records.parts.count { $0.record == nil } > records.parts.count
         let mayMixRows: Bool = records.parts.contains { $0.record != nil } && read.hasSeveralSkews

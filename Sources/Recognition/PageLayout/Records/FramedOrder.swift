@@ -3,7 +3,7 @@
 //
 // Invariants:
 // - The parts are only reordered, and no line or table is divided.
-// - Lines that share a row with text outside their frame keep their place.
+// - Lines that may be parts of several rows keep their places.
 
 /// The reading order of a page after stray lines have joined the other text of their frame.
 package struct FramedOrder {
@@ -36,24 +36,22 @@ package struct FramedOrder {
     /// - Parameters:
     ///   - parts: of `lines`, in the order so far.
     ///   - cards: around the lines of each. Without a frame, a card is too uncertain to move a line.
-    package init(_ parts: [LinePart], of lines: [LayoutLine], rules: PageRules, cards: [PageBox]) {
+    package init(_ parts: [LinePart], of lines: [LayoutLine], isRightToLeft: Bool, rules: PageRules, cards: [PageBox]) {
         (self.parts, self.lines) = (parts, lines)
-        let height: Double = lines.flatMap(\.words).map(\.box.height).quantile(0.5)
-        self.height = height
+        height = lines.flatMap(\.words).map(\.box.height).quantile(0.5)
         frames = PageFrames(
             parts.count <= RecordLayout.phraseLimit ? rules : PageRules(), around: lines, height: height)
-        let divided: [PageBox] = Self.readings(of: places(frames.outlines)).filter { $0.count > 1 }.map(\.frame)
-        for frame in divided {
-            // Frames that alternate may be the columns of a table.
-            gather(in: frame, movesLevelLines: !divided.contains { $0 != frame && $0.intersection(frame).height > 0 })
+        for (frame, alternates) in Self.divided(outlineReadings) { gather(in: frame, movesLevelLines: !alternates) }
+        let hasDividedCell: Bool = Self.isInterrupted(readings(of: frames.cells))
+        for (row, alternates) in Self.divided(readings(of: frames.rows)) where !alternates {
+            join(row: row, isRightToLeft: isRightToLeft)
         }
-        let outlines: Set<PageBox> = Set(frames.outlines.joined().compactMap(\.self))
         let unframed: [PageBox] = cards.filter { card in
-            !outlines.contains { $0.contains(middleOf: card) && cards.count(where: $0.contains) == 1 }
+            !frames.outlines.contains { $0.contains(middleOf: card) && cards.count(where: $0.contains) == 1 }
         }
         isAmbiguous =
-            joinsTurnedLabels
-            || [places(frames.outlines), places(frames.cells), places(near: unframed)].contains(
+            hasDividedCell || joinsTurnedLabels
+            || [outlineReadings, readings(of: frames.rows), readings(near: unframed)].contains(
                 where: Self.isInterrupted)
     }
 
@@ -61,37 +59,48 @@ package struct FramedOrder {
         Array(lines[part.line].words[part.words]).box
     }
 
-    /// The frame of each word, in reading order.
-    private func places(_ frames: [[PageBox?]]) -> [PageBox?] { parts.flatMap { frames[$0.line][$0.words] } }
+    // MARK: Checking
 
-    /// For each word, in reading order: the nearest of some cards that it may belong to.
-    private func places(near cards: [PageBox]) -> [PageBox?] {
-        parts.flatMap { lines[$0.line].words[$0.words] }.map { word in
+    /// In the order in which they begin.
+    ///
+    /// - Parameter places: the frames of a word, by the indices of its line and itself.
+    private func readings(_ places: (Int, Int) -> [PageBox]) -> [Reading] {
+        var ranks: [PageBox: [Int]] = [:]
+        for (rank, own) in parts.flatMap({ part in part.words.map { places(part.line, $0) } }).enumerated() {
+            for frame in own { ranks[frame, default: []].append(rank) }
+        }
+        return ranks.map { frame, own in (frame, 1 + own.neighbours.count { $1 > $0 + 1 }, own[0]...own[own.count - 1])
+        }
+        .sorted { $0.span.lowerBound < $1.span.lowerBound }
+    }
+
+    private func readings(of frames: [[PageBox?]]) -> [Reading] { readings { frames[$0][$1].map { [$0] } ?? [] } }
+
+    private var outlineReadings: [Reading] {
+        readings { line, word in frames.outlines.filter { $0.contains(middleOf: lines[line].words[word].box) } }
+    }
+
+    /// With each word at the nearest card that it may belong to.
+    private func readings(near cards: [PageBox]) -> [Reading] {
+        readings { line, index in
+            let word: PageBox = lines[line].words[index].box
             let near: [(card: PageBox, distance: Double)] = cards.compactMap { card in
-                let gap: PageBox = card.intersection(word.box)
+                let gap: PageBox = card.intersection(word)
                 let (beside, below) = (max(-gap.width, 0) / height, max(-gap.height, 0) / height)
-                return word.box.bottom > card.top && beside < Rules.reach.beside && below < Rules.reach.below
+                return word.bottom > card.top && beside < Rules.reach.beside && below < Rules.reach.below
                     ? (card, beside + below) : nil
             }
-            return near.min { $0.distance < $1.distance }?.card
+            return near.sorted { $0.distance < $1.distance }.prefix(1).map(\.card)
         }
     }
 
-    /// In the order in which they begin.
-    private static func readings(of places: [PageBox?]) -> [Reading] {
-        Dictionary(grouping: places.indices) { places[$0] }.compactMap { frame, own in
-            frame.map { ($0, 1 + own.neighbours.count { $1 > $0 + 1 }, own[0]...own[own.count - 1]) }
-        }.sorted { $0.span.lowerBound < $1.span.lowerBound }
-    }
-
-    /// Whether a frame begins amid the text of another, of which it is no part. The columns of a table alternate more often.
-    private static func isInterrupted(_ places: [PageBox?]) -> Bool {
-        let all: [Reading] = readings(of: places)
-        return all.contains { outer in
+    /// Whether a frame begins amid the text of another that it does not overlap. The columns of a table alternate more often.
+    private static func isInterrupted(_ all: [Reading]) -> Bool {
+        all.contains { outer in
             outer.count > 1
                 && all.contains {
                     ($0.count == 1 || $0.count == 2 && outer.count == 2) && outer.span.contains($0.span.lowerBound)
-                        && !outer.frame.contains(middleOf: $0.frame)
+                        && !outer.frame.contains(middleOf: $0.frame) && !$0.frame.contains(middleOf: outer.frame)
                 }
         }
     }
@@ -110,40 +119,76 @@ package struct FramedOrder {
         }
     }
 
-    /// Moves the lines of a frame to its main stretch, unless they may be parts of several rows.
-    private mutating func gather(in frame: PageBox, movesLevelLines: Bool) {
-        let boxes: [PageBox] = parts.map { Self.box(of: $0, in: lines) }
-        let own: [Int] = parts.indices.filter { index in
-            lines[parts[index].line].words[parts[index].words].contains { frame.contains(middleOf: $0.box) }
+    // MARK: Moving lines
+
+    /// The frames that are read in several stretches, from the smallest. Those that alternate with one beside them may be
+    /// the columns of a table.
+    private static func divided(_ all: [Reading]) -> [(frame: PageBox, alternates: Bool)] {
+        let own: [PageBox] = all.filter { $0.count > 1 }.map(\.frame).sorted { ($0.area, $0.top) < ($1.area, $1.top) }
+        return own.map { frame in (frame, own.map(frame.intersection).contains { $0.height > 0 && $0.width <= 0 }) }
+    }
+
+    private func isLevel(_ index: Int) -> Bool { lines[parts[index].line].isLevel }
+
+    /// The indices of the parts whose words pass a test, in runs. Empty if one is in a table, or continues outside.
+    private func stretches(where isInside: (Int, Int) -> Bool) -> [[Int]] {
+        let own: [Int] = parts.indices.filter { index in parts[index].words.contains { isInside(parts[index].line, $0) }
         }
-        let areLoose: Bool = own.allSatisfy { index in
-            let part: LinePart = parts[index]
-            return frames.outlines[part.line][part.words].allSatisfy { $0 == frame } && lines[part.line].table == nil
+        let areLoose: Bool = own.map { parts[$0] }.allSatisfy { part in
+            part.words.allSatisfy { isInside(part.line, $0) } && lines[part.line].table == nil
                 && part.record?.column == nil
         }
-        let stretches: [[Int]] = own.runs { $0.last == $1 - 1 }
-        guard areLoose,
-            stretches.allSatisfy({ !parts[$0[0]].continuesLine && !continuesLine(after: $0[$0.count - 1]) })
-        else { return }
-        func isLevel(_ index: Int) -> Bool { lines[parts[index].line].isLevel }
-        let members: Set<Int> = Set(own)
+        let runs: [[Int]] = own.runs { $0.last == $1 - 1 }
+        let edges: [Int] = runs.flatMap { [$0[0], $0[$0.count - 1] + 1] }.filter(parts.indices.contains)
+        return areLoose && !edges.contains { parts[$0].continuesLine } ? runs : []
+    }
+
+    /// Puts some parts in the place of one of them.
+    private mutating func move(_ order: [Int], to place: Int) {
+        let members: Set<Int> = Set(order)
+        for index in order { parts[index].region = parts[place].region }
+        parts = parts.indices.flatMap { $0 == place ? order : members.contains($0) ? [] : [$0] }.map { parts[$0] }
+    }
+
+    /// Moves the lines of a frame to its main stretch, unless they may be parts of several rows.
+    private mutating func gather(in frame: PageBox, movesLevelLines: Bool) {
+        let all: [[Int]] = stretches { frame.contains(middleOf: lines[$0].words[$1].box) }
+        let (boxes, members): ([PageBox], Set<Int>) = (parts.map { Self.box(of: $0, in: lines) }, Set(all.joined()))
         let outside: [PageBox] = parts.indices.filter { !members.contains($0) && isLevel($0) }.map { boxes[$0] }
-        let anchors: [[Int]] = stretches.filter {
+        let anchors: [[Int]] = all.filter {
             $0.contains { index in isLevel(index) && outside.contains { $0.intersection(boxes[index]).height > 0 } }
         }
         guard anchors.count <= 1,
-            let main = anchors.first ?? stretches.max(by: { $0.count(where: isLevel) < $1.count(where: isLevel) })
+            let main = anchors.first ?? all.max(by: { $0.count(where: isLevel) < $1.count(where: isLevel) }),
+            // Columns within the frame keep their regions.
+            Set(main.map { parts[$0].region }).count == 1
         else { return }
-        let strays: [Int] = own.filter { !main.contains($0) }
+        let strays: [Int] = all.filter { $0 != main }.flatMap(\.self)
         guard movesLevelLines || !strays.contains(where: isLevel) else { return }
         func leads(_ index: Int) -> Bool { index < main[0] && isLevel(index) && boxes[index].top < boxes[main[0]].top }
-        let gathered: [LinePart] = (strays.filter(leads) + main + strays.filter { !leads($0) }).map { index in
-            var part: LinePart = parts[index]
-            if !main.contains(index) { part.region = parts[main[0]].region }
-            return part
-        }
-        parts = parts.indices.flatMap { $0 == main[0] ? gathered : members.contains($0) ? [] : [parts[$0]] }
+        move(strays.filter(leads) + main + strays.filter { !leads($0) }, to: main[0])
     }
 
-    private func continuesLine(after index: Int) -> Bool { index + 1 < parts.count && parts[index + 1].continuesLine }
+    /// Makes a paragraph of a ruled row whose cells are read apart because their texts stand at different heights. Those
+    /// that are level were parted for their wording, as two lists may be.
+    private mutating func join(row: PageBox, isRightToLeft: Bool) {
+        func start(_ index: Int) -> Double {
+            (frames.cells[parts[index].line][parts[index].words.lowerBound]?.left ?? 0) * (isRightToLeft ? -1 : 1)
+        }
+        let all: [[Int]] = stretches { frames.rows[$0][$1] == row }
+        let boxes: [[PageBox]] = all.map { $0.filter(isLevel).map { Self.box(of: parts[$0], in: lines) } }
+        let areStaggered: Bool = boxes.indices.allSatisfy { index in
+            boxes[..<index].joined().allSatisfy { one in
+                boxes[index].allSatisfy { one.intersection($0).height < one.height / 2 }
+            }
+        }
+        let own: [[[Int]]] = all.map { $0.runs { parts[$1].continuesLine } }
+        guard areStaggered, let place = all.joined().first(where: isLevel),
+            own.allSatisfy({ $0.neighbours.allSatisfy { start($0[0]) <= start($1[0]) } })
+        else { return }
+        let order: [Int] = own.joined().sorted { start($0[0]) < start($1[0]) }.flatMap(\.self)
+        let record = LinePart.Record(block: (parts.compactMap(\.record?.block).max() ?? 0) + 1, row: 0)
+        for index in order where isLevel(index) { parts[index].record = record }
+        move(order, to: place)
+    }
 }

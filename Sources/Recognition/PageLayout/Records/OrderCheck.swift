@@ -95,7 +95,8 @@ package struct OrderCheck {
         let boxes: [PageBox] = passes.map(\.box)
         return passes.indices.contains { second in
             (0..<second).contains {
-                boxes[$0].intersection(boxes[second]).height > 0 && mayBeFields(passes[$0], passes[second])
+                boxes[$0].intersection(boxes[second]).height > 0
+                    && (mayBeFields(passes[$0], passes[second]) || Self.areStaggered(passes[$0], passes[second]))
             }
         }
     }
@@ -216,6 +217,18 @@ package struct OrderCheck {
         guard sides.contains(where: { $0.count >= Rules.leastRows }) else { return false }
         return pair.allSatisfy(\.isSubstantial) && (pair[0].isLevel(with: pair[1]) || Self.shareGaps(pair))
             && !Self.areSeparate(pair)
+    }
+
+    /// Whether several lines of two passes take turns, as do fields that stand at different heights in their rows.
+    private static func areStaggered(_ first: [Phrase], _ second: [Phrase]) -> Bool {
+        let merged: [(line: Phrase, isFirst: Bool)] = (first.map { ($0, true) } + second.map { ($0, false) })
+            .sorted { $0.line.baseline < $1.line.baseline }
+        let turnCount: Int = merged.neighbours.count {
+            $0.isFirst != $1.isFirst && $0.line.box.intersection($1.line.box).height < $0.line.height / 2
+        }
+        let pair: [PhraseColumn] = [first, second].map(PhraseColumn.init)
+        return turnCount >= 2 * max(min(first.count, second.count) - 1, Rules.leastRows - 1)
+            && pair.allSatisfy(\.isSubstantial) && !areSeparate(pair)
     }
 
     /// From the first to the last that has a line of the other pass at its height.

@@ -1,44 +1,65 @@
 // The closed rectangles among the rules of a page: cards, boxes and the cells of a grid.
 
 struct PageFrames {
-    /// In heights of a word.
     private enum Rules {
-        /// The radius of a rounded corner.
+        /// Of frames around an outline.
+        static let depthLimit: Int = 2
+        /// In heights of a word: the radius of a rounded corner.
         static let corner: Double = 1.5
-        /// By which the parts of one vertical rule miss each other.
+        /// In those heights, by which the parts of one vertical rule miss each other.
         static let joint: Double = 0.3
     }
 
     private struct Cell: Hashable {
-        let box: PageBox
-        /// The indices of its vertical rules.
-        let sides: Set<Int>
+        var box: PageBox
+        /// The indices of its rules.
+        var sides: Set<Int>
+        let top: Int
+        let bottom: Int
     }
 
     /// By line and word: the smallest rectangle around it. That may be one column of a ledger, or one line of a card.
     private(set) var cells: [[PageBox?]] = []
-    /// By line and word: around its cell, and the other cells with text that share its vertical rules.
-    private(set) var outlines: [[PageBox?]] = []
+    /// By line and word: around its cell, and the others of its outline at the same height.
+    private(set) var rows: [[PageBox?]] = []
+    /// Around the cells with text that share vertical rules, and the frames around those.
+    private(set) var outlines: [PageBox] = []
 
     private let horizontal: [PageInk.Rule]
     private let sides: [PageInk.Rule]
-    private let slack: Double
+    private let height: Double
 
     /// - Parameter height: the usual one of a word.
     init(_ rules: PageRules, around lines: [LayoutLine], height: Double) {
-        (horizontal, slack) = (rules.horizontal, Rules.corner * height)
+        (horizontal, self.height) = (rules.horizontal, height)
         sides = Self.joined(rules.vertical, within: Rules.joint * height)
-        let found: [[Cell?]] = lines.map { $0.words.map { cell(around: $0.box) } }
-        var groups: [Cell] = []
-        for cell in Set(found.joined().compactMap(\.self)) {
+        let found: [[Cell?]] = lines.map {
+            $0.words.map { cell(around: $0.box.grown(-$0.box.width / 2, -$0.box.height / 2)) }
+        }
+        let filled: Set<Cell> = Set(found.joined().compactMap(\.self))
+        var groups: [Cell] = Self.groups(of: Array(filled))
+        let rowKeys: [Cell: [Int]] = Dictionary(
+            uniqueKeysWithValues: filled.map { cell in
+                (cell, [groups.firstIndex { $0.sides.isSuperset(of: cell.sides) } ?? 0, cell.top, cell.bottom])
+            })
+        let rowBoxes: [[Int]?: PageBox] = Dictionary(filled.map { (rowKeys[$0], $0.box) }) { $0.union($1) }
+        cells = found.map { $0.map { $0?.box } }
+        rows = found.map { $0.map { $0.flatMap { rowBoxes[rowKeys[$0]] } } }
+        let margin: Double = Rules.joint * height
+        for _ in 0..<Rules.depthLimit {
+            groups = Self.groups(of: groups + groups.compactMap { cell(around: $0.box.grown(margin, margin)) })
+        }
+        outlines = groups.map(\.box)
+    }
+
+    private static func groups(of cells: [Cell]) -> [Cell] {
+        cells.reduce(into: []) { groups, cell in
             let first: Int = groups.partition { !$0.sides.isDisjoint(with: cell.sides) }
             groups[first...] = [
-                groups[first...].reduce(cell) { Cell(box: $0.box.union($1.box), sides: $0.sides.union($1.sides)) }
+                groups[first...].reduce(into: cell) {
+                    ($0.box, $0.sides) = ($0.box.union($1.box), $0.sides.union($1.sides))
+                }
             ]
-        }
-        cells = found.map { $0.map { $0?.box } }
-        outlines = found.map { line in
-            line.map { $0.flatMap { cell in groups.first { !$0.sides.isDisjoint(with: cell.sides) }?.box } }
         }
     }
 
@@ -50,29 +71,32 @@ struct PageFrames {
         }
     }
 
-    /// Nil unless the nearest rules around the middle of a word meet. It is equal for all words within them.
-    private func cell(around word: PageBox) -> Cell? {
-        let (x, y): (Double, Double) = word.middle
-        guard let pair = Self.nearest(sides, to: x, at: y, where: { $0.begin < y && $0.end > y }) else { return nil }
+    /// Nil unless the nearest rules around a box meet. It is equal for all boxes within them.
+    private func cell(around box: PageBox) -> Cell? {
+        let ((x, y), slack): ((Double, Double), Double) = (box.middle, Rules.corner * height)
+        guard let pair = Self.nearest(sides, to: x, at: y, spanning: (box.top, box.bottom), beyond: box.width / 2)
+        else { return nil }
         let (left, right): (PageInk.Rule, PageInk.Rule) = (sides[pair.0], sides[pair.1])
-        let (begin, end): (Double, Double) = (left.position(at: y) + slack, right.position(at: y) - slack)
-        guard let (top, bottom) = Self.nearest(horizontal, to: y, at: x, where: { $0.begin < begin && $0.end > end })
+        let width: (Double, Double) = (left.position(at: y) + slack, right.position(at: y) - slack)
+        guard let (top, bottom) = Self.nearest(horizontal, to: y, at: x, spanning: width, beyond: box.height / 2)
         else { return nil }
         let upper: Double = horizontal[top].position(at: left.atBegin)
         let lower: Double = horizontal[bottom].position(at: left.atBegin)
         guard max(left.begin, right.begin) < upper + slack, min(left.end, right.end) > lower - slack else { return nil }
         return Cell(
             box: PageBox(left: left.position(at: upper), top: upper, right: right.position(at: upper), bottom: lower),
-            sides: [pair.0, pair.1])
+            sides: [pair.0, pair.1], top: top, bottom: bottom)
     }
 
-    /// The index of the nearest rule on each side of a position, among those that pass a test.
+    /// The index of the nearest rule on each side of a position, among those that are long enough and far enough from it.
     private static func nearest(
-        _ rules: [PageInk.Rule], to position: Double, at along: Double, where test: (PageInk.Rule) -> Bool
+        _ rules: [PageInk.Rule], to position: Double, at along: Double, spanning span: (Double, Double),
+        beyond distance: Double
     ) -> (Int, Int)? {
         func offset(_ index: Int) -> Double { rules[index].position(at: along) - position }
-        return rules.indices.filter { test(rules[$0]) }.sorted { offset($0) < offset($1) }.neighbours.first {
-            offset($0) < 0 && offset($1) >= 0
+        return rules.indices.filter {
+            rules[$0].begin < span.0 && rules[$0].end > span.1 && abs(offset($0)) >= distance
         }
+        .sorted { offset($0) < offset($1) }.neighbours.first { offset($0) < 0 && offset($1) >= 0 }
     }
 }
