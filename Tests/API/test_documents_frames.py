@@ -89,6 +89,17 @@ class FrameTests(DocumentTest):
                 if row["source"].endswith("True.pdf") or not row.get("remark"):
                     self.assertEqual(" ".join(row["text"].split()), " ".join(itertools.chain(*rows)))
 
+    def test_a_table_keeps_its_place_within_the_border_of_a_page(self) -> None:
+        lines = ["The parish has these fees:", "Baptism 10", "Burial 12", "Marriage 15", "They are paid at Easter."]
+        drawing = "20 20 440 360 re S " + text(lines[0], 40, 340) + text(lines[-1], 40, 190)
+        for number, line in enumerate(lines[1:-1]):
+            for column, cell in enumerate(line.split()):
+                x, y = 60 + 150 * column, 290 - 30 * number
+                drawing += f"{x} {y} 150 30 re S " + text(cell, x + 6, y + 10)
+        self.write("in/border.pdf", pdf(drawing + text("Copy", 12, 30, 90), size="480 400"))
+        [row] = self.rows("in")
+        self.assertEqual(" ".join(row["text"].replace("Copy", "").split()), " ".join(lines))
+
     def test_turned_labels_of_several_rows_are_not_joined_silently(self) -> None:
         drawing = ""
         for number, name in enumerate(NAMES):

@@ -183,7 +183,10 @@ package struct FramedOrder {
             }
         }
         let own: [[[Int]]] = all.map { $0.runs { parts[$1].continuesLine } }
-        guard areStaggered, let place = all.joined().first(where: isLevel),
+        // The text of one cell may be divided for a reason, as by a table within it.
+        let cells: [Set<PageBox?>] = all.map { Set($0.flatMap { frames.cells[parts[$0].line][parts[$0].words] }) }
+        guard areStaggered, cells.joined().count == Set(cells.joined()).count,
+            let place = all.joined().first(where: isLevel),
             own.allSatisfy({ $0.neighbours.allSatisfy { start($0[0]) <= start($1[0]) } })
         else { return }
         let order: [Int] = own.joined().sorted { start($0[0]) < start($1[0]) }.flatMap(\.self)
