@@ -89,6 +89,22 @@ class FrameTests(DocumentTest):
                 if row["source"].endswith("True.pdf") or not row.get("remark"):
                     self.assertEqual(" ".join(row["text"].split()), " ".join(itertools.chain(*rows)))
 
+    def test_paragraphs_follow_the_rules_of_a_register(self) -> None:
+        rows = [(f"{n + 3} May 1850", f"John {name} of {PARISHES[n]}", f"Mary {name}") for n, name in enumerate(NAMES)]
+        for height, shape in itertools.product((36, 44), ("grid", "lines", "dotted")):
+            drawing = "[1 3] 0 d " if shape == "dotted" else ""
+            for number, cells in enumerate([("Date", "Groom", "Bride"), *rows]):
+                for column, cell in enumerate(cells):
+                    x, y = 30 + 140 * column, 330 - height * number
+                    drawing += f"{x} {y} 140 {height} re S " if shape == "grid" else f"{x} {y} m {x + 140} {y} l S "
+                    drawing += text(cell, x + 6, y + 5 if column == 2 or number == 0 else y + height - 13)
+            self.write(f"in/{height}-{shape}.pdf", pdf(drawing, size="480 400"))
+        for row in self.rows("in"):
+            with self.subTest(row["source"]):
+                paragraphs = [" ".join(paragraph.split()) for paragraph in row["text"].split("\n\n")]
+                if "dotted" not in row["source"] or not row.get("remark"):
+                    self.assertEqual(paragraphs[1:], [" ".join(cells) for cells in rows])
+
     def test_a_table_keeps_its_place_within_the_border_of_a_page(self) -> None:
         lines = ["The parish has these fees:", "Baptism 10", "Burial 12", "Marriage 15", "They are paid at Easter."]
         drawing = "20 20 440 360 re S " + text(lines[0], 40, 340) + text(lines[-1], 40, 190)

@@ -2,7 +2,7 @@
 // apart from its other lines, so that only the frame shows where it belongs.
 //
 // Invariants:
-// - The parts are only reordered, and no line or table is divided.
+// - The parts are only reordered and grouped, and no line or table is divided.
 // - Lines that may be parts of several rows keep their places.
 
 /// The reading order of a page after stray lines have joined the other text of their frame.
@@ -12,6 +12,9 @@ package struct FramedOrder {
         static let reach: (beside: Double, below: Double) = (12, 20)
         /// Of a word's box, the part within its frame. A watermark lies across the rules.
         static let enclosedShare: Double = 0.9
+        /// Of a register, and the most parts that one of them has.
+        static let leastRows: Int = 2
+        static let longestRow: Int = 12
     }
 
     /// In how many stretches the text of a frame is read, and the words that those span.
@@ -29,8 +32,14 @@ package struct FramedOrder {
 
     /// Whether the order leaves the way down the page, so that its rules matter.
     package static func needsRules(_ parts: [LinePart], of lines: [LayoutLine]) -> Bool {
-        parts.contains { !lines[$0.line].isLevel }
-            || parts.map { box(of: $0, in: lines) }.neighbours.contains { $1.bottom < $0.top }
+        let steps: [(PageBox, PageBox)] = parts.map { box(of: $0, in: lines) }.neighbours
+        return parts.contains { !lines[$0.line].isLevel } || steps.contains { $1.bottom < $0.top }
+            || steps.count(where: areStaggered) > Rules.leastRows
+    }
+
+    /// Whether a line stands lower than the one before it, and in another column.
+    private static func areStaggered(_ line: PageBox, _ next: PageBox) -> Bool {
+        line.intersection(next).width < 0 && next.top > line.middle.y
     }
 
     /// - Parameters:
@@ -46,11 +55,12 @@ package struct FramedOrder {
         for (row, alternates) in Self.divided(readings(of: frames.rows)) where !alternates {
             join(row: row, isRightToLeft: isRightToLeft)
         }
+        groupStaggeredRows()
         let unframed: [PageBox] = cards.filter { card in
             !frames.outlines.contains { $0.contains(middleOf: card) && cards.count(where: $0.contains) == 1 }
         }
         isAmbiguous =
-            hasDividedCell || joinsTurnedLabels
+            hasDividedCell || joinsTurnedLabels || hasDriftingCells(isRightToLeft: isRightToLeft)
             || [outlineReadings, readings(of: frames.rows), readings(near: unframed)].contains(
                 where: Self.isInterrupted)
     }
@@ -103,6 +113,20 @@ package struct FramedOrder {
                         && !outer.frame.contains(middleOf: $0.frame) && !$0.frame.contains(middleOf: outer.frame)
                 }
         }
+    }
+
+    /// Whether the last cells of rows that no rule has grouped stand nearer to the next row than to their own.
+    private func hasDriftingCells(isRightToLeft: Bool) -> Bool {
+        let boxes: [PageBox] = parts.filter {
+            $0.record == nil && lines[$0.line].table == nil && lines[$0.line].isLevel
+        }
+        .map { Self.box(of: $0, in: lines) }
+        return boxes.indices.dropFirst().dropLast().count { index in
+            let (own, cell, next): (PageBox, PageBox, PageBox) = (boxes[index - 1], boxes[index], boxes[index + 1])
+            return Self.areStaggered(own, cell) && Self.areStaggered(cell, next)
+                && [own, next].allSatisfy { ($0.left > cell.left) == isRightToLeft }
+                && next.top - cell.bottom + height / 2 < cell.top - own.bottom
+        } >= Rules.leastRows
     }
 
     /// Whether a turned line joins the labels of several frames.
@@ -190,8 +214,30 @@ package struct FramedOrder {
             own.allSatisfy({ $0.neighbours.allSatisfy { start($0[0]) <= start($1[0]) } })
         else { return }
         let order: [Int] = own.joined().sorted { start($0[0]) < start($1[0]) }.flatMap(\.self)
-        let record = LinePart.Record(block: (parts.compactMap(\.record?.block).max() ?? 0) + 1, row: 0)
-        for index in order where isLevel(index) { parts[index].record = record }
+        makeParagraph(of: order.filter(isLevel))
         move(order, to: place)
+    }
+
+    /// Makes a paragraph of each ruled row that is read in steps. By space alone, its last cell may join the next row.
+    private mutating func groupStaggeredRows() {
+        let boxes: [PageBox] = parts.map { Self.box(of: $0, in: lines) }
+        var rows: [[Int]] = []
+        for (last, next) in parts.indices.neighbours
+        where Self.areStaggered(boxes[last], boxes[next]) && rows.last?.contains(next) != true {
+            guard let band = frames.band(around: boxes[last].union(boxes[next])) else { continue }
+            let row: [Int] = boxes.indices.filter { band.contains(middleOf: boxes[$0]) }
+            guard row.count <= Rules.longestRow, row.contains(last), row.contains(next),
+                row.neighbours.allSatisfy({ $1 == $0 + 1 && boxes[$1].bottom > boxes[$0].top }),
+                stretches(where: { band.contains(middleOf: lines[$0].words[$1].box) }) == [row],
+                row.allSatisfy({ parts[$0].record == nil })
+            else { continue }
+            rows.append(row)
+        }
+        for row in rows where rows.count >= Rules.leastRows { makeParagraph(of: row) }
+    }
+
+    private mutating func makeParagraph(of indices: [Int]) {
+        let record = LinePart.Record(block: (parts.compactMap(\.record?.block).max() ?? 0) + 1, row: 0)
+        for index in indices { (parts[index].record, parts[index].region) = (record, parts[indices[0]].region) }
     }
 }

@@ -52,6 +52,17 @@ struct PageFrames {
         outlines = groups.map(\.box)
     }
 
+    /// The area between the nearest horizontal rules that span a box, and lie above and below it.
+    func band(around box: PageBox) -> PageBox? {
+        let (x, y): (Double, Double) = box.middle
+        let span: (Double, Double) = (box.left + height, box.right - height)
+        guard let pair = Self.nearest(horizontal, to: y, at: x, spanning: span, beyond: 0) else { return nil }
+        let (top, bottom): (PageInk.Rule, PageInk.Rule) = (horizontal[pair.0], horizontal[pair.1])
+        return PageBox(
+            left: max(top.begin, bottom.begin), top: top.position(at: x), right: min(top.end, bottom.end),
+            bottom: bottom.position(at: x))
+    }
+
     private static func groups(of cells: [Cell]) -> [Cell] {
         cells.reduce(into: []) { groups, cell in
             let first: Int = groups.partition { !$0.sides.isDisjoint(with: cell.sides) }
