@@ -105,6 +105,18 @@ class FrameTests(DocumentTest):
                 if "dotted" not in row["source"] or not row.get("remark"):
                     self.assertEqual(paragraphs[1:], [" ".join(cells) for cells in rows])
 
+    def test_no_paragraph_takes_the_foot_of_an_entry_across_its_rule(self) -> None:
+        for count, left in itertools.product((2, 5), (36, 250)):
+            drawing = ""
+            for number, name in enumerate(NAMES[:count]):
+                y = 320 - 56 * number
+                entry = f"On {number + 3} May 1850 John {name} of this parish was married here by banns."
+                drawing += f"30 {y} 420 56 re S " + text(entry, 36, y + 44) + text(f"Signed: Mary {name}", left, y + 5)
+            self.write(f"in/{count}-{left}.pdf", pdf(drawing, size="480 400"))
+        for row in self.rows("in"):
+            names = [set(re.findall("|".join(NAMES), paragraph)) for paragraph in row["text"].split("\n\n")]
+            self.assertEqual(max(map(len, names)), 1, row["text"])
+
     def test_a_table_keeps_its_place_within_the_border_of_a_page(self) -> None:
         lines = ["The parish has these fees:", "Baptism 10", "Burial 12", "Marriage 15", "They are paid at Easter."]
         drawing = "20 20 440 360 re S " + text(lines[0], 40, 340) + text(lines[-1], 40, 190)

@@ -26,7 +26,6 @@ extension PageReading {
         let ordered: [LinePart] = regions?.order(lines, isRightToLeft: isRightToLeft) ?? LinePart.whole(lines)
         let levelled: [LayoutLine] = tilt == nil ? lines : read.layout(in: survey, tilt: tilt, origins: origins)
         var pageRules: PageRules? = survey.map { read.rules(of: $0, levelledBy: $0) }
-        // At plain quality, few pages are worth a survey.
         func findRules() throws(Failure) {
             guard pageRules == nil, text?.hasGraphics != false, decoded.image != nil else { return }
             pageRules = read.rules(of: try PageSurvey(decoded, seeksColumns: false), levelledBy: nil)
@@ -46,9 +45,10 @@ extension PageReading {
         let turned: [LayoutLine] = zip(lines, levelled).map {
             LayoutLine(words: $0.words, quarterTurns: $1.quarterTurns, table: $0.table, cell: $0.cell)
         }
-        if FramedOrder.needsRules(drawn.parts, of: turned) { try findRules() }
+        if lines.count > 1 { try findRules() }
         let framed = FramedOrder(
-            drawn.parts, of: turned, isRightToLeft: isRightToLeft, rules: pageRules ?? PageRules(),
+            drawn.parts, of: turned, paragraphs: read.map(\.paragraph), isRightToLeft: isRightToLeft,
+            rules: pageRules ?? PageRules(),
             cards: records.cardBoxes)
         // Records have their order from their words, whatever the regions.
         let followsRegions: Bool = regions != nil && 2 * records.parts.count { $0.record == nil } > records.parts.count

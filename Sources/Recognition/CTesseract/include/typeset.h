@@ -93,6 +93,8 @@ typedef struct ocr_line {
     size_t word_count;
     // In that table, from 1.
     int row, column;
+    // The same number for all lines of a paragraph.
+    int paragraph;
 } ocr_line;
 
 // The lines of a page that has a layout, in reading order. They live until the page changes. Null if out of memory.

@@ -276,14 +276,17 @@ const ocr_line *ocr_page_lines(ocr_page *page, size_t *count) {
             }
             const int turns = line.is_vertical_script ? 1 : (360 - line.degrees) / 90 % 4;
             const int table = block.kind == Block::Kind::table ? static_cast<int>(&block - layout.text.blocks.data()) + 1 : 0;
-            layout.lines.push_back({box_of(line.box), turns, line.baseline_at(0), line.slope(), line.height, false, false, -1, table, words.data(), words.size(), 0, 0});
+            layout.lines.push_back({box_of(line.box), turns, line.baseline_at(0), line.slope(), line.height, false, false, -1, table, words.data(), words.size(), 0, 0, 0});
         });
         auto line = layout.lines.begin();
+        int paragraph = 0;
         for (const Block &block : layout.text.blocks) {
             for (const Paragraph &cell : block.paragraphs) {
+                paragraph++;
                 for (size_t left = cell.lines.size(); left > 0; left--, ++line) {
                     line->row = cell.row;
                     line->column = cell.column;
+                    line->paragraph = paragraph;
                 }
             }
         }

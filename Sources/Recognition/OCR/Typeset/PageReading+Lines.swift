@@ -21,6 +21,7 @@ extension PageReading {
                         spaces: Int($0.spaces), isRightToLeft: $0.is_right_to_left, isTypeset: $0.is_typeset)
                 }, box: PageBox(line.box), quarterTurns: Int(line.quarter_turns))
             (own.baseline, own.slope, own.height) = (line.baseline, line.slope, line.height)
+            own.paragraph = Int(line.paragraph)
             own.table = line.table > 0 ? Int(line.table) : nil
             if line.table > 0 { own.cell = (max(Int(line.row) - 1, 0), max(Int(line.column) - 1, 0)) }
             return own
@@ -75,7 +76,8 @@ extension [PositionedLine] {
                         box: ocr_box(line.box), quarter_turns: Int32(line.quarterTurns), baseline: line.baseline,
                         slope: line.slope, height: line.height, may_join: line.mayJoin, begins_block: line.beginsBlock,
                         rank: Int32(clamping: line.rank ?? -1), table: Int32(clamping: line.table ?? 0),
-                        words: words.baseAddress?.advanced(by: first), word_count: line.words.count, row: 0, column: 0)
+                        words: words.baseAddress?.advanced(by: first), word_count: line.words.count, row: 0, column: 0,
+                        paragraph: 0)
                 }
                 return lines.withUnsafeBufferPointer(body)
             }

@@ -42,6 +42,8 @@ struct PositionedLine {
     var beginsBlock: Bool = false
     /// Where blocks are to follow the order of their lines' ranks.
     var rank: Int?
+    /// The same for all lines of a paragraph that was read.
+    var paragraph: Int = 0
     /// The same for all lines of a table.
     var table: Int?
     /// In that table, from 0.

@@ -30,13 +30,6 @@ package struct FramedOrder {
     private let height: Double
     private let frames: PageFrames
 
-    /// Whether the order leaves the way down the page, so that its rules matter.
-    package static func needsRules(_ parts: [LinePart], of lines: [LayoutLine]) -> Bool {
-        let steps: [(PageBox, PageBox)] = parts.map { box(of: $0, in: lines) }.neighbours
-        return parts.contains { !lines[$0.line].isLevel } || steps.contains { $1.bottom < $0.top }
-            || steps.count(where: areStaggered) > Rules.leastRows
-    }
-
     /// Whether a line stands lower than the one before it, and in another column.
     private static func areStaggered(_ line: PageBox, _ next: PageBox) -> Bool {
         line.intersection(next).width < 0 && next.top > line.middle.y
@@ -44,8 +37,12 @@ package struct FramedOrder {
 
     /// - Parameters:
     ///   - parts: of `lines`, in the order so far.
+    ///   - paragraphs: the number of each line's.
     ///   - cards: around the lines of each. Without a frame, a card is too uncertain to move a line.
-    package init(_ parts: [LinePart], of lines: [LayoutLine], isRightToLeft: Bool, rules: PageRules, cards: [PageBox]) {
+    package init(
+        _ parts: [LinePart], of lines: [LayoutLine], paragraphs: [Int], isRightToLeft: Bool, rules: PageRules,
+        cards: [PageBox]
+    ) {
         (self.parts, self.lines) = (parts, lines)
         height = lines.flatMap(\.words).map(\.box.height).quantile(0.5)
         frames = PageFrames(
@@ -56,6 +53,7 @@ package struct FramedOrder {
             join(row: row, isRightToLeft: isRightToLeft)
         }
         groupStaggeredRows()
+        endParagraphsAtRules(paragraphs)
         let unframed: [PageBox] = cards.filter { card in
             !frames.outlines.contains { $0.contains(middleOf: card) && cards.count(where: $0.contains) == 1 }
         }
@@ -234,6 +232,23 @@ package struct FramedOrder {
             rows.append(row)
         }
         for row in rows where rows.count >= Rules.leastRows { makeParagraph(of: row) }
+    }
+
+    /// Divides each paragraph that takes a part of one ruled entry across the rule. Lined paper, and a table with one line
+    /// in each row, keep their paragraphs.
+    private mutating func endParagraphsAtRules(_ paragraphs: [Int]) {
+        let boxes: [PageBox] = parts.map { Self.box(of: $0, in: lines) }
+        let numbers: [Int?] = parts.map {
+            $0.record == nil && lines[$0.line].table == nil ? paragraphs[$0.line] : nil
+        }
+        let entries: [[Int]] = parts.indices.runs { _, next in
+            parts[next].continuesLine || !frames.areDivided(boxes[next - 1], from: boxes[next])
+        }
+        func isDivided(_ entry: [Int]) -> Bool { entry.contains { numbers[$0] != numbers[entry[0]] } }
+        for (above, entry) in entries.neighbours where isDivided(above) || isDivided(entry) {
+            guard let number = numbers[entry[0]], number == numbers[entry[0] - 1] else { continue }
+            makeParagraph(of: Array(entry.prefix { numbers[$0] == number || parts[$0].continuesLine }))
+        }
     }
 
     private mutating func makeParagraph(of indices: [Int]) {

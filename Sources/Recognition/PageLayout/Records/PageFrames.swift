@@ -63,6 +63,16 @@ struct PageFrames {
             bottom: bottom.position(at: x))
     }
 
+    /// Whether a horizontal rule spans two lines, and runs between them.
+    func areDivided(_ line: PageBox, from next: PageBox) -> Bool {
+        let both: PageBox = line.union(next)
+        return horizontal.contains { rule in
+            let y: Double = rule.position(at: both.middle.x)
+            return rule.begin < both.left + height && rule.end > both.right - height && line.middle.y < y
+                && y < next.middle.y
+        }
+    }
+
     private static func groups(of cells: [Cell]) -> [Cell] {
         cells.reduce(into: []) { groups, cell in
             let first: Int = groups.partition { !$0.sides.isDisjoint(with: cell.sides) }
