@@ -113,9 +113,28 @@ class FrameTests(DocumentTest):
                 entry = f"On {number + 3} May 1850 John {name} of this parish was married here by banns."
                 drawing += f"30 {y} 420 56 re S " + text(entry, 36, y + 44) + text(f"Signed: Mary {name}", left, y + 5)
             self.write(f"in/{count}-{left}.pdf", pdf(drawing, size="480 400"))
+        columns = ""
+        for number, name in enumerate(NAMES):
+            x, y = 30 + 270 * (number // 3), 300 - 70 * (number % 3)
+            lines = {
+                58: f"The bachelor John {name} was married here by banns",
+                46: "in the presence of the whole congregation and with",
+                5: f"This was witnessed and signed by old Mary {name}",
+            }
+            columns += f"{x} {y} 255 70 re S " + "".join(text(line, x + 6, y + up) for up, line in lines.items())
+        self.write("in/columns.pdf", pdf(columns, size="590 400"))
         for row in self.rows("in"):
             names = [set(re.findall("|".join(NAMES), paragraph)) for paragraph in row["text"].split("\n\n")]
             self.assertEqual(max(map(len, names)), 1, row["text"])
+
+    def test_an_underline_ends_no_paragraph(self) -> None:
+        lines = ["The council met on Monday and agreed with", "Mary Adams that the roof must be repaired by"]
+        lines.append("John Baker, whatever the cost may be to them.")
+        drawing = "".join(text(line, 30, 300 - 13 * row) for row, line in enumerate(lines))
+        drawing += "30 285 m 232 285 l S " + text("The treasurer then gave his report.", 30, 240)
+        self.write("in/underline.pdf", pdf(drawing, size="480 400"))
+        [row] = self.rows("in")
+        self.assertIn("\n".join(lines), row["text"])
 
     def test_a_table_keeps_its_place_within_the_border_of_a_page(self) -> None:
         lines = ["The parish has these fees:", "Baptism 10", "Burial 12", "Marriage 15", "They are paid at Easter."]

@@ -238,15 +238,25 @@ package struct FramedOrder {
     /// in each row, keep their paragraphs.
     private mutating func endParagraphsAtRules(_ paragraphs: [Int]) {
         let boxes: [PageBox] = parts.map { Self.box(of: $0, in: lines) }
-        let numbers: [Int?] = parts.map {
-            $0.record == nil && lines[$0.line].table == nil ? paragraphs[$0.line] : nil
+        let numbers: [[Int]?] = parts.map { part in
+            guard part.record?.column == nil, part.record != nil || lines[part.line].table == nil else { return nil }
+            return part.record.map { [$0.block, $0.row] } ?? [paragraphs[part.line]]
         }
         let entries: [[Int]] = parts.indices.runs { _, next in
-            parts[next].continuesLine || !frames.areDivided(boxes[next - 1], from: boxes[next])
+            parts[next].continuesLine
+                || boxes[next].bottom > boxes[next - 1].top
+                    && !frames.areDivided(boxes[next - 1], from: boxes[next])
         }
-        func isDivided(_ entry: [Int]) -> Bool { entry.contains { numbers[$0] != numbers[entry[0]] } }
+        func isDivided(_ entry: [Int]) -> Bool {
+            entry.contains { numbers[$0] != numbers[entry[0]] }
+                && frames.band(around: boxes[entry[0]].grown(-boxes[entry[0]].width / 3, 0)) != nil
+        }
         for (above, entry) in entries.neighbours where isDivided(above) || isDivided(entry) {
-            guard let number = numbers[entry[0]], number == numbers[entry[0] - 1] else { continue }
+            let (first, last): (Int, Int) = (entry[0], entry[0] - 1)
+            guard let number = numbers[first], number == numbers[last],
+                frames.areDivided(boxes[last], from: boxes[first]),
+                lines[parts[first].line].words[parts[first].words.lowerBound].text.first?.isLowercase != true
+            else { continue }
             makeParagraph(of: Array(entry.prefix { numbers[$0] == number || parts[$0].continuesLine }))
         }
     }

@@ -63,13 +63,16 @@ struct PageFrames {
             bottom: bottom.position(at: x))
     }
 
-    /// Whether a horizontal rule spans two lines, and runs between them.
+    /// Whether a horizontal rule runs between two lines, and along most of the longer one. An underline lies within its line.
     func areDivided(_ line: PageBox, from next: PageBox) -> Bool {
-        let both: PageBox = line.union(next)
+        let longer: PageBox = line.width > next.width ? line : next
         return horizontal.contains { rule in
-            let y: Double = rule.position(at: both.middle.x)
-            return rule.begin < both.left + height && rule.end > both.right - height && line.middle.y < y
-                && y < next.middle.y
+            let y: Double = rule.position(at: longer.middle.x)
+            let isUnderline: Bool =
+                y < line.bottom + Rules.joint * height && rule.begin > line.left - height
+                && rule.end < line.right + height
+            return min(rule.end, longer.right) - max(rule.begin, longer.left) > longer.width / 2 && !isUnderline
+                && line.middle.y < y && y < next.middle.y
         }
     }
 
