@@ -42,10 +42,16 @@ def owner_of(read: str) -> int | None:
 
 
 class FrameTests(DocumentTest):
-    def misfiled(self, *options: str) -> dict[str, str]:
+    def misfiled(self) -> dict[str, str]:
         """The remark of each file whose note is not with the card that its name begins with."""
-        rows = {row["source"].rpartition("/")[2]: row for row in self.rows("in", *options)}
+        rows = {row["source"].rpartition("/")[2]: row for row in self.rows("in")}
         return {name: row.get("remark") or "" for name, row in rows.items() if owner_of(row["text"]) != int(name[0])}
+
+    def expect_one_name_in_each_paragraph(self) -> None:
+        for row in self.rows("in"):
+            with self.subTest(row["source"]):
+                names = [set(re.findall("|".join(NAMES), paragraph)) for paragraph in row["text"].split("\n\n")]
+                self.assertEqual(max(map(len, names)), 1, row["text"])
 
     def test_a_note_stays_in_its_frame(self) -> None:
         for (count, owner), note in itertools.product([(2, 0), (6, 4), (6, 1)], NOTES):
@@ -123,9 +129,25 @@ class FrameTests(DocumentTest):
             }
             columns += f"{x} {y} 255 70 re S " + "".join(text(line, x + 6, y + up) for up, line in lines.items())
         self.write("in/columns.pdf", pdf(columns, size="590 400"))
-        for row in self.rows("in"):
-            names = [set(re.findall("|".join(NAMES), paragraph)) for paragraph in row["text"].split("\n\n")]
-            self.assertEqual(max(map(len, names)), 1, row["text"])
+        self.expect_one_name_in_each_paragraph()
+
+    def test_a_rule_ends_an_entry_whatever_its_wording(self) -> None:
+        full = "John {} of this parish was married here by banns"
+        # The first and last line of each entry, the start of its rule, and their number.
+        cases = {
+            "particle": ("van der {}, John, was married here by banns", "Signed: Mary {}", 30, 4),
+            "full": (full, full, 34, 4),
+            "pair": (full, "Signed: Mary {}", 30, 2),
+            "indented": ("No. 2 {}", full, 90, 4),
+        }
+        for case, (head, foot, left, count) in cases.items():
+            drawing = ""
+            for number, name in enumerate(NAMES[:count]):
+                y = 320 - 56 * number
+                drawing += text(head.format(name), 36, y + 46) + text(foot.format(name), 36, y + 3)
+                drawing += f"{left} {y} m 280 {y} l S " * (number < count - 1)
+            self.write(f"in/{case}.pdf", pdf(drawing, size="480 400"))
+        self.expect_one_name_in_each_paragraph()
 
     def test_an_underline_ends_no_paragraph(self) -> None:
         lines = ["The council met on Monday and agreed with", "Mary Adams that the roof must be repaired by"]

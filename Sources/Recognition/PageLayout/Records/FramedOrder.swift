@@ -247,15 +247,11 @@ package struct FramedOrder {
                 || boxes[next].bottom > boxes[next - 1].top
                     && !frames.areDivided(boxes[next - 1], from: boxes[next])
         }
-        func isDivided(_ entry: [Int]) -> Bool {
-            entry.contains { numbers[$0] != numbers[entry[0]] }
-                && frames.band(around: boxes[entry[0]].grown(-boxes[entry[0]].width / 3, 0)) != nil
-        }
+        func isDivided(_ entry: [Int]) -> Bool { entry.contains { numbers[$0] != numbers[entry[0]] } }
         for (above, entry) in entries.neighbours where isDivided(above) || isDivided(entry) {
             let (first, last): (Int, Int) = (entry[0], entry[0] - 1)
             guard let number = numbers[first], number == numbers[last],
-                frames.areDivided(boxes[last], from: boxes[first]),
-                lines[parts[first].line].words[parts[first].words.lowerBound].text.first?.isLowercase != true
+                frames.areDivided(boxes[last], from: boxes[first])
             else { continue }
             makeParagraph(of: Array(entry.prefix { numbers[$0] == number || parts[$0].continuesLine }))
         }

@@ -8,6 +8,8 @@ struct PageFrames {
         static let corner: Double = 1.5
         /// In those heights, by which the parts of one vertical rule miss each other.
         static let joint: Double = 0.3
+        /// In those heights, between the rules around an entry of several lines.
+        static let lowestEntry: Double = 3
     }
 
     private struct Cell: Hashable {
@@ -63,17 +65,25 @@ struct PageFrames {
             bottom: bottom.position(at: x))
     }
 
-    /// Whether a horizontal rule runs between two lines, and along most of the longer one. An underline lies within its line.
+    /// Whether a horizontal rule runs between two lines, and is at least half as long.
     func areDivided(_ line: PageBox, from next: PageBox) -> Bool {
         let longer: PageBox = line.width > next.width ? line : next
         return horizontal.contains { rule in
             let y: Double = rule.position(at: longer.middle.x)
-            let isUnderline: Bool =
-                y < line.bottom + Rules.joint * height && rule.begin > line.left - height
-                && rule.end < line.right + height
-            return min(rule.end, longer.right) - max(rule.begin, longer.left) > longer.width / 2 && !isUnderline
-                && line.middle.y < y && y < next.middle.y
+            return line.middle.y + line.height / 4 < y && y < next.middle.y - next.height / 4
+                && rule.begin < longer.right && rule.end > longer.left && rule.end - rule.begin > longer.width / 2
+                && !isUnderline(rule, of: line)
         }
+    }
+
+    /// The rule below an entry may fit its last line too, but has others like it at some distance.
+    private func isUnderline(_ rule: PageInk.Rule, of line: PageBox) -> Bool {
+        rule.position(at: line.middle.x) < line.bottom + Rules.joint * height
+            && rule.begin > line.left - height && rule.end < line.right + height
+            && !horizontal.contains {
+                max(abs($0.begin - rule.begin), abs($0.end - rule.end)) < Rules.joint * height
+                    && abs($0.atBegin - rule.atBegin) > Rules.lowestEntry * height
+            }
     }
 
     private static func groups(of cells: [Cell]) -> [Cell] {
