@@ -233,17 +233,17 @@ class Trial:
         """Waits for the batch, or until an idle fleet has exited."""
 
         def attempt() -> bool:
-            status = self.run_wait(HOLD_SECONDS + 1)
-            if status == FAILED and self.fleet.running:
-                self.retry_failures()
-            return status == 0 or (self.exits_when_idle and not self.fleet.running)
+            answer = self.run_wait(HOLD_SECONDS + 1)
+            if answer.returncode == FAILED and self.fleet.running:
+                self.retry_failures(answer.stdout + answer.stderr)
+            return answer.returncode == 0 or (self.exits_when_idle and not self.fleet.running)
 
         self.insist("wait", attempt)
 
-    def retry_failures(self) -> None:
+    def retry_failures(self, report: str) -> None:
         """Requeues the jobs that have failed or lack a PDF, once their fault has ended."""
         if not (self.denied_file or isinstance(self.case, Damage)):
-            self.problems.append(f"a sound file fails permanently: {self.fleet.ask('jobs', *BATCH).stdout}")
+            self.problems.append(f"a sound file fails permanently: {report}{self.fleet.ask('jobs', *BATCH).stdout}")
         elif not self.fault.is_active:
             self.fleet.ask("retry", *BATCH, *(self.world.root + name for name in self.owed))
 
@@ -280,7 +280,7 @@ class Trial:
             self.poll(lambda: not self.fleet.running, HOLD_SECONDS if "stopped" in answer.stdout else 0)
             self.restart()
             # A watch that is stopped before it has caught up is interrupted.
-            if self.run_wait(HOLD_SECONDS) == 0 and self.is_watching:
+            if self.run_wait(HOLD_SECONDS).returncode == 0 and self.is_watching:
                 self.fleet.ask("watch", "stop", *BATCH)
             return False
 
@@ -366,9 +366,9 @@ class Trial:
             self.judge(name, began)
         return answer
 
-    def run_wait(self, seconds: int) -> int:
-        """The exit status of `wait`."""
-        return self.claim("wait", "wait", *BATCH, "--timeout", f"{seconds}s").returncode
+    def run_wait(self, seconds: int) -> subprocess.CompletedProcess[str]:
+        """Runs `wait` with a timeout."""
+        return self.claim("wait", "wait", *BATCH, "--timeout", f"{seconds}s")
 
     def export(self, *flags: str) -> bool:
         """Whether an export succeeds. If so, it must have every page itself."""
