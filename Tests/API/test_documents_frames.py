@@ -138,6 +138,7 @@ class FrameTests(DocumentTest):
             "particle": ("van der {}, John, was married here by banns", "Signed: Mary {}", 30, 4),
             "full": (full, full, 34, 4),
             "pair": (full, "Signed: Mary {}", 30, 2),
+            "full pair": (full, full, 30, 2),
             "indented": ("No. 2 {}", full, 90, 4),
         }
         for case, (head, foot, left, count) in cases.items():
@@ -147,6 +148,11 @@ class FrameTests(DocumentTest):
                 drawing += text(head.format(name), 36, y + 46) + text(foot.format(name), 36, y + 3)
                 drawing += f"{left} {y} m 280 {y} l S " * (number < count - 1)
             self.write(f"in/{case}.pdf", pdf(drawing, size="480 400"))
+        tight = ""
+        for number, name in enumerate(NAMES):
+            y = 340 - 38 * number
+            tight += f"30 {y} m 450 {y} l S " + "".join(text(full.format(name), 36, y + up) for up in (28, 16, 4))
+        self.write("in/tight.pdf", pdf(tight, size="480 400"))
         self.expect_one_name_in_each_paragraph()
 
     def test_an_underline_ends_no_paragraph(self) -> None:
@@ -155,6 +161,17 @@ class FrameTests(DocumentTest):
         drawing = "".join(text(line, 30, 300 - 13 * row) for row, line in enumerate(lines))
         drawing += "30 285 m 232 285 l S " + text("The treasurer then gave his report.", 30, 240)
         self.write("in/underline.pdf", pdf(drawing, size="480 400"))
+        [row] = self.rows("in")
+        self.assertIn("\n".join(lines), row["text"])
+
+    def test_prose_that_is_underlined_throughout_stays_one_paragraph(self) -> None:
+        lines = [f"and the council met again on day {day} of May" for day in range(1, 9)]
+        drawing = "".join(
+            text(line, 30, 300 - 13 * row) + f"30 {298 - 13 * row} m 276 {298 - 13 * row} l S "
+            for row, line in enumerate(lines)
+        )
+        drawing += text("Minutes", 30, 350) + text("The treasurer then gave his report.", 30, 160)
+        self.write("in/underlined.pdf", pdf(drawing, size="480 400", font="Courier"))
         [row] = self.rows("in")
         self.assertIn("\n".join(lines), row["text"])
 

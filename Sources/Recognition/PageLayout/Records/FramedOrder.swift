@@ -71,10 +71,10 @@ package struct FramedOrder {
 
     /// In the order in which they begin.
     ///
-    /// - Parameter places: the frames of a word, by the indices of its line and itself.
-    private func readings(_ places: (Int, Int) -> [PageBox]) -> [Reading] {
+    /// - Parameter enclosing: the frames of a word, by the indices of its line and itself.
+    private func readings(_ enclosing: (Int, Int) -> [PageBox]) -> [Reading] {
         var ranks: [PageBox: [Int]] = [:]
-        for (rank, own) in parts.flatMap({ part in part.words.map { places(part.line, $0) } }).enumerated() {
+        for (rank, own) in parts.flatMap({ part in part.words.map { enclosing(part.line, $0) } }).enumerated() {
             for frame in own { ranks[frame, default: []].append(rank) }
         }
         return ranks.map { frame, own in (frame, 1 + own.neighbours.count { $1 > $0 + 1 }, own[0]...own[own.count - 1])
@@ -166,10 +166,10 @@ package struct FramedOrder {
     }
 
     /// Puts some parts in the place of one of them.
-    private mutating func move(_ order: [Int], to place: Int) {
+    private mutating func move(_ order: [Int], to position: Int) {
         let members: Set<Int> = Set(order)
-        for index in order { parts[index].region = parts[place].region }
-        parts = parts.indices.flatMap { $0 == place ? order : members.contains($0) ? [] : [$0] }.map { parts[$0] }
+        for index in order { parts[index].region = parts[position].region }
+        parts = parts.indices.flatMap { $0 == position ? order : members.contains($0) ? [] : [$0] }.map { parts[$0] }
     }
 
     /// Moves the lines of a frame to its main stretch, unless they may be parts of several rows.
@@ -208,12 +208,12 @@ package struct FramedOrder {
         // The text of one cell may be divided for a reason, as by a table within it.
         let cells: [Set<PageBox?>] = all.map { Set($0.flatMap { frames.cells[parts[$0].line][parts[$0].words] }) }
         guard areStaggered, cells.joined().count == Set(cells.joined()).count,
-            let place = all.joined().first(where: isLevel),
+            let position = all.joined().first(where: isLevel),
             own.allSatisfy({ $0.neighbours.allSatisfy { start($0[0]) <= start($1[0]) } })
         else { return }
         let order: [Int] = own.joined().sorted { start($0[0]) < start($1[0]) }.flatMap(\.self)
         makeParagraph(of: order.filter(isLevel))
-        move(order, to: place)
+        move(order, to: position)
     }
 
     /// Makes a paragraph of each ruled row that is read in steps. By space alone, its last cell may join the next row.
@@ -234,7 +234,7 @@ package struct FramedOrder {
         for row in rows where rows.count >= Rules.leastRows { makeParagraph(of: row) }
     }
 
-    /// Divides each paragraph that takes a part of one ruled entry across the rule. Lined paper, and a table with one line
+    /// Divides each paragraph that crosses the rule between two entries. Lined paper, and a table with one line
     /// in each row, keep their paragraphs.
     private mutating func endParagraphsAtRules(_ paragraphs: [Int]) {
         let boxes: [PageBox] = parts.map { Self.box(of: $0, in: lines) }
@@ -248,7 +248,9 @@ package struct FramedOrder {
                     && !frames.areDivided(boxes[next - 1], from: boxes[next])
         }
         func isDivided(_ entry: [Int]) -> Bool { entry.contains { numbers[$0] != numbers[entry[0]] } }
-        for (above, entry) in entries.neighbours where isDivided(above) || isDivided(entry) {
+        func hasSeveralLines(_ entry: [Int]) -> Bool { entry.count { !parts[$0].continuesLine } > 1 }
+        for (above, entry) in entries.neighbours
+        where isDivided(above) || isDivided(entry) || hasSeveralLines(above) && hasSeveralLines(entry) {
             let (first, last): (Int, Int) = (entry[0], entry[0] - 1)
             guard let number = numbers[first], number == numbers[last],
                 frames.areDivided(boxes[last], from: boxes[first])

@@ -76,14 +76,15 @@ struct PageFrames {
         }
     }
 
-    /// The rule below an entry may fit its last line too, but has others like it at some distance.
+    /// The rule below an entry may fit its last line too, but the nearest rule like it is several lines away.
     private func isUnderline(_ rule: PageInk.Rule, of line: PageBox) -> Bool {
-        rule.position(at: line.middle.x) < line.bottom + Rules.joint * height
-            && rule.begin > line.left - height && rule.end < line.right + height
-            && !horizontal.contains {
-                max(abs($0.begin - rule.begin), abs($0.end - rule.end)) < Rules.joint * height
-                    && abs($0.atBegin - rule.atBegin) > Rules.lowestEntry * height
-            }
+        let slack: Double = Rules.joint * height
+        guard rule.position(at: line.middle.x) < line.bottom + slack, rule.begin > line.left - slack,
+            rule.end < line.right + slack
+        else { return false }
+        let distances: [Double] = horizontal.filter { max(abs($0.begin - rule.begin), abs($0.end - rule.end)) < slack }
+            .map { abs($0.atBegin - rule.atBegin) }.filter { $0 > slack }
+        return distances.min() ?? 0 < Rules.lowestEntry * height
     }
 
     private static func groups(of cells: [Cell]) -> [Cell] {
