@@ -153,6 +153,12 @@ class FrameTests(DocumentTest):
             y = 340 - 38 * number
             tight += f"30 {y} m 450 {y} l S " + "".join(text(full.format(name), 36, y + up) for up in (28, 16, 4))
         self.write("in/tight.pdf", pdf(tight, size="480 400"))
+        mixed, y = "", 370
+        for name, count in zip(NAMES, (2, 1, 2, 2, 1, 2), strict=True):
+            mixed += "".join(text(full.format(name), 36, y - 12 * row) for row in range(count))
+            y -= 12 * count + 2
+            mixed += f"30 {y + 10} m 450 {y + 10} l S "
+        self.write("in/mixed.pdf", pdf(mixed, size="480 400"))
         self.expect_one_name_in_each_paragraph()
 
     def test_an_underline_ends_no_paragraph(self) -> None:
@@ -164,16 +170,14 @@ class FrameTests(DocumentTest):
         [row] = self.rows("in")
         self.assertIn("\n".join(lines), row["text"])
 
-    def test_prose_that_is_underlined_throughout_stays_one_paragraph(self) -> None:
+    def test_a_sentence_runs_on_across_its_underlines(self) -> None:
         lines = [f"and the council met again on day {day} of May" for day in range(1, 9)]
-        drawing = "".join(
-            text(line, 30, 300 - 13 * row) + f"30 {298 - 13 * row} m 276 {298 - 13 * row} l S "
-            for row, line in enumerate(lines)
-        )
-        drawing += text("Minutes", 30, 350) + text("The treasurer then gave his report.", 30, 160)
-        self.write("in/underlined.pdf", pdf(drawing, size="480 400", font="Courier"))
-        [row] = self.rows("in")
-        self.assertIn("\n".join(lines), row["text"])
+        prose = "".join(text(line, 30, 300 - 13 * row) for row, line in enumerate(lines))
+        prose += text("Minutes", 30, 350) + text("The treasurer then gave his report.", 30, 160)
+        for name, (rows, end) in {"all": (range(8), 276), "twice": ((1, 5), 276), "long": ((3,), 282)}.items():
+            rules = "".join(f"30 {298 - 13 * row} m {end} {298 - 13 * row} l S " for row in rows)
+            self.write(f"in/{name}.pdf", pdf(prose + rules, size="480 400", font="Courier"))
+        self.assertEqual([row["source"] for row in self.rows("in") if "\n".join(lines) not in row["text"]], [])
 
     def test_a_table_keeps_its_place_within_the_border_of_a_page(self) -> None:
         lines = ["The parish has these fees:", "Baptism 10", "Burial 12", "Marriage 15", "They are paid at Easter."]

@@ -247,16 +247,22 @@ package struct FramedOrder {
                 || boxes[next].bottom > boxes[next - 1].top
                     && !frames.areDivided(boxes[next - 1], from: boxes[next])
         }
-        func isDivided(_ entry: [Int]) -> Bool { entry.contains { numbers[$0] != numbers[entry[0]] } }
-        func hasSeveralLines(_ entry: [Int]) -> Bool { entry.count { !parts[$0].continuesLine } > 1 }
         for (above, entry) in entries.neighbours
-        where isDivided(above) || isDivided(entry) || hasSeveralLines(above) && hasSeveralLines(entry) {
+        where [above, entry].contains(where: { $0.count { !parts[$0].continuesLine } > 1 }) {
             let (first, last): (Int, Int) = (entry[0], entry[0] - 1)
             guard let number = numbers[first], number == numbers[last],
-                frames.areDivided(boxes[last], from: boxes[first])
+                frames.areDivided(boxes[last], from: boxes[first]), !wraps(at: first, after: above, boxes: boxes)
             else { continue }
             makeParagraph(of: Array(entry.prefix { numbers[$0] == number || parts[$0].continuesLine }))
         }
+    }
+
+    /// Whether a sentence runs on across a rule, which then underlines it or is a blank to fill in.
+    private func wraps(at first: Int, after above: [Int], boxes: [PageBox]) -> Bool {
+        let word: LayoutLine.Word = lines[parts[first].line].words[parts[first].words.lowerBound]
+        let last: PageBox = boxes[first - 1]
+        let edge: Double = (above.suffix(2) + [first]).map { boxes[$0].right }.max() ?? 0
+        return word.text.first?.isLowercase == true && last.right + word.box.width + height > edge
     }
 
     private mutating func makeParagraph(of indices: [Int]) {

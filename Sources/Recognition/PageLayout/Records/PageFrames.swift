@@ -9,7 +9,7 @@ struct PageFrames {
         /// In those heights, by which the parts of one vertical rule miss each other.
         static let joint: Double = 0.3
         /// In those heights, between the rules around an entry of several lines.
-        static let lowestEntry: Double = 3
+        static let lowestEntry: Double = 2
     }
 
     private struct Cell: Hashable {
