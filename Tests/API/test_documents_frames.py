@@ -138,6 +138,7 @@ class FrameTests(DocumentTest):
             "particle": ("van der {}, John, was married here by banns", "Signed: Mary {}", 30, 4),
             "full": (full, full, 34, 4),
             "pair": (full, "Signed: Mary {}", 30, 2),
+            "full stop": ("van " + full[5:], full + ".", 30, 4),
             "full pair": (full, full, 30, 2),
             "indented": ("No. 2 {}", full, 90, 4),
         }
@@ -162,10 +163,10 @@ class FrameTests(DocumentTest):
         self.expect_one_name_in_each_paragraph()
 
     def test_an_underline_ends_no_paragraph(self) -> None:
-        lines = ["The council met on Monday and agreed with", "Mary Adams that the roof must be repaired by"]
-        lines.append("John Baker, whatever the cost may be to them.")
+        lines = ["The council met on Monday and agreed with", "Mary Adams that the roof be repaired by Fitz-"]
+        lines.append("Gerald, whatever the cost may be to them.")
         drawing = "".join(text(line, 30, 300 - 13 * row) for row, line in enumerate(lines))
-        drawing += "30 285 m 232 285 l S " + text("The treasurer then gave his report.", 30, 240)
+        drawing += "30 285 m 236 285 l S " + text("The treasurer then gave his report.", 30, 240)
         self.write("in/underline.pdf", pdf(drawing, size="480 400"))
         [row] = self.rows("in")
         self.assertIn("\n".join(lines), row["text"])

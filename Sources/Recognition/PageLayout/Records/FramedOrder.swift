@@ -262,7 +262,11 @@ package struct FramedOrder {
         let word: LayoutLine.Word = lines[parts[first].line].words[parts[first].words.lowerBound]
         let last: PageBox = boxes[first - 1]
         let edge: Double = (above.suffix(2) + [first]).map { boxes[$0].right }.max() ?? 0
-        return word.text.first?.isLowercase == true && last.right + word.box.width + height > edge
+        let ending: [Character] = lines[parts[first - 1].line].words[parts[first - 1].words.upperBound - 1].text.suffix(
+            2)
+        let isHyphenated: Bool = ending.last == "-" && ending[0].isLetter
+        return (isHyphenated || word.text.first?.isLowercase == true && ending.last != ".")
+            && last.right + word.box.width + height > edge
     }
 
     private mutating func makeParagraph(of indices: [Int]) {
