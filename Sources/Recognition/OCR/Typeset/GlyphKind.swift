@@ -83,7 +83,10 @@ struct GlyphSorter {
 }
 
 extension Unicode.Scalar {
-    var isAlphanumeric: Bool { properties.isAlphabetic || properties.numericType != nil }
+    var isAlphanumeric: Bool {
+        guard isASCII else { return properties.isAlphabetic || properties.numericType != nil }
+        return ("a"..."z").contains(self) || ("A"..."Z").contains(self) || ("0"..."9").contains(self)
+    }
 
     /// Whether it is the number of a glyph instead of a character.
     var isMeaningless: Bool {

@@ -152,11 +152,12 @@ package struct DrawnOrder {
         let gap: Double = (line.box.top - above.box.bottom) / line.height
         let wraps: Bool =
             gap < Rules.gap.wrap && line.beginsInLowerCase && line.box.left < above.box.right || above.wraps(into: line)
-        guard gap > -Rules.gap.wrap, wraps || gap < Rules.gap.heading && line.box.intersection(above.box).width > 0,
-            (above.words + line.words).count(where: \.isSubstantial) >= Rules.proseWords
+        guard gap > -Rules.gap.wrap, wraps || gap < Rules.gap.heading && line.box.intersection(above.box).width > 0
         else { return false }
-        return words.ranks[line.positions[0]] < words.ranks[above.positions[0]]
+        let isOutOfOrder: Bool =
+            words.ranks[line.positions[0]] < words.ranks[above.positions[0]]
             || wraps && line.beginsInLowerCase && words.isInterruptedHorizontally([above, line])
+        return isOutOfOrder && (above.words + line.words).count(where: \.isSubstantial) >= Rules.proseWords
     }
 
     /// The most rows in succession that begin before the one above has ended.
