@@ -162,6 +162,38 @@ class FrameTests(DocumentTest):
         self.write("in/mixed.pdf", pdf(mixed, size="480 400"))
         self.expect_one_name_in_each_paragraph()
 
+    def test_a_rule_that_runs_past_the_text_ends_each_entry(self) -> None:
+        wordings = ["van {} of this parish was married here by banns", "John {} of this parish was married in May-"]
+        shapes = [(2, 2, 2, 2, 2, 2), (2, 1, 1, 1, 2, 1), (3, 1, 2, 1, 1, 1)]
+        for (number, wording), counts in itertools.product(enumerate(wordings), shapes):
+            drawing, y = "", 370
+            for name, count in zip(NAMES, counts, strict=True):
+                drawing += "".join(text(wording.format(name), 36, y - 12 * row) for row in range(count))
+                y -= 12 * count + 1
+                drawing += f"30 {y + 10} m 450 {y + 10} l S "
+            self.write(f"in/{number}-{counts}.pdf", pdf(drawing, size="480 400"))
+        self.expect_one_name_in_each_paragraph()
+
+    def test_a_long_underline_or_a_blank_divides_no_sentence_silently(self) -> None:
+        lines = ["The council met and agreed with Mr.", "Adams that the roof be repaired for", "250 pounds in all."]
+        prose = "".join(text(line, 30, 300 - 13 * row) for row, line in enumerate(lines))
+        prose += text("The treasurer then gave his report.", 30, 220)
+        for row, (left, right) in itertools.product((0, 1), [(26, 244), (30, 246), (120, 300)]):
+            rule = f"{left} {298 - 13 * row} m {right} {298 - 13 * row} l S"
+            self.write(f"in/{row}-{left}.pdf", pdf(prose + rule, size="480 400", font="Courier"))
+        divided = [row for row in self.rows("in") if "\n".join(lines) not in row["text"]]
+        self.assertEqual([row["source"] for row in divided if not row.get("remark")], [])
+
+    def test_prose_on_lined_paper_is_one_paragraph_with_a_flag(self) -> None:
+        lines = ["Remarks of the clerk of the parish council:"]
+        lines += [f"{word} met again on the first day of May with" for word in ("we", "Mary", "and", "who", "they")]
+        drawing = "".join(text(line, 30, 300 - 14 * row) for row, line in enumerate(lines))
+        drawing += "".join(f"20 {297 - 14 * row} m 450 {297 - 14 * row} l S " for row in range(1, 9))
+        self.write("in/lined.pdf", pdf(drawing + text("Form 12", 30, 120), size="480 400"))
+        [row] = self.rows("in")
+        self.assertIn("\n".join(lines), row["text"])
+        self.assertIn("ambiguous layout", row["remark"])
+
     def test_an_underline_ends_no_paragraph(self) -> None:
         lines = ["The council met on Monday and agreed with", "Mary Adams that the roof be repaired by Fitz-"]
         lines.append("Gerald, whatever the cost may be to them.")
@@ -178,6 +210,12 @@ class FrameTests(DocumentTest):
         for name, (rows, end) in {"all": (range(8), 276), "twice": ((1, 5), 276), "long": ((3,), 282)}.items():
             rules = "".join(f"30 {298 - 13 * row} m {end} {298 - 13 * row} l S " for row in rows)
             self.write(f"in/{name}.pdf", pdf(prose + rules, size="480 400", font="Courier"))
+        others = {
+            "link": "30 255.5 m 200 255.5 l S",
+            "background": "".join(f"20 {y} m 450 {y} l S " for y in (297, *range(100, 141, 5))),
+        }
+        for name, rules in others.items():
+            self.write(f"in/{name}.pdf", pdf(prose + "0.3 w " + rules, size="480 400", font="Courier"))
         self.assertEqual([row["source"] for row in self.rows("in") if "\n".join(lines) not in row["text"]], [])
 
     def test_a_table_keeps_its_place_within_the_border_of_a_page(self) -> None:

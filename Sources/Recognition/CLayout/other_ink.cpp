@@ -98,7 +98,7 @@ bool may_be_text(Pix *grey, Pix *edges, const Rectangle &mark, double point) {
 
 }  // namespace
 
-std::vector<Rectangle> ocr::possible_text(Pix *grey, size_t limit, std::vector<Rectangle> &small_marks) {
+std::vector<Rectangle> ocr::possible_text(Pix *grey, size_t limit, std::vector<Rectangle> &small_marks, std::vector<Rectangle> &shapes) {
     const double point = std::max(pixGetYRes(grey), 1) / 144.0;
     const PixOwner edges = edges_of(grey);
     std::vector<Rectangle> marks;
@@ -109,6 +109,8 @@ std::vector<Rectangle> ocr::possible_text(Pix *grey, size_t limit, std::vector<R
             marks.push_back(whole);
         } else if (mark.width() <= small_width * point && mark.height() <= small_height * point && small_marks.size() < limit) {
             small_marks.push_back(whole);
+        } else if (shapes.size() < limit) {
+            shapes.push_back(whole);
         }
     }
     return marks;

@@ -27,7 +27,8 @@ extension PageReading {
         let levelled: [LayoutLine] = tilt == nil ? lines : read.layout(in: survey, tilt: tilt, origins: origins)
         var pageRules: PageRules? = survey.map { read.rules(of: $0, levelledBy: $0) }
         func findRules() throws(Failure) {
-            guard pageRules == nil, text?.hasGraphics != false, decoded.image != nil else { return }
+            guard pageRules == nil, decoded.image != nil else { return }
+            if let text, text.graphics?.map(text.mapping(to: decoded)).allSatisfy(lines.haveInMargin) == true { return }
             pageRules = read.rules(of: try PageSurvey(decoded, seeksColumns: false), levelledBy: nil)
         }
         // Tilted words are levelled without their rules.
@@ -41,14 +42,13 @@ extension PageReading {
             if !rules.isEmpty { records = joinRecords() }
         }
         let drawn = DrawnOrder(records.parts, of: records.lines, isRightToLeft: isRightToLeft)
+        // Before the survey below, which may find rules that the records were joined without.
         let check = OrderCheck(drawn.parts, of: levelled, isRightToLeft: isRightToLeft, rules: rules)
-        let turned: [LayoutLine] = zip(lines, levelled).map {
-            LayoutLine(words: $0.words, quarterTurns: $1.quarterTurns, table: $0.table, cell: $0.cell)
-        }
-        if lines.count > 1 { try findRules() }
+        var turned: [LayoutLine] = lines
+        for index in lines.indices { turned[index].quarterTurns = levelled[index].quarterTurns }
+        if lines.count > 1, drawn.parts.count <= RecordLayout.phraseLimit { try findRules() }
         let framed = FramedOrder(
-            drawn.parts, of: turned, paragraphs: read.map(\.paragraph), isRightToLeft: isRightToLeft,
-            rules: pageRules ?? PageRules(),
+            drawn.parts, of: turned, isRightToLeft: isRightToLeft, rules: pageRules ?? PageRules(),
             cards: records.cardBoxes)
         // Records have their order from their words, whatever the regions.
         let followsRegions: Bool = regions != nil && 2 * records.parts.count { $0.record == nil } > records.parts.count
@@ -174,7 +174,8 @@ extension [PositionedLine] {
                         box: box, text: word.text, baseline: baseline, confidence: word.confidence)
                     if word.isTypeset, untilted == nil { own.drawingRank = origins?.rank(of: word.box) }
                     return own
-                }, quarterTurns: isStamp ? 1 : line.quarterTurns, table: line.table, cell: line.cell)
+                }, quarterTurns: isStamp ? 1 : line.quarterTurns, paragraph: line.paragraph, table: line.table,
+                cell: line.cell)
         }
     }
 }

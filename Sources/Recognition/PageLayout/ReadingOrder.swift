@@ -36,12 +36,18 @@ package struct LayoutLine: Sendable {
     package var words: [Word]
     /// Clockwise. A line that is rotated is never cut.
     package var quarterTurns: Int
+    /// The same for all lines of one.
+    package var paragraph: Int
     /// The lines of one table are consecutive, and stay together.
     package var table: Int?
     /// In that table, from 0.
     package var cell: (row: Int, column: Int)?
 
-    package init(words: [Word], quarterTurns: Int = 0, table: Int? = nil, cell: (row: Int, column: Int)? = nil) {
+    package init(
+        words: [Word], quarterTurns: Int = 0, paragraph: Int = 0, table: Int? = nil,
+        cell: (row: Int, column: Int)? = nil
+    ) {
+        self.paragraph = paragraph
         (self.words, self.quarterTurns, self.table, self.cell) = (words, quarterTurns, table, cell)
     }
 

@@ -36,7 +36,9 @@ bool ocr_text_ink_is_solid(const ocr_text_ink *ink, ocr_box box);
 bool ocr_text_ink_is_over_marks(const ocr_text_ink *ink, ocr_box box);
 // Finds the marks of the page without text that may be text too: rules, frames and bullets are none. Returns their number,
 // at most `capacity`, which it also returns if out of memory. `small_marks` has the same capacity, and gets the dots, dashes and bullets.
-size_t ocr_text_ink_other_marks(const ocr_text_ink *ink, ocr_box *marks, size_t capacity, ocr_box *small_marks, size_t *small_count);
+// `shapes` gets the rules, frames and fills likewise.
+size_t ocr_text_ink_other_marks(
+    const ocr_text_ink *ink, ocr_box *marks, size_t capacity, ocr_box *small_marks, size_t *small_count, ocr_box *shapes, size_t *shape_count);
 // Finds the marks of the text that lie outside the boxes of its words, and returns their number likewise.
 size_t ocr_text_ink_unclaimed(const ocr_text_ink *ink, const ocr_box *words, size_t count, ocr_box *marks, size_t capacity);
 // Gives a box of the rendering with text the pixels that it has without.

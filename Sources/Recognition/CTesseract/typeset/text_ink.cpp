@@ -100,11 +100,14 @@ struct ocr_text_ink {
             pixRasterop(claimed.get(), word->left, word->top, word->right - word->left, word->bottom - word->top, PIX_SET, nullptr, 0, 0);
         }
         l_int32 is_all_claimed = 0;
-        pixZero(owned(pixSubtract(nullptr, black.get(), claimed.get())).get(), &is_all_claimed);
+        const PixOwner outside = owned(pixSubtract(nullptr, black.get(), claimed.get()));
+        pixZero(outside.get(), &is_all_claimed);
         if (is_all_claimed) return {};
+        // Labelling all letters of the page would take several times as long.
+        pixSeedfillBinary(outside.get(), outside.get(), black.get(), 8);
         const auto is_claimed = [&](int x, int y) { return GET_DATA_BIT(row_of(claimed.get(), y), x) != 0; };
         std::vector<Rectangle> marks;
-        for (const Rectangle &mark : components(black.get())) {
+        for (const Rectangle &mark : components(outside.get())) {
             // The ends of a letter may overhang its word.
             const int across = 3 * mark.width() / 10, down = 3 * mark.height() / 10;
             if (!is_claimed(mark.left + across, mark.top + down) || !is_claimed(mark.right - 1 - across, mark.bottom - 1 - down)) marks.push_back(mark);
@@ -148,12 +151,14 @@ bool ocr_text_ink_is_solid(const ocr_text_ink *ink, ocr_box box) { return ink->i
 
 bool ocr_text_ink_is_over_marks(const ocr_text_ink *ink, ocr_box box) { return ink->is_over_ink(within(box, ink->text.get())); }
 
-size_t ocr_text_ink_other_marks(const ocr_text_ink *ink, ocr_box *marks, size_t capacity, ocr_box *small_marks, size_t *small_count) {
+size_t ocr_text_ink_other_marks(
+    const ocr_text_ink *ink, ocr_box *marks, size_t capacity, ocr_box *small_marks, size_t *small_count, ocr_box *shapes, size_t *shape_count) {
     size_t found = capacity;
-    *small_count = 0;
+    *small_count = *shape_count = 0;
     status_of([&] {
-        std::vector<Rectangle> small;
-        found = copied(possible_text(ink->without.get(), capacity, small), marks, capacity);
+        std::vector<Rectangle> small, plain;
+        found = copied(possible_text(ink->without.get(), capacity, small, plain), marks, capacity);
+        *shape_count = copied(plain, shapes, capacity);
         *small_count = copied(small, small_marks, capacity);
     });
     return found;

@@ -24,8 +24,8 @@ struct ExistingText {
     fileprivate(set) var ink: TextInk?
     /// Whether a first reading has shown that its images are only a background.
     fileprivate var hasBackground: Bool = false
-    /// Whether the page draws anything but text, such as rules.
-    fileprivate(set) var hasGraphics: Bool = true
+    /// Around each thing that the page draws besides text, in those pixels; nil where that is not known.
+    fileprivate(set) var graphics: [PageBox]?
     /// For `TextOrigins`, in those pixels.
     fileprivate(set) var origins: [PageBox] = []
 
@@ -203,7 +203,7 @@ extension Recogniser {
             let rendering = try? document.rendering(ofPage: number, pageInfo, limits: job.limits)
         else { return nil }
         var text = ExistingText(rendering: rendering, rest: WordOverlay.Rest(imageShare: pageInfo.image_share))
-        (text.hasBackground, text.hasGraphics) = (job.hasBackground, pageInfo.has_graphics)
+        (text.hasBackground, text.graphics) = (job.hasBackground, pageInfo.has_graphics ? nil : [])
         do throws(Failure) {
             if !kinds.isDisjoint(with: .painted) {
                 try check(&text, ofPage: number, in: document, page, job, used: used)
@@ -249,7 +249,7 @@ extension Recogniser {
             painted.ink.hasStroke(in: mark) || !painted.hidden.contains { $0.pageBox.intersection(mark).area > 0 }
         }
         if !text.isScan {
-            (text.rest.marks, text.rest.smallMarks) = painted.ink.otherMarks()
+            (text.rest.marks, text.rest.smallMarks, text.graphics) = painted.ink.otherMarks()
             if job.profile.dpi == nil, job.profile.existingText != .ignore {
                 try text.readSmallPrint(ofPage: number, in: document, with: engine, job)
             }

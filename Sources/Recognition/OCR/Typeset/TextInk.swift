@@ -73,10 +73,16 @@ final class TextInk {
     }
 
     /// The marks that are not drawn as text, but may be text (nil where there are very many), and the dots, dashes and bullets.
-    func otherMarks() -> (marks: [PageBox]?, smallMarks: [PageBox]) {
+    /// `all` adds the rules, frames and fills to both, and is nil likewise.
+    func otherMarks() -> (marks: [PageBox]?, smallMarks: [PageBox], all: [PageBox]?) {
         var (smallMarks, smallCount): ([ocr_box], Int) = (Array(repeating: ocr_box(), count: Self.markLimit), 0)
-        let found: [PageBox]? = marks { ocr_text_ink_other_marks(handle, $0, $1, &smallMarks, &smallCount) }
-        return (found, smallMarks.prefix(smallCount).map(PageBox.init))
+        var (shapes, shapeCount): ([ocr_box], Int) = (smallMarks, 0)
+        let found: [PageBox]? = marks {
+            ocr_text_ink_other_marks(handle, $0, $1, &smallMarks, &smallCount, &shapes, &shapeCount)
+        }
+        let small: [PageBox] = smallMarks.prefix(smallCount).map(PageBox.init)
+        let all: [PageBox]? = found.map { $0 + small + shapes.prefix(shapeCount).map(PageBox.init) }
+        return (found, small, shapeCount < Self.markLimit ? all : nil)
     }
 
     /// The glyphs that belong to none of these words, because they have no character; nil where there are very many.

@@ -10,6 +10,15 @@ struct PageFrames {
         static let joint: Double = 0.3
         /// In those heights, between the rules around an entry of several lines.
         static let lowestEntry: Double = 2
+        /// In those heights, the most by which an underline runs past its line.
+        static let overhang: Double = 1.2
+    }
+
+    /// How surely a rule divides the line above it from the one below.
+    enum Division: Comparable {
+        /// It may also be an underline, a blank to fill in or a background.
+        case possible
+        case certain
     }
 
     private struct Cell: Hashable {
@@ -65,26 +74,33 @@ struct PageFrames {
             bottom: bottom.position(at: x))
     }
 
-    /// Whether a horizontal rule runs between two lines, and is at least half as long.
-    func areDivided(_ line: PageBox, from next: PageBox) -> Bool {
+    /// Nil unless a horizontal rule runs between two lines, is at least half as long, and is no plain underline.
+    func division(between line: PageBox, and next: PageBox) -> Division? {
         let longer: PageBox = line.width > next.width ? line : next
-        return horizontal.contains { rule in
+        return horizontal.filter { rule in
             let y: Double = rule.position(at: longer.middle.x)
             return line.middle.y + line.height / 4 < y && y < next.middle.y - next.height / 4
                 && rule.begin < longer.right && rule.end > longer.left && rule.end - rule.begin > longer.width / 2
-                && !isUnderline(rule, of: line)
         }
+        .compactMap { division(by: $0, below: line) }.max()
     }
 
-    /// The rule below an entry may fit its last line too, but the nearest rule like it is several lines away.
-    private func isUnderline(_ rule: PageInk.Rule, of line: PageBox) -> Bool {
-        let slack: Double = Rules.joint * height
-        guard rule.position(at: line.middle.x) < line.bottom + slack, rule.begin > line.left - slack,
-            rule.end < line.right + slack
-        else { return false }
-        let distances: [Double] = horizontal.filter { max(abs($0.begin - rule.begin), abs($0.end - rule.end)) < slack }
-            .map { abs($0.atBegin - rule.atBegin) }.filter { $0 > slack }
-        return distances.min() ?? 0 < Rules.lowestEntry * height
+    private func division(by rule: PageInk.Rule, below line: PageBox) -> Division? {
+        let (slack, reach): (Double, Double) = (Rules.joint * height, Rules.overhang * height)
+        let alike: [Double] = horizontal.filter { max(abs($0.begin - rule.begin), abs($0.end - rule.end)) < slack }
+            .map(\.atBegin).sorted()
+        let overhangs: [Double] = [line.left - rule.begin, rule.end - line.right]
+        let isClose: Bool = rule.position(at: line.middle.x) < line.bottom + slack
+        if isClose, overhangs.allSatisfy({ $0 <= slack }) {
+            // The rule below an entry may fit its last line too, but the nearest rule like it is several lines away.
+            let nearest: Double? = alike.map { abs($0 - rule.atBegin) }.filter { $0 > slack }.min()
+            return nearest ?? 0 < Rules.lowestEntry * height ? nil : .possible
+        }
+        // A link's underline and a blank to fill in begin or end amid their line.
+        let spansLine: Bool = overhangs.allSatisfy { $0 > -reach } && (!isClose || overhangs.contains { $0 > reach })
+        // No line of text fits between the rules of a background.
+        let isBackground: Bool = alike.neighbours.share { slack < $1 - $0 && $1 - $0 < height } >= 0.5
+        return spansLine && !isBackground ? .certain : .possible
     }
 
     private static func groups(of cells: [Cell]) -> [Cell] {

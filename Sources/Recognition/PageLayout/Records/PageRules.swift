@@ -49,3 +49,18 @@ package struct PageRules {
         return (wide, PageRules(horizontal: rules))
     }
 }
+
+extension [LayoutLine] {
+    /// Whether a drawing at most sets off a running head or foot, so that it frames no record and divides no paragraph.
+    package func haveInMargin(_ drawing: PageBox) -> Bool {
+        let boxes: [PageBox] = map(\.words.box)
+        let sides: [(Int) -> Bool] = [{ boxes[$0].middle.y < drawing.bottom }, { boxes[$0].middle.y > drawing.top }]
+        return sides.contains { isBeyond in
+            let own: [Int] = indices.filter(isBeyond)
+            let paragraphs: Set<Int> = Set(own.map { self[$0].paragraph })
+            return own.allSatisfy { self[$0].isLevel && boxes[$0].intersection(boxes[own[0]]).height > 0 }
+                && own.count(where: { drawing.contains(middleOf: boxes[$0]) }) <= 1
+                && own.count == count { paragraphs.contains($0.paragraph) }
+        }
+    }
+}

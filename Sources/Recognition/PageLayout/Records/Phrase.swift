@@ -39,6 +39,10 @@ struct Phrase {
     var isLabel: Bool { words[words.count - 1].text.last == ":" }
     var beginsInLowerCase: Bool { words[0].text.first?.isLowercase == true }
     var endsWithFullStop: Bool { words[words.count - 1].text.last == "." }
+    var endsWithinWord: Bool {
+        let ending: [Character] = words[words.count - 1].text.suffix(2)
+        return ending.count == 2 && ending[0].isLetter && ending[1].unicodeScalars.allSatisfy(\.properties.isDash)
+    }
     /// Of its words, those that were read with some confidence.
     var legibleShare: Double { words.share(where: \.isLegible) }
 
