@@ -10,6 +10,7 @@
 #include "../recognised_text.h"
 #include "../settings.h"
 #include "cells.h"
+#include "indents.h"
 #include "layout/ink.h"
 #include "layout/unread_ink.h"
 
@@ -34,8 +35,9 @@ Line line_at(const tesseract::PageIterator &place) {
     return line;
 }
 
-// Without words Tesseract also begins paragraphs after short lines, so only its indents and wide gaps count.
-Block with_paragraphs(const std::vector<std::pair<Line, bool>> &lines) {
+// Without words Tesseract also begins paragraphs after short lines, so only its indents and wide gaps count, unless the
+// proposals are certain.
+Block with_paragraphs(const std::vector<std::pair<Line, bool>> &lines, bool are_certain = false) {
     std::vector<double> pitches;
     for (size_t index = 1; index < lines.size(); index++) pitches.push_back(lines[index].first.from.y - lines[index - 1].first.from.y);
     const double usual = quantile(pitches, 0.25);
@@ -43,7 +45,7 @@ Block with_paragraphs(const std::vector<std::pair<Line, bool>> &lines) {
     for (size_t index = 0; index < lines.size(); index++) {
         const auto &[line, is_proposed] = lines[index];
         if (index == 0 || pitches[index - 1] > paragraph_pitch * usual
-            || (is_proposed && 2 * std::abs(line.box.left - lines[index - 1].first.box.left) > line.height)) {
+            || (is_proposed && (are_certain || 2 * std::abs(line.box.left - lines[index - 1].first.box.left) > line.height))) {
             block.paragraphs.emplace_back();
         }
         block.paragraphs.back().lines.push_back(line);
@@ -151,6 +153,13 @@ std::vector<std::pair<Line, bool>> typeset_lines(const Block &block) {
     return lines;
 }
 
+void replace(Block &block, const std::vector<std::pair<Line, bool>> &lines, bool are_certain) {
+    PageText own{{with_paragraphs(lines, are_certain)}};
+    own.tidy();
+    own.blocks[0].region = block.region;
+    block = std::move(own.blocks[0]);
+}
+
 // Gives a block these lines from top to bottom. False, and nothing changes, if they are in that order or two share a row.
 bool rebuild(Block &block, std::vector<std::pair<Line, bool>> lines) {
     const auto is_higher = [](const auto &one, const auto &other) { return one.first.from.y < other.first.from.y; };
@@ -158,10 +167,7 @@ bool rebuild(Block &block, std::vector<std::pair<Line, bool>> lines) {
     if (std::is_sorted(lines.begin(), lines.end(), is_higher)) return false;
     std::stable_sort(lines.begin(), lines.end(), is_higher);
     if (std::adjacent_find(lines.begin(), lines.end(), shares_row) != lines.end()) return false;
-    PageText own{{with_paragraphs(lines)}};
-    own.tidy();
-    own.blocks[0].region = block.region;
-    block = std::move(own.blocks[0]);
+    replace(block, lines, false);
     return true;
 }
 
@@ -222,12 +228,16 @@ PageText with_lines(const PageText &recognised, const ocr_line *next, const ocr_
     // Without a layout, the added lines are all there is, and their indents and gaps give the paragraphs.
     for (size_t index = 0; text.blocks.empty() && index < added.blocks.size(); index++) {
         std::vector<std::pair<Line, bool>> lines;
-        for (const Line &line : added.blocks[index].paragraphs[0].lines) lines.emplace_back(line, !lines.empty() && line.box.left > lines.back().first.box.left);
+        for (const Line &line : added.blocks[index].paragraphs[0].lines) lines.emplace_back(line, !lines.empty() && span_of(line).first - span_of(lines.back().first).first > line.height / 2);
         if (lines[0].first.is_level()) added.blocks[index] = with_paragraphs(lines);
     }
     added.tidy();
     for (Block &block : added.blocks) text.insert(std::move(block));
     untangle(text);
+    for (Block &block : text.blocks) {
+        std::vector<std::pair<Line, bool>> lines = typeset_lines(block);
+        if (follow_hanging_indents(lines)) replace(block, lines, true);
+    }
     crossing.tidy();
     for (Block &block : crossing.blocks) text.insert(std::move(block));
     sort_by_rank(text);
