@@ -90,6 +90,25 @@ class UnaccountedTests(DocumentTest):
             self.write(f"in/{ord(glyph)}-{ord(blank)}.pdf", content)
         self.assertEqual({name: text for name, (text, _) in self.results().items() if text != line}, {})
 
+    def test_a_sign_among_unmapped_glyphs_is_there_once(self) -> None:
+        line = "The balance was -250 pounds at a rate of 7.5 pence"
+        font = b"<</Type/Font/Subtype/Type1/BaseFont/Helvetica/ToUnicode 6 0 R>>"
+        for blank in ("0000", "0020"):
+            claim = stream("", f"4 beginbfchar {' '.join(f'<3{n}> <{blank}>' for n in '0257')} endbfchar".encode())
+            content = pdf(f"BT /F 11 Tf 12 40 Td ({line}) Tj ET", font, claim, resources="/Font<</F 5 0 R>>")
+            self.write(f"in/{blank}.pdf", content)
+        self.assertEqual([text for text, _ in self.results().values()], [line, line])
+
+    def test_an_unmapped_glyph_between_tight_lines_is_read_or_has_a_remark(self) -> None:
+        lines = ["The council met on Monday and noted that", "John Quincey paid 1709 pounds for the"]
+        lines.append("new roof on our own common room")
+        font = b"<</Type/Font/Subtype/Type1/BaseFont/Helvetica/ToUnicode 6 0 R>>"
+        for glyph, leading in itertools.product("Q90", (8, 9)):
+            claim = stream("", f"1 beginbfchar <{ord(glyph):02x}> <0000> endbfchar".encode())
+            drawing = f"BT /F 11 Tf {leading} TL 12 55 Td " + "".join(f"({line}) ' " for line in lines) + "ET"
+            self.write(f"in/{glyph}-{leading}.pdf", pdf(drawing, font, claim, resources="/Font<</F 5 0 R>>"))
+        self.assertEqual([text for text, remark in self.results().values() if lines[1] not in text and not remark], [])
+
     def test_a_glyph_or_a_pictured_sign_that_is_not_read_has_a_remark(self) -> None:
         font = b"<</Type/Font/Subtype/Type1/BaseFont/Helvetica/ToUnicode 6 0 R>>"
         claim = stream("", b"1 beginbfchar <7e> <0020> endbfchar")

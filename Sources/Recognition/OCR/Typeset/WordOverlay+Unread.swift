@@ -41,12 +41,13 @@ extension WordOverlay.Word {
 
 extension WordOverlay {
     /// Counts the glyphs without a character and the pictured signs within lines for which no reading stays, and lowers
-    /// the confidence of each word that touches such a glyph.
+    /// the confidence of each word that touches a glyph without a character, whose reading is then missing or apart.
     mutating func markUnread(_ rest: Rest) {
         let read: [PageBox] = (lines.flatMap(\.words) + words.map(\.placed).filter { !$0.isTypeset }).map(\.box)
         func isUnread(_ mark: PageBox) -> Bool { !read.contains { $0.intersection(mark).area > 0 } }
-        let glyphs: [PageBox] = rest.glyphs?.filter { isUnread($0) && !isOverhang($0) } ?? []
-        for index in words.indices where words[index].placed.isTypeset && glyphs.contains(where: words[index].touches) {
+        let all: [PageBox] = rest.glyphs?.filter { !isOverhang($0) } ?? []
+        let glyphs: [PageBox] = all.filter(isUnread)
+        for index in words.indices where words[index].placed.isTypeset && all.contains(where: words[index].touches) {
             words[index].placed.confidence = Self.suspectWordConfidence
         }
         let signCount: Int =
@@ -62,7 +63,10 @@ extension WordOverlay {
             return own.grown(0, UnreadRules.reach * own.height).intersection(other).area > other.area / 2
         }
             && !words.contains { word in
-                word.gap(to: mark).map { $0 != 0 && abs($0) < UnreadRules.signGap.words } == true
+                let (own, other) = word.levelled(with: mark)
+                // A glyph may be a little higher than the box of its font.
+                return word.touches(mark) && (other.middle.x < own.left || other.middle.x > own.right)
+                    || word.gap(to: mark).map { $0 != 0 && abs($0) < UnreadRules.signGap.words } == true
             }
     }
 

@@ -184,7 +184,7 @@ struct WordOverlay {
                         || addedCount > 1 && rest.continuesText && rest.mayBeText(read.box))
                 if completes || share(own.filter { !words[$0].counts }) > share(counted) / 2 {
                     replacing[index].append(read)
-                    contained += repeated.filter { !words[$0].placed.text.foldedLetters.isEmpty }
+                    contained += repeated.filter { Self.contains(read.text, words[$0].placed.text) }
                 } else if share(counted) < Rules.coveredArea, repeated.isEmpty {
                     // A checkbox and the first letter of its label are read as a short word.
                     let borrowsLetter: Bool =
@@ -243,6 +243,12 @@ struct WordOverlay {
             remarks.append("words of pictures left out for the different text on top: \(pictured.differingCount)")
         }
         return pictured.lines
+    }
+
+    /// Whether a reading that has the letters of a word stands for it. For a word of signs, it must have those.
+    private static func contains(_ reading: String, _ word: String) -> Bool {
+        func signs(_ text: String) -> [Unicode.Scalar] { text.unicodeScalars.map { $0.properties.isDash ? "-" : $0 } }
+        return !word.foldedLetters.isEmpty || signs(reading).contains(signs(word))
     }
 
     /// The share of a box's width from the first mark in it to the last.
