@@ -10,7 +10,7 @@ from reportlab.lib.enums import TA_JUSTIFY, TA_LEFT
 from reportlab.lib.styles import ParagraphStyle
 from reportlab.platypus import Paragraph, SimpleDocTemplate
 
-from documents import DocumentTest
+from documents import DocumentTest, pdf
 
 NAMES = ["Adams", "Baker", "Clark", "Davis", "Evans", "Foster"]
 CLAUSES = [
@@ -42,3 +42,22 @@ class ParagraphTests(DocumentTest):
             with self.subTest(row["source"]):
                 paragraphs = [" ".join(paragraph.split()) for paragraph in row["text"].split("\n\n")]
                 self.assertEqual(paragraphs, expected[row["source"].rpartition("/")[2]])
+
+    def test_indented_details_stay_with_their_head_line(self) -> None:
+        shapes = {
+            "stop": ["{}, John, labourer of Leeds.", "Died 3 June 1850."],
+            "short": ["{}, John", "born 3 May 1810", "died 3 June 1850"],
+            "long": ["{}, John", "Labourer of this parish, buried on 3 June 1850"],
+        }
+        for (shape, lines), gap in itertools.product(shapes.items(), (0, 8)):
+            drawing = "".join(
+                f"BT /F 10 Tf {50 if row else 30} {380 - (12 * len(lines) + gap) * number - 12 * row} Td"
+                f" ({line.format(name)}) Tj ET "
+                for number, name in enumerate(NAMES)
+                for row, line in enumerate(lines)
+            )
+            self.write(f"in/{shape}-{gap}.pdf", pdf(drawing, size="480 400"))
+        for row in self.rows("in"):
+            with self.subTest(row["source"]):
+                entry = "\n".join(shapes[row["source"].rpartition("/")[2].partition("-")[0]])
+                self.assertEqual(row["text"].strip().split("\n\n"), [entry.format(name) for name in NAMES])

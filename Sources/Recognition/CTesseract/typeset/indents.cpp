@@ -1,4 +1,4 @@
-// A paragraph ends at a short line or a full stop. Whether indents or outdents follow those shows how a block is set.
+// Whether sentences run on into the indented lines of a block or into the others shows how it is set.
 
 #include "indents.h"
 
@@ -13,6 +13,8 @@ namespace {
 constexpr size_t least_wrapped_words = 4;
 // So many lines before and after a line break show the margin.
 constexpr size_t edge_reach = 3;
+// Of a line's height. A heading differs by more.
+constexpr double size_tolerance = 0.15;
 
 // From one line to the next.
 struct Step {
@@ -23,6 +25,9 @@ struct Step {
     bool has_stop = false;
     bool begins_in_lower_case = false;
     bool is_centred = false;
+    bool changes_size = false;
+    // The next does not begin at the margin of its block.
+    bool is_indented = false;
 
     bool has_ended() const { return has_room || (has_stop && !begins_in_lower_case); }
     bool continues_sentence() const { return begins_in_lower_case && !has_stop; }
@@ -50,8 +55,28 @@ Step step_to(size_t index, const std::vector<std::pair<Line, bool>> &lines) {
     step.begins_in_lower_case = first >= 'a' && first <= 'z';
     step.has_room = !(step.shift >= 0 && step.continues_sentence())
         && span_of(above).second + line.words.front().box.width() + line.height < edge;
-    step.is_centred = 4 * std::abs(indent - inset) < line.height;
+    step.is_centred = step.shift != 0 && 4 * std::abs(indent - inset) < line.height;
+    step.changes_size = std::abs(line.height - above.height) > size_tolerance * line.height;
     return step;
+}
+
+// Positive for hanging indents, and negative for those of first lines.
+int balance_of(const std::vector<Step> &steps, const std::vector<std::pair<Line, bool>> &lines) {
+    // An entry begins at the margin and ends away from it, however short its lines are.
+    int balance = 2 * (steps[lines.size() - 1].is_indented - steps[0].is_indented);
+    for (size_t index = 1; index < lines.size(); index++) {
+        const Step &step = steps[index];
+        const bool wraps = !step.has_ended() && lines[index - 1].first.words.size() >= least_wrapped_words;
+        if (step.is_centred) continue;
+        if (step.has_ended()) {
+            balance += step.shift < 0 ? 1 : 0;
+        } else if (step.is_indented && step.shift >= 0) {
+            balance += wraps ? 1 : 0;
+        } else {
+            balance -= step.continues_sentence() ? 2 : wraps && step.shift == 0 ? 1 : 0;
+        }
+    }
+    return balance;
 }
 
 }  // namespace
@@ -63,26 +88,26 @@ std::pair<int, int> ocr::span_of(const Line &line) {
 }
 
 bool ocr::follow_hanging_indents(std::vector<std::pair<Line, bool>> &lines) {
-    int balance = 0;
     std::vector<Step> steps(lines.size() + 1);
-    bool has_wrapped_line = false;
-    for (size_t index = 1; index < lines.size(); index++) {
-        const Line &above = lines[index - 1].first;
-        const Step &step = steps[index] = step_to(index, lines);
-        if (step.is_centred) continue;
-        // An outdent that begins in upper case after a full line may begin an entry as well as continue a paragraph.
-        if (step.has_ended() || step.shift > 0 || step.continues_sentence()) balance += step.has_ended() ? -step.shift : step.shift;
-        has_wrapped_line = has_wrapped_line || (step.shift > 0 && !step.has_ended() && above.words.size() >= least_wrapped_words);
+    int margin = INT_MAX;
+    for (const auto &line : lines) margin = std::min(margin, span_of(line.first).first);
+    for (size_t index = 0; index < lines.size(); index++) {
+        if (index > 0) steps[index] = step_to(index, lines);
+        steps[index].is_indented = 2 * (span_of(lines[index].first).first - margin) > lines[index].first.height;
     }
-    if (balance <= 0 || !has_wrapped_line) return false;
+    const bool has_indent = std::any_of(steps.begin(), steps.end(), [](const Step &step) { return step.shift > 0 && !step.is_centred; });
+    if (!has_indent || balance_of(steps, lines) <= 0) return false;
     for (size_t index = 1; index < lines.size(); index++) {
         const Step &step = steps[index], &next = steps[index + 1];
         const bool follows_first_line = index == 1 || lines[index - 1].second;
+        const bool is_first_line = next.shift > 0 ? !next.has_room : next.shift < 0 && !next.has_room && next.continues_sentence();
         const bool follows_indent = follows_first_line && steps[index - 1].shift > 0;
         bool &begins = lines[index].second;
-        if (step.shift > 0) begins = step.has_room;
-        if (step.shift < 0) begins = step.has_room || !(follows_indent || step.continues_sentence());
-        if (step.shift == 0) begins = step.has_ended() && (follows_first_line || (next.shift > 0 && !next.has_room));
+        if (step.shift > 0) begins = step.has_room && (is_first_line || step.changes_size);
+        // Prose that flows around an ornament returns to a margin of its own.
+        const bool may_begin = step.has_ended() || !step.is_indented || is_first_line;
+        if (step.shift < 0) begins = step.has_room || (may_begin && !follows_indent && !step.continues_sentence());
+        if (step.shift == 0) begins = step.has_ended() && (follows_first_line || is_first_line);
     }
     return true;
 }

@@ -13,8 +13,6 @@ final class TextInk {
 
     /// Shares of a word's height by which its ink may lie outside its box: along its line, and across.
     private static let overhang: (along: Double, across: Double) = (0.06, 0.25)
-    /// In those heights, between lines that have no room for an overhang.
-    private static let tightestPitch: Double = 0.7
     /// Of a mark, the share that lies in the box of the glyph which draws it.
     private static let ownShare: Double = 0.7
     /// Grey levels. The edge of a neighbouring letter has fewer.
@@ -89,18 +87,17 @@ final class TextInk {
 
     /// The glyphs that belong to none of these words, because they have no character; nil where there are very many.
     func glyphs(outside words: [TypesetWord]) -> [PageBox]? {
-        glyphs(outside: zip(words, Self.overhangs(of: words)).map { Self.claim(of: $0.levelBox, in: $0, across: $1) })
+        glyphs(outside: words.map { Self.claim(of: $0.levelBox, in: $0) })
     }
 
     /// Corrects the glyphs that have ink although their characters are invisible.
     func revealDrawnBlanks(in words: inout [TypesetWord]) {
         let blanks: [[Int]] = words.map(\.blanks)
         guard !blanks.joined().isEmpty else { return }
-        let claims: [ocr_box] = zip(zip(words, Self.overhangs(of: words)), blanks).flatMap { own, blanks in
-            let (word, across): (TypesetWord, Double) = own
-            return word.glyphs.indices.split(whereSeparator: blanks.contains).map { part in
+        let claims: [ocr_box] = zip(words, blanks).flatMap { word, blanks in
+            word.glyphs.indices.split(whereSeparator: blanks.contains).map { part in
                 let box: PageBox = word.glyphs[part].reduce(word.glyphs[part.lowerBound].box) { $0.union($1.box) }
-                return Self.claim(of: box.levelled(quarterTurns: word.quarterTurns), in: word, across: across)
+                return Self.claim(of: box.levelled(quarterTurns: word.quarterTurns), in: word)
             }
         }
         let marks: [PageBox] = glyphs(outside: claims) ?? []
@@ -121,24 +118,8 @@ final class TextInk {
     }
 
     /// Where the glyphs in a level box of a word may have ink.
-    private static func claim(of box: PageBox, in word: TypesetWord, across: Double) -> ocr_box {
-        ocr_box(box.grown(overhang.along * box.height, across * box.height).mapped(word.levelToPage))
-    }
-
-    /// The overhang of each word across its line. Tightly set lines have less, or they would claim each other's glyphs.
-    private static func overhangs(of words: [TypesetWord]) -> [Double] {
-        let lines: [[PageBox]] = words.map(\.levelBox).runs { abs($1.middle.y - $0[0].middle.y) < $1.height / 2 }
-        let boxes: [PageBox] = lines.map { $0.reduce($0[0]) { $0.union($1) } }
-        return lines.indices.flatMap { index in
-            let own: PageBox = lines[index][0]
-            let pitches: [Double] = [index - 1, index + 1].filter {
-                lines.indices.contains($0) && boxes[$0].intersection(boxes[index]).width > 0
-                    && abs(lines[$0][0].height - own.height) < 1
-            }
-            .map { abs(lines[$0][0].middle.y - own.middle.y) / own.height }
-            let across: Double = pitches.reduce(overhang.across) { min($0, max($1 - tightestPitch, 0)) }
-            return lines[index].map { _ in across }
-        }
+    private static func claim(of box: PageBox, in word: TypesetWord) -> ocr_box {
+        ocr_box(box.grown(overhang.along * box.height, overhang.across * box.height).mapped(word.levelToPage))
     }
 
     private func glyphs(outside claims: [ocr_box]) -> [PageBox]? {
