@@ -30,7 +30,7 @@ package struct PageBox: Hashable, Sendable {
             bottom: min(bottom, other.bottom))
     }
 
-    func contains(middleOf other: PageBox) -> Bool {
+    package func contains(middleOf other: PageBox) -> Bool {
         let (x, y): (Double, Double) = other.middle
         return left < x && x < right && top < y && y < bottom
     }

@@ -13,6 +13,9 @@ final class TextInk {
 
     /// Shares of a word's height by which its ink may lie outside its box: along its line, and across.
     private static let overhang: (along: Double, across: Double) = (0.06, 0.25)
+    /// In those heights: the distances from a word between which a glyph is sought, what other lines may overlap of its box,
+    /// and the margins around the middle of its line.
+    private static let probe: (steps: [Double], inset: Double, depth: Double) = ([0.08, 0.2, 0.32, 0.44], 0.25, 0.4)
     /// Of a mark, the share that lies in the box of the glyph which draws it.
     private static let ownShare: Double = 0.7
     /// Grey levels. The edge of a neighbouring letter has fewer.
@@ -87,7 +90,40 @@ final class TextInk {
 
     /// The glyphs that belong to none of these words, because they have no character; nil where there are very many.
     func glyphs(outside words: [TypesetWord]) -> [PageBox]? {
-        glyphs(outside: words.map { Self.claim(of: $0.levelBox, in: $0) })
+        guard let found = glyphs(outside: words.map { Self.claim(of: $0.levelBox, in: $0) }) else { return nil }
+        return glyphsBetweenTightLines(of: words).reduce(into: found) { all, glyph in
+            if !all.contains(where: { $0.intersection(glyph).area > 0 }) { all.append(glyph) }
+        }
+    }
+
+    /// Tightly set lines claim each other's glyphs, and touch them. So this seeks ink beside each word, at half its height.
+    private func glyphsBetweenTightLines(of words: [TypesetWord]) -> [PageBox] {
+        let lines: [PageBox] = words.map(\.levelBox).runs { abs($1.middle.y - $0[0].middle.y) < $1.height / 2 }
+            .map { $0.reduce($0[0]) { $0.union($1) } }
+        let tight: [PageBox] = zip(lines, lines.dropFirst()).filter { $0.intersection($1).area > 0 }.flatMap {
+            [$0, $1]
+        }
+        guard !tight.isEmpty else { return [] }
+        let cores: [PageBox] = words.map {
+            let box: PageBox = $0.levelBox
+            return box.grown(Self.overhang.along * box.height, -Self.probe.inset * box.height).mapped($0.levelToPage)
+        }
+        return words.filter { word in tight.contains { $0.contains(middleOf: word.levelBox) } }.flatMap { word in
+            let (box, height): (PageBox, Double) = (word.levelBox, word.levelBox.height)
+            return [(box.left, -height), (box.right, height)].compactMap { end, unit -> PageBox? in
+                func strip(_ near: Double, _ far: Double, inset: Double) -> PageBox {
+                    let (one, other): (Double, Double) = (end + near * unit, end + far * unit)
+                    return PageBox(left: min(one, other), top: box.top, right: max(one, other), bottom: box.bottom)
+                        .grown(0, -inset * height).mapped(word.levelToPage)
+                }
+                let reach: Double? = zip(Self.probe.steps, Self.probe.steps.dropFirst()).first { near, far in
+                    let middle: PageBox = strip(near, far, inset: Self.probe.depth)
+                    return contrast(in: middle, upTo: Self.strokeContrast) >= Self.strokeContrast
+                        && !cores.contains { $0.intersection(middle).area > 0 }
+                }?.1
+                return reach.map { strip(0, $0 + Self.probe.inset, inset: Self.probe.inset) }
+            }
+        }
     }
 
     /// Corrects the glyphs that have ink although their characters are invisible.

@@ -161,7 +161,7 @@ struct WordOverlay {
         var (replacing, added) = (lines.map { _ in [PositionedWord]() }, lines.map { _ in [PositionedWord]() })
         var contained: [Int] = []
         for (index, matches) in matches.enumerated() {
-            for (read, own) in zip(lines[index].words, matches) {
+            for (position, (read, own)) in zip(lines[index].words, matches).enumerated() {
                 func share(_ own: [Int]) -> Double {
                     own.reduce(0) { $0 + boxes[$1].intersection(read.box).area } / read.box.area
                 }
@@ -184,7 +184,11 @@ struct WordOverlay {
                         || addedCount > 1 && rest.continuesText && rest.mayBeText(read.box))
                 if completes || share(own.filter { !words[$0].counts }) > share(counted) / 2 {
                     replacing[index].append(read)
-                    contained += repeated.filter { Self.contains(read.text, words[$0].placed.text) }
+                    let text: String = Self.reading(read.text, withDashesOf: texts)
+                    lines[index].words[position].text = text
+                    contained += repeated.filter {
+                        !words[$0].placed.text.foldedLetters.isEmpty || text.contains(words[$0].placed.text)
+                    }
                 } else if share(counted) < Rules.coveredArea, repeated.isEmpty {
                     // A checkbox and the first letter of its label are read as a short word.
                     let borrowsLetter: Bool =
@@ -245,10 +249,12 @@ struct WordOverlay {
         return pictured.lines
     }
 
-    /// Whether a reading that has the letters of a word stands for it. For a word of signs, it must have those.
-    private static func contains(_ reading: String, _ word: String) -> Bool {
-        func signs(_ text: String) -> [Unicode.Scalar] { text.unicodeScalars.map { $0.properties.isDash ? "-" : $0 } }
-        return !word.foldedLetters.isEmpty || signs(reading).contains(signs(word))
+    /// Recognition confuses hyphens, dashes and minus signs, so a reading takes those of the words that it contains.
+    private static func reading(_ text: String, withDashesOf words: [String]) -> String {
+        var own: ArraySlice<Unicode.Scalar> = words.flatMap(\.unicodeScalars).filter(\.properties.isDash)[...]
+        guard own.count == text.unicodeScalars.count(where: \.properties.isDash) else { return text }
+        return String(
+            String.UnicodeScalarView(text.unicodeScalars.map { $0.properties.isDash ? own.removeFirst() : $0 }))
     }
 
     /// The share of a box's width from the first mark in it to the last.
