@@ -43,21 +43,29 @@ class ParagraphTests(DocumentTest):
                 paragraphs = [" ".join(paragraph.split()) for paragraph in row["text"].split("\n\n")]
                 self.assertEqual(paragraphs, expected[row["source"].rpartition("/")[2]])
 
-    def test_indented_details_stay_with_their_head_line(self) -> None:
+    def test_no_paragraph_begins_within_an_entry_and_ends_in_the_next(self) -> None:
+        # The indent and the wording of each line.
         shapes = {
-            "stop": ["{}, John, labourer of Leeds.", "Died 3 June 1850."],
-            "short": ["{}, John", "born 3 May 1810", "died 3 June 1850"],
-            "long": ["{}, John", "Labourer of this parish, buried on 3 June 1850"],
+            "stop": [(0, "{}, John, labourer of Leeds."), (20, "Died 3 June 1850.")],
+            "short": [(0, "{}, John"), (20, "born 3 May 1810"), (20, "died 3 June 1850")],
+            "long": [(0, "{}, John"), (20, "Labourer of this parish, buried on 3 June 1850")],
+            "particle": [(0, "van {}, Jan"), (20, "Died 3 June 1850.")],
+            "first": [(20, "John {}, labourer of this parish, died in"), (0, "May 1850.")],
         }
-        for (shape, lines), gap in itertools.product(shapes.items(), (0, 8)):
+        expected = {}
+        # A page may begin and end within an entry.
+        for (shape, entry), gap, cut in itertools.product(shapes.items(), (0, 8), (0, 1)):
+            lines = [(number, *line) for number in range(len(NAMES)) for line in entry][cut : -cut or None]
             drawing = "".join(
-                f"BT /F 10 Tf {50 if row else 30} {380 - (12 * len(lines) + gap) * number - 12 * row} Td"
-                f" ({line.format(name)}) Tj ET "
-                for number, name in enumerate(NAMES)
-                for row, line in enumerate(lines)
+                f"BT /F 10 Tf {30 + indent} {380 - 12 * row - gap * number} Td ({words.format(NAMES[number])}) Tj ET "
+                for row, (number, indent, words) in enumerate(lines)
             )
-            self.write(f"in/{shape}-{gap}.pdf", pdf(drawing, size="480 400"))
+            self.write(f"in/{shape}-{gap}-{cut}.pdf", pdf(drawing, size="480 400"))
+            expected[f"{shape}-{gap}-{cut}.pdf"] = [
+                "\n".join(words.format(name) for own, _, words in lines if own == number)
+                for number, name in enumerate(NAMES)
+            ]
         for row in self.rows("in"):
-            with self.subTest(row["source"]):
-                entry = "\n".join(shapes[row["source"].rpartition("/")[2].partition("-")[0]])
-                self.assertEqual(row["text"].strip().split("\n\n"), [entry.format(name) for name in NAMES])
+            with self.subTest(name := row["source"].rpartition("/")[2]):
+                # Where the indents are in doubt, none divides the text.
+                self.assertIn(row["text"].strip().split("\n\n"), [expected[name], ["\n".join(expected[name])]])

@@ -100,10 +100,10 @@ class UnaccountedTests(DocumentTest):
         self.assertEqual([text for text, _ in self.results().values()], [line, line])
 
     def test_an_unmapped_glyph_between_tight_lines_is_read_or_has_a_remark(self) -> None:
-        lines = ["The council met on Monday and noted that", "John Quincey paid 1709 pounds for the"]
+        lines = ["The council met on Monday and noted that", "John Quincey paid 1709.5 pounds for the"]
         lines.append("new roof on our own common room")
         font = b"<</Type/Font/Subtype/Type1/BaseFont/Helvetica/ToUnicode 6 0 R>>"
-        for glyph, leading in itertools.product("Q90", (8, 9)):
+        for glyph, leading in itertools.product("Q90.", (8, 9)):
             claim = stream("", f"1 beginbfchar <{ord(glyph):02x}> <0000> endbfchar".encode())
             drawing = f"BT /F 11 Tf {leading} TL 12 55 Td " + "".join(f"({line}) ' " for line in lines) + "ET"
             self.write(f"in/{glyph}-{leading}.pdf", pdf(drawing, font, claim, resources="/Font<</F 5 0 R>>"))

@@ -1,20 +1,28 @@
-// Whether sentences run on into the indented lines of a block or into the others shows how it is set.
+// Where the sentences of a block end, and which of its lines are full, shows whether its indents begin or continue paragraphs.
 
 #include "indents.h"
 
 #include <algorithm>
 #include <climits>
+#include <string_view>
+
+#include "text/letters.h"
 
 using namespace ocr;
 
 namespace {
 
 // A shorter line does not wrap: it is a label, a cell or a formula.
-constexpr size_t least_wrapped_words = 4;
+constexpr size_t least_wrapped_bytes = 20;
 // So many lines before and after a line break show the margin.
 constexpr size_t edge_reach = 3;
 // Of a line's height. A heading differs by more.
 constexpr double size_tolerance = 0.15;
+// The stops that `is_letter` accepts: Armenian, Arabic, Indic, Ethiopic and full-width ones.
+constexpr std::u32string_view stops_among_letters = U"\u0589\u061F\u06D4\u0964\u0965\u1362\uFF01\uFF0E\uFF1F";
+// One kind of indent is certain if so many times as much contradicts the other.
+constexpr double lead = 1.5;
+constexpr int least_entry_count = 2;
 
 // From one line to the next.
 struct Step {
@@ -24,6 +32,7 @@ struct Step {
     bool has_room = false;
     bool has_stop = false;
     bool begins_in_lower_case = false;
+    bool wraps = false;
     bool is_centred = false;
     bool changes_size = false;
     // The next does not begin at the margin of its block.
@@ -33,10 +42,12 @@ struct Step {
     bool continues_sentence() const { return begins_in_lower_case && !has_stop; }
 };
 
-// Closing quotation marks and brackets may follow the stop.
+// Any mark but a comma or a hyphen counts, because each script has its own stops, and a quotation mark may follow them.
 bool ends_sentence(const std::string &word) {
-    const size_t last = word.find_last_not_of("\"')]\u2019\u201D\u00BB");
-    return last != std::string::npos && (word[last] == '.' || word[last] == '?' || word[last] == '!');
+    const auto codes = decoded(word);
+    if (codes.empty()) return false;
+    const char32_t last = codes.back();
+    return stops_among_letters.find(last) != std::u32string_view::npos || !(is_letter(last) || last == ',' || last == '-');
 }
 
 // To the line at `index`.
@@ -55,28 +66,31 @@ Step step_to(size_t index, const std::vector<std::pair<Line, bool>> &lines) {
     step.begins_in_lower_case = first >= 'a' && first <= 'z';
     step.has_room = !(step.shift >= 0 && step.continues_sentence())
         && span_of(above).second + line.words.front().box.width() + line.height < edge;
+    step.wraps = !step.has_ended() && joined(above.words).size() >= least_wrapped_bytes;
     step.is_centred = step.shift != 0 && 4 * std::abs(indent - inset) < line.height;
     step.changes_size = std::abs(line.height - above.height) > size_tolerance * line.height;
     return step;
 }
 
-// Positive for hanging indents, and negative for those of first lines.
-int balance_of(const std::vector<Step> &steps, const std::vector<std::pair<Line, bool>> &lines) {
-    // An entry begins at the margin and ends away from it, however short its lines are.
-    int balance = 2 * (steps[lines.size() - 1].is_indented - steps[0].is_indented);
-    for (size_t index = 1; index < lines.size(); index++) {
-        const Step &step = steps[index];
-        const bool wraps = !step.has_ended() && lines[index - 1].first.words.size() >= least_wrapped_words;
-        if (step.is_centred) continue;
-        if (step.has_ended()) {
-            balance += step.shift < 0 ? 1 : 0;
-        } else if (step.is_indented && step.shift >= 0) {
-            balance += wraps ? 1 : 0;
-        } else {
-            balance -= step.continues_sentence() ? 2 : wraps && step.shift == 0 ? 1 : 0;
-        }
-    }
-    return balance;
+// How much a step contradicts indented first lines, and how much hanging indents.
+std::pair<int, int> objections_of(const Step &step) {
+    const int wrap = step.wraps ? 1 + step.begins_in_lower_case : 0;
+    if (step.is_centred) return {0, 0};
+    if (step.shift > 0) return {(step.has_stop ? 0 : 2 + wrap) + step.begins_in_lower_case, step.has_stop};
+    if (step.shift < 0) return {2 * step.has_room + step.has_stop, wrap};
+    return step.is_indented ? std::pair{wrap, 0} : std::pair{0, wrap};
+}
+
+// In a block with hanging indents.
+bool begins_entry(const Step &last, const Step &step, const Step &next, bool follows_first_line) {
+    const bool is_first_line = next.shift > 0 ? !next.has_room : next.shift < 0 && !next.has_room && next.continues_sentence();
+    if (step.shift > 0) return step.has_room && (is_first_line || step.changes_size);
+    if (step.shift == 0) return step.has_ended() && (follows_first_line || is_first_line);
+    if (step.changes_size) return true;
+    if (step.continues_sentence()) return step.has_room && next.shift > 0;
+    // Prose that flows around an ornament returns to a margin of its own.
+    const bool may_begin = step.has_stop || !step.is_indented || is_first_line;
+    return step.has_room || (may_begin && !(follows_first_line && last.shift > 0));
 }
 
 }  // namespace
@@ -95,19 +109,19 @@ bool ocr::follow_hanging_indents(std::vector<std::pair<Line, bool>> &lines) {
         if (index > 0) steps[index] = step_to(index, lines);
         steps[index].is_indented = 2 * (span_of(lines[index].first).first - margin) > lines[index].first.height;
     }
-    const bool has_indent = std::any_of(steps.begin(), steps.end(), [](const Step &step) { return step.shift > 0 && !step.is_centred; });
-    if (!has_indent || balance_of(steps, lines) <= 0) return false;
+    int against_first_lines = 0, against_hanging = 0, indent_count = 0;
     for (size_t index = 1; index < lines.size(); index++) {
-        const Step &step = steps[index], &next = steps[index + 1];
-        const bool follows_first_line = index == 1 || lines[index - 1].second;
-        const bool is_first_line = next.shift > 0 ? !next.has_room : next.shift < 0 && !next.has_room && next.continues_sentence();
-        const bool follows_indent = follows_first_line && steps[index - 1].shift > 0;
-        bool &begins = lines[index].second;
-        if (step.shift > 0) begins = step.has_room && (is_first_line || step.changes_size);
-        // Prose that flows around an ornament returns to a margin of its own.
-        const bool may_begin = step.has_ended() || !step.is_indented || is_first_line;
-        if (step.shift < 0) begins = step.has_room || (may_begin && !follows_indent && !step.continues_sentence());
-        if (step.shift == 0) begins = step.has_ended() && (follows_first_line || is_first_line);
+        const auto [first_lines, hanging] = objections_of(steps[index]);
+        against_first_lines += first_lines;
+        against_hanging += hanging;
+        indent_count += steps[index].shift > 0 && !steps[index].is_centred ? 1 : 0;
+    }
+    if (indent_count == 0 || against_hanging > lead * against_first_lines) return false;
+    const bool is_hanging = against_first_lines > lead * against_hanging;
+    if (!is_hanging && indent_count < least_entry_count) return false;
+    // A wrong guess would give each entry a line of its neighbour, so in doubt no indent divides the block.
+    for (size_t index = 1; index < lines.size(); index++) {
+        lines[index].second = is_hanging && begins_entry(steps[index - 1], steps[index], steps[index + 1], index == 1 || lines[index - 1].second);
     }
     return true;
 }

@@ -15,7 +15,9 @@ final class TextInk {
     private static let overhang: (along: Double, across: Double) = (0.06, 0.25)
     /// In those heights: the distances from a word between which a glyph is sought, what other lines may overlap of its box,
     /// and the margins around the middle of its line.
-    private static let probe: (steps: [Double], inset: Double, depth: Double) = ([0.08, 0.2, 0.32, 0.44], 0.25, 0.4)
+    private static let probe: (steps: [Double], inset: Double, depth: Double) = ([0.09, 0.2, 0.32, 0.44], 0.25, 0.4)
+    /// Tight lines have so many words, unlike the terms of a formula, and overlap by less than this share of their height.
+    private static let tight: (words: Int, overlap: Double) = (3, 0.3)
     /// Of a mark, the share that lies in the box of the glyph which draws it.
     private static let ownShare: Double = 0.7
     /// Grey levels. The edge of a neighbouring letter has fewer.
@@ -98,31 +100,49 @@ final class TextInk {
 
     /// Tightly set lines claim each other's glyphs, and touch them. So this seeks ink beside each word, at half its height.
     private func glyphsBetweenTightLines(of words: [TypesetWord]) -> [PageBox] {
-        let lines: [PageBox] = words.map(\.levelBox).runs { abs($1.middle.y - $0[0].middle.y) < $1.height / 2 }
-            .map { $0.reduce($0[0]) { $0.union($1) } }
-        let tight: [PageBox] = zip(lines, lines.dropFirst()).filter { $0.intersection($1).area > 0 }.flatMap {
-            [$0, $1]
+        let boxes: [PageBox] = words.map(\.levelBox)
+        let straight: [Int] = words.indices.filter { words[$0].slant == nil }
+        let lines: [[Int]] = straight.runs {
+            words[$1].quarterTurns == words[$0[0]].quarterTurns && abs(boxes[$1].bottom - boxes[$0[0]].bottom) < 1
         }
-        guard !tight.isEmpty else { return [] }
-        let cores: [PageBox] = words.map {
-            let box: PageBox = $0.levelBox
-            return box.grown(Self.overhang.along * box.height, -Self.probe.inset * box.height).mapped($0.levelToPage)
-        }
-        return words.filter { word in tight.contains { $0.contains(middleOf: word.levelBox) } }.flatMap { word in
-            let (box, height): (PageBox, Double) = (word.levelBox, word.levelBox.height)
-            return [(box.left, -height), (box.right, height)].compactMap { end, unit -> PageBox? in
-                func strip(_ near: Double, _ far: Double, inset: Double) -> PageBox {
-                    let (one, other): (Double, Double) = (end + near * unit, end + far * unit)
-                    return PageBox(left: min(one, other), top: box.top, right: max(one, other), bottom: box.bottom)
-                        .grown(0, -inset * height).mapped(word.levelToPage)
-                }
-                let reach: Double? = zip(Self.probe.steps, Self.probe.steps.dropFirst()).first { near, far in
-                    let middle: PageBox = strip(near, far, inset: Self.probe.depth)
-                    return contrast(in: middle, upTo: Self.strokeContrast) >= Self.strokeContrast
-                        && !cores.contains { $0.intersection(middle).area > 0 }
-                }?.1
-                return reach.map { strip(0, $0 + Self.probe.inset, inset: Self.probe.inset) }
+        let extents: [PageBox] = lines.map { $0.reduce(boxes[$0[0]]) { $0.union(boxes[$1]) } }
+        let claims: [PageBox] = words.map { PageBox(Self.claim(of: $0.levelBox, in: $0)) }
+        func areTight(_ one: Int, _ other: Int) -> Bool {
+            guard lines.indices.contains(other), min(lines[one].count, lines[other].count) >= Self.tight.words else {
+                return false
             }
+            let shared: PageBox = extents[one].intersection(extents[other])
+            return shared.area > 0
+                && shared.height < Self.tight.overlap * min(extents[one].height, extents[other].height)
+        }
+        return lines.indices.flatMap { line -> [PageBox] in
+            let near: [Int] = [line - 1, line + 1].filter { areTight(line, $0) }
+            guard !near.isEmpty else { return [] }
+            let excused: Set<Int> = Set(near.flatMap { lines[$0] })
+            let others: [PageBox] = words.indices.filter { !excused.contains($0) }.map { claims[$0] }
+            return lines[line].flatMap { glyphs(beside: words[$0], outside: others) }
+        }
+    }
+
+    private func glyphs(beside word: TypesetWord, outside claims: [PageBox]) -> [PageBox] {
+        let (box, height): (PageBox, Double) = (word.levelBox, word.levelBox.height)
+        return [(box.left, -height), (box.right, height)].compactMap { end, unit -> PageBox? in
+            func strip(_ near: Double, _ far: Double, inset: Double) -> PageBox {
+                let (one, other): (Double, Double) = (end + near * unit, end + far * unit)
+                return PageBox(left: min(one, other), top: box.top, right: max(one, other), bottom: box.bottom)
+                    .grown(0, -inset * height)
+            }
+            let reach: Double? = zip(Self.probe.steps, Self.probe.steps.dropFirst()).first { near, far in
+                var middle: PageBox = strip(near, far, inset: Self.probe.depth)
+                // A decimal separator stands on the baseline.
+                if unit > 0, word.scalars.last?.properties.numericType == .decimal {
+                    middle.bottom = box.typesetBaseline
+                }
+                middle = middle.mapped(word.levelToPage)
+                return contrast(in: middle, upTo: Self.strokeContrast) >= Self.strokeContrast
+                    && !claims.contains { $0.intersection(middle).area > 0 }
+            }?.1
+            return reach.map { strip(0, $0 + Self.probe.inset, inset: Self.probe.inset).mapped(word.levelToPage) }
         }
     }
 
