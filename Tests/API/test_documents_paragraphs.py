@@ -49,8 +49,10 @@ class ParagraphTests(DocumentTest):
             "stop": [(0, "{}, John, labourer of Leeds."), (20, "Died 3 June 1850.")],
             "short": [(0, "{}, John"), (20, "born 3 May 1810"), (20, "died 3 June 1850")],
             "long": [(0, "{}, John"), (20, "Labourer of this parish, buried on 3 June 1850")],
+            "question": [(0, "Who was {}?"), (20, "A labourer of this parish, buried in June.")],
             "particle": [(0, "van {}, Jan"), (20, "Died 3 June 1850.")],
             "first": [(20, "John {}, labourer of this parish, died in"), (0, "May 1850.")],
+            "number": [(20, "John {}, of 1 Market Street, Otley; Reg."), (0, "12, Telephone 1200")],
         }
         expected = {}
         # A page may begin and end within an entry.

@@ -20,8 +20,9 @@ constexpr size_t edge_reach = 3;
 constexpr double size_tolerance = 0.15;
 // The stops that `is_letter` accepts: Armenian, Arabic, Indic, Ethiopic and full-width ones.
 constexpr std::u32string_view stops_among_letters = U"\u0589\u061F\u06D4\u0964\u0965\u1362\uFF01\uFF0E\uFF1F";
-// One kind of indent is certain if so many times as much contradicts the other.
-constexpr double lead = 1.5;
+constexpr std::u32string_view inner_marks = U",;:-";
+// One kind of indent is certain if more than so many times as much contradicts the other.
+constexpr int lead = 2;
 constexpr int least_entry_count = 2;
 
 // From one line to the next.
@@ -42,12 +43,13 @@ struct Step {
     bool continues_sentence() const { return begins_in_lower_case && !has_stop; }
 };
 
-// Any mark but a comma or a hyphen counts, because each script has its own stops, and a quotation mark may follow them.
+// Any mark but those within a sentence counts, because each script has its own stops, and a quotation mark may follow them.
 bool ends_sentence(const std::string &word) {
     const auto codes = decoded(word);
     if (codes.empty()) return false;
     const char32_t last = codes.back();
-    return stops_among_letters.find(last) != std::u32string_view::npos || !(is_letter(last) || last == ',' || last == '-');
+    return stops_among_letters.find(last) != std::u32string_view::npos
+        || !(is_letter(last) || inner_marks.find(last) != std::u32string_view::npos);
 }
 
 // To the line at `index`.
@@ -76,10 +78,16 @@ Step step_to(size_t index, const std::vector<std::pair<Line, bool>> &lines) {
 std::pair<int, int> objections_of(const Step &step) {
     const int wrap = step.wraps ? 1 + step.begins_in_lower_case : 0;
     if (step.is_centred) return {0, 0};
-    if (step.shift > 0) return {(step.has_stop ? 0 : 2 + wrap) + step.begins_in_lower_case, step.has_stop};
-    if (step.shift < 0) return {2 * step.has_room + step.has_stop, wrap};
+    // Short lines at the margin and full indented ones may be heads and details, or ends and beginnings. So both weigh the same.
+    if (step.shift > 0) return {(step.has_stop ? 0 : step.has_room ? 1 : 2 + wrap) + step.begins_in_lower_case, step.has_stop};
+    if (step.shift < 0 && step.has_room) return {2 + step.has_stop, 0};
+    // The stop may be that of an abbreviation.
+    if (step.shift < 0) return {step.has_stop, std::max(wrap, 1)};
     return step.is_indented ? std::pair{wrap, 0} : std::pair{0, wrap};
 }
+
+// A block that begins or ends within an entry has one step more of either kind.
+bool outweighs(int objections, int others) { return objections > lead * (others + (others > 1 ? 1 : 0)); }
 
 // In a block with hanging indents.
 bool begins_entry(const Step &last, const Step &step, const Step &next, bool follows_first_line) {
@@ -116,8 +124,8 @@ bool ocr::follow_hanging_indents(std::vector<std::pair<Line, bool>> &lines) {
         against_hanging += hanging;
         indent_count += steps[index].shift > 0 && !steps[index].is_centred ? 1 : 0;
     }
-    if (indent_count == 0 || against_hanging > lead * against_first_lines) return false;
-    const bool is_hanging = against_first_lines > lead * against_hanging;
+    if (indent_count == 0 || outweighs(against_hanging, against_first_lines)) return false;
+    const bool is_hanging = outweighs(against_first_lines, against_hanging);
     if (!is_hanging && indent_count < least_entry_count) return false;
     // A wrong guess would give each entry a line of its neighbour, so in doubt no indent divides the block.
     for (size_t index = 1; index < lines.size(); index++) {
