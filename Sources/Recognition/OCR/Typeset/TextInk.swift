@@ -112,7 +112,9 @@ final class TextInk {
                 return false
             }
             let shared: PageBox = extents[one].intersection(extents[other])
-            return shared.area > 0
+            let pitch: Double = abs(extents[one].middle.y - extents[other].middle.y)
+            // Some fonts have boxes that overlap at any usual pitch.
+            return shared.area > 0 && pitch <= words[lines[one][0]].size + 1
                 && shared.height < Self.tight.overlap * min(extents[one].height, extents[other].height)
         }
         return lines.indices.flatMap { line -> [PageBox] in
