@@ -18,6 +18,8 @@ constexpr size_t least_wrapped_bytes = 20;
 constexpr size_t edge_reach = 3;
 // Of a line's height. A heading differs by more.
 constexpr double size_tolerance = 0.15;
+// Of a line's width.
+constexpr double ragged_share = 0.25;
 // The stops that `is_letter` accepts: Armenian, Arabic, Indic, Ethiopic and full-width ones.
 constexpr std::u32string_view stops_among_letters = U"\u0589\u061F\u06D4\u0964\u0965\u1362\uFF01\uFF0E\uFF1F";
 constexpr std::u32string_view inner_marks = U",;:-";
@@ -66,8 +68,10 @@ Step step_to(size_t index, const std::vector<std::pair<Line, bool>> &lines) {
     step.shift = 2 * std::abs(indent) <= line.height ? 0 : indent > 0 ? 1 : -1;
     step.has_stop = ends_sentence(above.words.back().text);
     step.begins_in_lower_case = first >= 'a' && first <= 'z';
-    step.has_room = !(step.shift >= 0 && step.continues_sentence())
-        && span_of(above).second + line.words.front().box.width() + line.height < edge;
+    const int room = edge - span_of(above).second - line.words.front().box.width();
+    // Lines that were broken by hand may be short within a sentence, but not as short as before an item like "b)".
+    const bool is_ragged = step.shift >= 0 && step.continues_sentence() && room < ragged_share * above.box.width();
+    step.has_room = room > line.height && !is_ragged;
     step.wraps = !step.has_ended() && joined(above.words).size() >= least_wrapped_bytes;
     step.is_centred = step.shift != 0 && 4 * std::abs(indent - inset) < line.height;
     step.changes_size = std::abs(line.height - above.height) > size_tolerance * line.height;
@@ -79,7 +83,7 @@ std::pair<int, int> objections_of(const Step &step) {
     const int wrap = step.wraps ? 1 + step.begins_in_lower_case : 0;
     if (step.is_centred) return {0, 0};
     // Short lines at the margin and full indented ones may be heads and details, or ends and beginnings. So both weigh the same.
-    if (step.shift > 0) return {(step.has_stop ? 0 : step.has_room ? 1 : 2 + wrap) + step.begins_in_lower_case, step.has_stop};
+    if (step.shift > 0) return {step.has_stop ? 0 : step.has_room ? 1 : 2 + wrap, step.has_stop};
     if (step.shift < 0 && step.has_room) return {2 + step.has_stop, 0};
     // The stop may be that of an abbreviation.
     if (step.shift < 0) return {step.has_stop, std::max(wrap, 1)};
