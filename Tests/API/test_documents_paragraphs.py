@@ -52,6 +52,7 @@ class ParagraphTests(DocumentTest):
             "question": [(0, "Who was {}?"), (20, "A labourer of this parish, buried in June.")],
             "particle": [(0, "van {}, Jan"), (20, "Died 3 June 1850.")],
             "first": [(20, "John {}, labourer of this parish, died in"), (0, "May 1850.")],
+            "item": [(20, "b. John {}, of 1 Market Street, Otley and Park"), (0, "Villas, Telephone 1200;")],
             "number": [(20, "John {}, of 1 Market Street, Otley; Reg."), (0, "12, Telephone 1200")],
         }
         expected = {}
@@ -71,3 +72,13 @@ class ParagraphTests(DocumentTest):
             with self.subTest(name := row["source"].rpartition("/")[2]):
                 # Where the indents are in doubt, none divides the text.
                 self.assertIn(row["text"].strip().split("\n\n"), [expected[name], ["\n".join(expected[name])]])
+
+    def test_a_high_footnote_mark_stays_behind_its_word(self) -> None:
+        entries = [f"{name}, John, {', '.join(CLAUSES[:3])}, died in May." for name in NAMES[:3]]
+        style, document = ParagraphStyle("entry", fontName="Times-Roman", fontSize=11, leading=13), io.BytesIO()
+        marked = [Paragraph(f"{entry}<super>{number}</super>", style) for number, entry in enumerate(entries)]
+        SimpleDocTemplate(document, pagesize=(480, 300)).build(marked)
+        self.write("in/marks.pdf", document.getvalue())
+        [row] = self.rows("in")
+        expected = "".join(f"{entry}{number}" for number, entry in enumerate(entries))
+        self.assertEqual("".join(row["text"].split()), expected.replace(" ", ""))
