@@ -1,4 +1,5 @@
-// Where the sentences of a block end, and which of its lines are full, shows whether its indents begin or continue paragraphs.
+// Where the sentences of a block end, and which of its lines are full, shows whether its indents begin or continue
+// paragraphs.
 
 #include "indents.h"
 
@@ -45,13 +46,14 @@ struct Step {
     bool continues_sentence() const { return begins_in_lower_case && !has_stop; }
 };
 
-// Any mark but those within a sentence counts, because each script has its own stops, and a quotation mark may follow them.
+// Any mark but those within a sentence counts, because each script has its own stops, and a quotation mark may follow
+// them.
 bool ends_sentence(const std::string &word) {
     const auto codes = decoded(word);
     if (codes.empty()) return false;
     const char32_t last = codes.back();
-    return stops_among_letters.find(last) != std::u32string_view::npos
-        || !(is_letter(last) || inner_marks.find(last) != std::u32string_view::npos);
+    return stops_among_letters.find(last) != std::u32string_view::npos ||
+           !(is_letter(last) || inner_marks.find(last) != std::u32string_view::npos);
 }
 
 // To the line at `index`.
@@ -59,7 +61,8 @@ Step step_to(size_t index, const std::vector<std::pair<Line, bool>> &lines) {
     const Line &above = lines[index - 1].first, &line = lines[index].first;
     // A heading or a table further away may be wider than the paragraph.
     int edge = INT_MIN;
-    for (size_t near = std::max(index, edge_reach) - edge_reach; near < std::min(index + edge_reach, lines.size()); near++) {
+    for (size_t near = std::max(index, edge_reach) - edge_reach; near < std::min(index + edge_reach, lines.size());
+         near++) {
         edge = std::max(edge, span_of(lines[near].first).second);
     }
     const int indent = span_of(line).first - span_of(above).first, inset = span_of(above).second - span_of(line).second;
@@ -82,7 +85,8 @@ Step step_to(size_t index, const std::vector<std::pair<Line, bool>> &lines) {
 std::pair<int, int> objections_of(const Step &step) {
     const int wrap = step.wraps ? 1 + step.begins_in_lower_case : 0;
     if (step.is_centred) return {0, 0};
-    // Short lines at the margin and full indented ones may be heads and details, or ends and beginnings. So both weigh the same.
+    // Short lines at the margin and full indented ones may be heads and details, or ends and beginnings. So both weigh
+    // the same.
     if (step.shift > 0) return {step.has_stop ? 0 : step.has_room ? 1 : 2 + wrap, step.has_stop};
     if (step.shift < 0 && step.has_room) return {2 + step.has_stop, 0};
     // The stop may be that of an abbreviation.
@@ -95,7 +99,8 @@ bool outweighs(int objections, int others) { return objections > lead * (others 
 
 // In a block with hanging indents.
 bool begins_entry(const Step &last, const Step &step, const Step &next, bool follows_first_line) {
-    const bool is_first_line = next.shift > 0 ? !next.has_room : next.shift < 0 && !next.has_room && next.continues_sentence();
+    const bool is_first_line =
+        next.shift > 0 ? !next.has_room : next.shift < 0 && !next.has_room && next.continues_sentence();
     if (step.shift > 0) return step.has_room && (is_first_line || step.changes_size);
     if (step.shift == 0) return step.has_ended() && (follows_first_line || is_first_line);
     if (step.changes_size) return true;
@@ -105,10 +110,11 @@ bool begins_entry(const Step &last, const Step &step, const Step &next, bool fol
     return step.has_room || (may_begin && !(follows_first_line && last.shift > 0));
 }
 
-}  // namespace
+} // namespace
 
 std::pair<int, int> ocr::span_of(const Line &line) {
-    const auto leftward = std::count_if(line.words.begin(), line.words.end(), [](const Word &word) { return word.is_right_to_left; });
+    const auto leftward =
+        std::count_if(line.words.begin(), line.words.end(), [](const Word &word) { return word.is_right_to_left; });
     if (2 * static_cast<size_t>(leftward) > line.words.size()) return {-line.box.right, -line.box.left};
     return {line.box.left, line.box.right};
 }
@@ -133,7 +139,8 @@ bool ocr::follow_hanging_indents(std::vector<std::pair<Line, bool>> &lines) {
     if (!is_hanging && indent_count < least_entry_count) return false;
     // A wrong guess would give each entry a line of its neighbour, so in doubt no indent divides the block.
     for (size_t index = 1; index < lines.size(); index++) {
-        lines[index].second = is_hanging && begins_entry(steps[index - 1], steps[index], steps[index + 1], index == 1 || lines[index - 1].second);
+        lines[index].second = is_hanging && begins_entry(steps[index - 1], steps[index], steps[index + 1],
+                                                         index == 1 || lines[index - 1].second);
     }
     return true;
 }
