@@ -76,9 +76,10 @@ class ParagraphTests(DocumentTest):
     def test_a_high_footnote_mark_stays_behind_its_word(self) -> None:
         entries = [f"{name}, John, {', '.join(CLAUSES[:3])}, died in May." for name in NAMES[:3]]
         style, document = ParagraphStyle("entry", fontName="Times-Roman", fontSize=11, leading=13), io.BytesIO()
-        marked = [Paragraph(f"{entry}<super>{number}</super>", style) for number, entry in enumerate(entries)]
+        pairs = list(zip(entries, ("1", "[12]", "13, 14"), strict=True))
+        marked = [Paragraph(f"{entry}<super>{mark}</super>", style) for entry, mark in pairs]
         SimpleDocTemplate(document, pagesize=(480, 300)).build(marked)
         self.write("in/marks.pdf", document.getvalue())
         [row] = self.rows("in")
-        expected = "".join(f"{entry}{number}" for number, entry in enumerate(entries))
+        expected = "".join(entry + mark for entry, mark in pairs)
         self.assertEqual("".join(row["text"].split()), expected.replace(" ", ""))
