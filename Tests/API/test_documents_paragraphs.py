@@ -83,3 +83,11 @@ class ParagraphTests(DocumentTest):
         [row] = self.rows("in")
         expected = "".join(entry + mark for entry, mark in pairs)
         self.assertEqual("".join(row["text"].split()), expected.replace(" ", ""))
+
+    def test_a_short_line_beside_a_drop_capital_is_no_footnote_mark(self) -> None:
+        lines = ["ear Sir,", "of John Adams we have heard nothing", "since the last meeting of the council"]
+        drawing = "BT /F 44 Tf 30 74 Td (D) Tj ET "
+        drawing += "".join(f"BT /F 11 Tf 63 {100 - 13 * row} Td ({line}) Tj ET " for row, line in enumerate(lines))
+        self.write("in/capital.pdf", pdf(drawing, size="400 140"))
+        [row] = self.rows("in")
+        self.assertEqual(" ".join(row["text"].split()), "D" + " ".join(lines))

@@ -5,6 +5,8 @@ import PageLayout
 extension [WordOverlay.Word] {
     /// The most characters of a mark, and in heights of its word, the most between them and the least that they share.
     private static let mark: (length: Int, gap: Double, overlap: Double) = (12, 0.1, 0.15)
+    /// In heights of its mark. A drop capital is taller beside its first line.
+    private static let tallestWord: Double = 2
 
     /// With each such mark behind the word that it touches. Its box reaches down into their line.
     func attachingRaisedMarks() -> [WordOverlay.Word] {
@@ -16,6 +18,7 @@ extension [WordOverlay.Word] {
             let host: Int? = level.first {
                 let other: PageBox = self[$0].box
                 return abs(own.left - other.right) < Self.mark.gap * other.height && own.height <= other.height + 1
+                    && other.height < Self.tallestWord * own.height
                     && own.middle.y < other.top + Self.mark.overlap * other.height
                     && own.intersection(other).height > Self.mark.overlap * other.height
             }
