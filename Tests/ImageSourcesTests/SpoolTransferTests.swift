@@ -118,11 +118,33 @@ import Testing
         #expect(again.present == 2 && again.left == 1 && again.missing == 1)
     }
 
+    @Test(arguments: [nil, 0, 150, 2 << 20], [false, true])
+    func `only after a handover are other nodes asked for a file that is not as submitted`(
+        byteCount: Int?, hasDrained: Bool
+    ) throws {
+        let (jobs, own) = (try jobs(2), try spool("n1"))
+        let others = [2, 4, 5].map(nodeID)
+        for number: UInt64 in [2, 4, 5] { _ = FakeNode(number, in: network, spool: try spool("n\(number)")) }
+        if hasDrained { #expect(try send([jobs[1]], to: [nodeID(2)], spool: own).stored == 1) }
+        unlink(jobs[0].specification.source.text)
+        if let byteCount { _ = try folder.write("f0", pattern(byteCount, seed: 7)) }
+        let origin = FakeNode(1, in: network, spool: own, replicas: others, origins: [jobs[0].key])
+        for node in [origin, FakeNode(3, in: network, replicas: others)] {
+            network.change { $0.reads = [] }
+            switch node.open(0, jobs[0].specification) {
+            case .success(let source): #expect(bytes(source) == pattern(150, seed: 7))
+            case .failure(let failure):
+                #expect(failure.code == [nil: .sourceMissing, 0: .emptyFile, 2 << 20: .tooManyBytes][byteCount])
+            }
+            #expect(network.reads.map(\.node).filter(others.contains) == (hasDrained ? others : []))
+        }
+    }
+
     @Test func `an origin without its file reads, serves and hands over its copy`() throws {
         let kept = try spool("n2")
         _ = FakeNode(2, in: network, spool: kept)
         let jobs = try jobs(1)
-        #expect(try send(jobs, to: [nodeID(2)]).stored == 1)
+        #expect(try send(jobs, to: [nodeID(2)], spool: kept).stored == 1)
         unlink(jobs[0].specification.source.text)
         let origin = FakeNode(1, in: network, spool: kept, origins: [jobs[0].key])
         for node in [origin, FakeNode(3, in: network, spool: try spool("n3"))] {
@@ -134,10 +156,10 @@ import Testing
     @Test(arguments: [100, 150]) func `a new file under the same name does not displace one that was handed over`(
         byteCount: Int
     ) throws {
-        let (kept, own) = (try spool("n2"), try spool("n1"))
-        _ = FakeNode(2, in: network, spool: kept)
+        _ = FakeNode(2, in: network, spool: try spool("n2"))
         let job = try jobs(1)[0]
-        #expect(try send([job], to: [nodeID(2)]).stored == 1)
+        #expect(try send([job], to: [nodeID(2)], spool: spool("n1")).stored == 1)
+        let own = try spool("n1")
         _ = try folder.write("f0", pattern(byteCount, seed: 7))
         let origin = FakeNode(1, in: network, spool: own, replicas: [nodeID(2)], origins: [job.key])
         func expectOriginal(on node: FakeNode) throws {

@@ -11,10 +11,12 @@ package struct SourceRequest: Hashable, Sendable {
     package let fingerprint: SourceFingerprint?
     /// Only size, modification time and digest are wanted.
     package let isDigestOnly: Bool
+    /// The caller looks for a copy elsewhere if the origin has handed files over and lacks the submitted version.
+    package let prefersCopy: Bool
 
     package init(
         key: JobKey, batch: BatchID, source: SourceReference, pages: PageRange, fingerprint: SourceFingerprint?,
-        isDigestOnly: Bool = false
+        isDigestOnly: Bool = false, prefersCopy: Bool = false
     ) {
         self.key = key
         self.batch = batch
@@ -22,12 +24,14 @@ package struct SourceRequest: Hashable, Sendable {
         self.pages = pages
         self.fingerprint = fingerprint
         self.isDigestOnly = isDigestOnly
+        self.prefersCopy = prefersCopy
     }
 
-    package init(key: JobKey, _ specification: JobSpecification, isDigestOnly: Bool = false) {
+    package init(key: JobKey, _ specification: JobSpecification, isDigestOnly: Bool = false, prefersCopy: Bool = false)
+    {
         self.init(
             key: key, batch: specification.batch, source: specification.source, pages: specification.pages,
-            fingerprint: specification.fingerprint, isDigestOnly: isDigestOnly)
+            fingerprint: specification.fingerprint, isDigestOnly: isDigestOnly, prefersCopy: prefersCopy)
     }
 }
 

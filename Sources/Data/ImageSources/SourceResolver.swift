@@ -165,16 +165,14 @@ package struct SourceResolver: Sendable {
         if specification.isUpload { return fetchUpload(key, specification, cancellation: cancellation, grant: grant) }
         // An origin that has handed its files over may have come back without them, or with others under their names.
         func handedOver() -> Result<ResolvedSource, Failure>? {
-            guard specification.source.isPath else { return nil }
-            let holders: [NodeID] = neighbourhood.holders(specification)
-            return fetchCopy(key, specification, alsoFrom: holders, cancellation: cancellation, grant: grant)
+            specification.source.isPath ? fetchCopy(key, specification, cancellation: cancellation, grant: grant) : nil
         }
         guard let origin = specification.origin, origin != node, specification.source.isPath else {
             let own = ownFiles.open(specification.source, maximumBytes: maximumBytes).map {
                 ResolvedSource($0, way: .local)
             }
             if case .success(let source) = own, !source.file.differs(from: specification.fingerprint) { return own }
-            return handedOver() ?? own
+            return hasHandedOver ? handedOver() ?? own : own
         }
         if let copy = spool?.open(key, specification.fingerprint), copy.facts.byteCount <= maximumBytes {
             return .success(ResolvedSource(copy, way: .spooled))
@@ -182,16 +180,17 @@ package struct SourceResolver: Sendable {
         if let file = openShared(key, specification, origin: origin, cancellation: cancellation) {
             return .success(ResolvedSource(file, way: .shared))
         }
-        let request = SourceRequest(key: key, specification)
-        let reason: String
-        let version: SourceFingerprint? = mayHaveCopy(key, specification) ? specification.fingerprint : nil
-        var fetched = fetch(request, from: origin, only: version, cancellation: cancellation, grant: grant)
-        if case .failed(let failure) = fetched {
-            if let copy = handedOver() { return copy }
-            if failure == MemoryConsumer.otherVersion {
-                fetched = fetch(request, from: origin, cancellation: cancellation, grant: grant)
-            }
+        let request = SourceRequest(key: key, specification, prefersCopy: true)
+        var fetched = fetch(request, from: origin, cancellation: cancellation, grant: grant)
+        switch fetched {
+        case .notHere, .unreachable: if let copy = handedOver() { return copy }
+        case .file, .failed, .cancelled: break
         }
+        if case .notHere = fetched {
+            fetched = fetch(
+                SourceRequest(key: key, specification), from: origin, cancellation: cancellation, grant: grant)
+        }
+        let reason: String
         switch fetched {
         case .file(let source): return .success(source)
         case .failed(let failure): return .failure(Self.failure(failure, on: neighbourhood.name(origin)))
@@ -199,29 +198,21 @@ package struct SourceResolver: Sendable {
         case .notHere(let why): reason = "which cannot serve it: \(why)"
         case .unreachable(let why): reason = "which cannot be reached" + (why.isEmpty ? "" : " (\(why))")
         }
-        return fetchCopy(
-            key, specification, alsoFrom: neighbourhood.holders(specification), cancellation: cancellation, grant: grant
-        )
-            ?? .failure(Failure(.sourceUnreachable, "its file is on \(neighbourhood.name(origin)), \(reason)"))
+        return .failure(Failure(.sourceUnreachable, "its file is on \(neighbourhood.name(origin)), \(reason)"))
     }
 
-    /// Whether a job's file can be anywhere but at its origin.
-    private func mayHaveCopy(_ key: JobKey, _ specification: JobSpecification) -> Bool {
-        func isOther(_ holder: NodeID) -> Bool { holder != node && holder != specification.origin }
-        return neighbourhood.replicas(key).contains(where: isOther)
-            || neighbourhood.holders(specification).contains(where: isOther)
-            || openHandedOver(key, specification) != nil
-    }
+    /// Whether other nodes may have copies of this node's files. Looking for one costs a call to every node.
+    var hasHandedOver: Bool { spool?.hasHandedOver ?? false }
 
-    /// A copy that a drain has handed over to this node, a replica of the job or one of `holders`; nil if none has one.
+    /// A copy that a drain has handed over to this node, a replica of the job or any other node; nil if none has one.
     private func fetchCopy(
-        _ key: JobKey, _ specification: JobSpecification, alsoFrom holders: [NodeID], cancellation: SourceCancellation,
+        _ key: JobKey, _ specification: JobSpecification, cancellation: SourceCancellation,
         grant: (Int) -> MemoryGrant?
     ) -> Result<ResolvedSource, Failure>? {
         if let source = openHandedOver(key, specification) { return .success(source) }
         let request = SourceRequest(key: key, specification)
         let replicas: [NodeID] = neighbourhood.replicas(key)
-        let others: [NodeID] = holders.filter { !replicas.contains($0) }
+        let others: [NodeID] = neighbourhood.holders(specification).filter { !replicas.contains($0) }
         for holder in replicas + others where holder != node && holder != specification.origin {
             // A node without the job's record cannot tell that another file of that path has replaced its own.
             let version: SourceFingerprint? = replicas.contains(holder) ? nil : specification.fingerprint
@@ -476,8 +467,6 @@ private final class MemoryConsumer: SourceConsumer {
         var verdict: Verdict?
     }
 
-    static let otherVersion: Failure = Failure(.sourceChanged, "it is not the file that was submitted")
-
     private let state: Mutex<State>
     private let granted: Int
     private let maximumBytes: Int
@@ -501,7 +490,7 @@ private final class MemoryConsumer: SourceConsumer {
                 description.modifiedNanoseconds != version.modifiedNanoseconds
                     || description.byteCount != version.byteCount
             {
-                state.verdict = .failed(Self.otherVersion)
+                state.verdict = .failed(Failure(.sourceChanged, "it is not the file that was submitted"))
                 return false
             }
             switch description.byteCount {

@@ -112,6 +112,10 @@ package struct SourceServer: Sendable {
             if found == nil || found != request.fingerprint, let copy = handedOverCopy(request) {
                 return serve(copy, request, modifiedAt: request.fingerprint?.modifiedNanoseconds)
             }
+            let lacksVersion: Bool = found.map { $0 != request.fingerprint ?? $0 } ?? true
+            if lacksVersion, request.prefersCopy, resolver.hasHandedOver {
+                return .failure(.notHere("it has handed its files over"))
+            }
             if isOwn || found == request.fingerprint {
                 return opened.mapError { .failed($0) }.flatMap { serve($0, request) }
             }

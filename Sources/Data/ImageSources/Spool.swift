@@ -51,6 +51,8 @@ package struct SpooledCopy: Hashable, Sendable {
 package final class Spool: Sendable {
     package static let directoryName = "spool"
     static let temporaryPrefix = "tmp-"
+    /// An empty file that outlasts a restart for `hasHandedOver`.
+    private static let handoverName: String = "handed-over"
 
     struct State {
         /// Copies by name.
@@ -60,6 +62,7 @@ package final class Spool: Sendable {
         /// The names of the copies of uploads, by their content.
         var uploads: [SourceFingerprint: Set<String>] = [:]
         var temporaryCount: UInt64 = 0
+        var hasHandedOver: Bool = false
 
         var byteCount: Int64 { copyBytes + incomingBytes }
         var copyBytes: Int64 = 0
@@ -93,7 +96,8 @@ package final class Spool: Sendable {
         self.limits = limits
         if mkdir(directory, 0o700) != 0, errno != EEXIST { throw Self.systemError("make \(directory)") }
         var found: [String: Int64] = [:]
-        for name in try Self.names(in: directory) {
+        let names: [String] = try Self.names(in: directory)
+        for name in names {
             if name.hasPrefix(Self.temporaryPrefix) {
                 guard unlink(directory + "/" + name) == 0 else { throw Self.systemError("remove \(name)") }
                 continue
@@ -106,7 +110,21 @@ package final class Spool: Sendable {
         let copies = found
         state.withLock { state in
             for (name, byteCount) in copies { state.add(name, byteCount: byteCount) }
+            state.hasHandedOver = names.contains(Self.handoverName)
         }
+    }
+
+    /// Whether a drain has ever offered this node's own files to others.
+    var hasHandedOver: Bool { state.withLock { $0.hasHandedOver } }
+
+    /// Records `hasHandedOver`. Blocks.
+    func recordHandover() {
+        guard !hasHandedOver else { return }
+        state.withLock { $0.hasHandedOver = true }
+        // A broken disk must not stop the drain that saves the files. Should this node return without them and without
+        // the record, their jobs fail as missing.
+        try? Files.createSecret(directory + "/" + Self.handoverName, "")
+        try? Files.synchroniseFolder(directory)
     }
 
     /// Copies and their bytes.

@@ -182,6 +182,9 @@ package struct SpoolSender: Sendable {
                     candidate: candidate, offer: offer, isMissing: isMissing,
                     targets: targets(candidate.key).filter { $0 != node }))
         }
+        if run.copies, parcels.contains(where: { $0.candidate.specification.origin ?? node == node }) {
+            resolver.spool?.recordHandover()
+        }
         // One round for each choice: those that were refused try their next node.
         while !parcels.isEmpty {
             var byTarget: [NodeID: [Parcel]] = [:]

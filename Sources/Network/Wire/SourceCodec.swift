@@ -17,6 +17,7 @@ package enum SourceCodec {
         }
         if let fingerprint = question.fingerprint { request.fingerprint = CoordinationCodec.encode(fingerprint) }
         request.digestOnly = question.isDigestOnly
+        request.prefersCopy = question.prefersCopy
         return request
     }
 
@@ -32,7 +33,7 @@ package enum SourceCodec {
         return SourceRequest(
             key: key, batch: batch, source: source, pages: pages,
             fingerprint: request.hasFingerprint ? try CoordinationCodec.decode(request.fingerprint) : nil,
-            isDigestOnly: request.digestOnly)
+            isDigestOnly: request.digestOnly, prefersCopy: request.prefersCopy)
     }
 
     package static func encode(_ offer: SpoolOffer) -> Ocr_V1_SpoolEntry {

@@ -683,6 +683,9 @@ package nonisolated struct Ocr_V1_ReadSourceRequest: Sendable {
   /// Only the header, with `sha256`.
   package var digestOnly: Bool = false
 
+  /// An origin that has handed files over, and lacks the submitted version, answers "not found".
+  package var prefersCopy: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2364,7 +2367,7 @@ nonisolated extension Ocr_V1_DeliverResponse: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Ocr_V1_ReadSourceRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReadSourceRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}batch\0\u{1}generation\0\u{1}source\0\u{3}first_page\0\u{3}last_page\0\u{1}fingerprint\0\u{3}digest_only\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}batch\0\u{1}generation\0\u{1}source\0\u{3}first_page\0\u{3}last_page\0\u{1}fingerprint\0\u{3}digest_only\0\u{3}prefers_copy\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2380,6 +2383,7 @@ nonisolated extension Ocr_V1_ReadSourceRequest: SwiftProtobuf.Message, SwiftProt
       case 6: try { try decoder.decodeSingularUInt32Field(value: &self._lastPage) }()
       case 7: try { try decoder.decodeSingularMessageField(value: &self._fingerprint) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.digestOnly) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.prefersCopy) }()
       default: break
       }
     }
@@ -2414,6 +2418,9 @@ nonisolated extension Ocr_V1_ReadSourceRequest: SwiftProtobuf.Message, SwiftProt
     if self.digestOnly != false {
       try visitor.visitSingularBoolField(value: self.digestOnly, fieldNumber: 8)
     }
+    if self.prefersCopy != false {
+      try visitor.visitSingularBoolField(value: self.prefersCopy, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2426,6 +2433,7 @@ nonisolated extension Ocr_V1_ReadSourceRequest: SwiftProtobuf.Message, SwiftProt
     if lhs._lastPage != rhs._lastPage {return false}
     if lhs._fingerprint != rhs._fingerprint {return false}
     if lhs.digestOnly != rhs.digestOnly {return false}
+    if lhs.prefersCopy != rhs.prefersCopy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -67,7 +67,7 @@ package struct SourcePeerAnswers: Sendable {
         SourceRequest(
             key: JobKeys.key(batch: batch, source: question.source, pages: pages), batch: batch,
             source: question.source, pages: pages, fingerprint: question.fingerprint,
-            isDigestOnly: question.isDigestOnly)
+            isDigestOnly: question.isDigestOnly, prefersCopy: question.prefersCopy)
     }
 
     package func offerSpool(_ offer: Ocr_V1_SpoolOffer) async throws -> Ocr_V1_SpoolAnswer {
