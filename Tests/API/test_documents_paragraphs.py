@@ -76,13 +76,34 @@ class ParagraphTests(DocumentTest):
     def test_a_high_footnote_mark_stays_behind_its_word(self) -> None:
         entries = [f"{name}, John, {', '.join(CLAUSES[:3])}, died in May." for name in NAMES[:3]]
         style, document = ParagraphStyle("entry", fontName="Times-Roman", fontSize=11, leading=13), io.BytesIO()
-        pairs = list(zip(entries, ("1", "[12]", "13, 14"), strict=True))
+        pairs = list(zip(entries, ("1", "[12]", "13, 14, 15, 16, 17"), strict=True))
         marked = [Paragraph(f"{entry}<super>{mark}</super>", style) for entry, mark in pairs]
         SimpleDocTemplate(document, pagesize=(480, 300)).build(marked)
         self.write("in/marks.pdf", document.getvalue())
         [row] = self.rows("in")
         expected = "".join(entry + mark for entry, mark in pairs)
         self.assertEqual("".join(row["text"].split()), expected.replace(" ", ""))
+
+    def test_a_high_mark_stays_before_its_word(self) -> None:
+        drawing, expected = "", ""
+        for row, name in enumerate(NAMES[:3]):
+            drawing += f"BT /F 7 Tf 30 {106.5 - 14 * row} Td ({row + 1}) Tj ET "
+            drawing += f"BT /F 11 Tf 34 {100 - 14 * row} Td ({name}, {CLAUSES[row]}) Tj ET "
+            expected += f"{row + 1}{name}, {CLAUSES[row]}"
+        self.write("in/notes.pdf", pdf(drawing, size="400 140"))
+        [row] = self.rows("in")
+        self.assertEqual("".join(row["text"].split()), expected.replace(" ", ""))
+        self.assertEqual(len(row["text"].split("\n\n")), 1)
+
+    def test_a_cell_that_touches_the_next_row_is_no_footnote_mark(self) -> None:
+        cells = [("Adams", "1701"), ("Baker of the town", "1702"), ("Hill", "1703"), ("Baker of the town", "1704")]
+        drawing = "".join(
+            f"BT /F 10 Tf 30 {100 - 13 * row} Td ({name}) Tj 77.5 -6 Td ({year}) Tj ET "
+            for row, (name, year) in enumerate(cells)
+        )
+        self.write("in/cells.pdf", pdf(drawing, size="400 140"))
+        [row] = self.rows("in")
+        self.assertEqual(row["text"].split(), " ".join(itertools.chain(*cells)).split())
 
     def test_a_short_line_beside_a_drop_capital_is_no_footnote_mark(self) -> None:
         lines = ["ear Sir,", "of John Adams we have heard nothing", "since the last meeting of the council"]

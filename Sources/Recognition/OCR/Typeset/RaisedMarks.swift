@@ -3,39 +3,62 @@
 import PageLayout
 
 extension [WordOverlay.Word] {
-    /// The most characters of a mark, and in heights of its word, the most between them and the least that they share.
-    private static let mark: (length: Int, gap: Double, overlap: Double) = (12, 0.1, 0.15)
-    /// In heights of its mark. A drop capital is taller beside its first line.
-    private static let tallestWord: Double = 2
+    /// In heights of the word: the most between it and its mark, and the least that they share.
+    private static let mark: (gap: Double, overlap: Double) = (0.1, 0.15)
+    /// In heights of the mark. A drop capital is taller beside its first line, and a cell of the next row is lower.
+    private static let largerType: Range<Double> = 1.15..<2
 
-    /// With each such mark behind the word that it touches. Its box reaches down into their line.
+    /// With each such mark beside the word that it touches. Its box reaches down into their line.
     func attachingRaisedMarks() -> [WordOverlay.Word] {
         let level: [Int] = indices.filter { self[$0].quarterTurns == 0 && !self[$0].isSteep && self[$0].counts }
-        var (marks, moved): ([Int: [Int]], Set<Int>) = ([:], [])
+        let (byTop, ranks) = (
+            level.sorted { self[$0].box.top < self[$1].box.top }, level.compactMap { self[$0].drawingRank }
+        )
+        let positions: [Int: Int] = Dictionary(uniqueKeysWithValues: zip(byTop, byTop.indices))
+        var (leading, trailing, hosts): ([Int: [Int]], [Int: [Int]], [Int: Int]) = ([:], [:], [:])
         for phrase in level.runs(while: { self[$0[0]].phrase == self[$1].phrase })
-        where phrase.reduce(0, { $0 + self[$1].placed.text.count }) <= Self.mark.length {
-            let own: PageBox = self[phrase[0]].box
-            let host: Int? = level.first {
-                let other: PageBox = self[$0].box
-                return abs(own.left - other.right) < Self.mark.gap * other.height && own.height <= other.height + 1
-                    && other.height < Self.tallestWord * own.height
-                    && own.middle.y < other.top + Self.mark.overlap * other.height
-                    && own.intersection(other).height > Self.mark.overlap * other.height
+        where phrase.allSatisfy({ leading[$0] == nil && trailing[$0] == nil }) {
+            let (first, last) = (self[phrase[0]], self[phrase[phrase.count - 1]])
+            let own: PageBox = first.box.union(last.box)
+            let lower: [Int] = byTop[(positions[phrase[0]] ?? 0)...].prefix { self[$0].box.top < own.bottom }.filter {
+                hosts[$0] == nil && self[$0].phrase != first.phrase && Self.isRaised(own, beside: self[$0].box)
             }
-            // A mark has no mark of its own.
-            guard let host, marks[host] == nil, !moved.contains(host), phrase.allSatisfy({ marks[$0] == nil }) else {
-                continue
+            func belongs(_ host: Int, _ before: WordOverlay.Word, _ after: WordOverlay.Word) -> Bool {
+                let height: Double = self[host].box.height
+                return abs(after.box.left - before.box.right) < Self.mark.gap * height
+                    && (Self.largerType.contains(height / own.height) || after.mayBeDrawn(after: before, among: ranks))
             }
-            marks[host] = phrase
-            moved.formUnion(phrase)
+            if let host = lower.first(where: { trailing[$0] == nil && belongs($0, self[$0], first) }) {
+                trailing[host] = phrase
+                for index in phrase { hosts[index] = host }
+            } else if let host = lower.first(where: { leading[$0] == nil && belongs($0, last, self[$0]) }) {
+                leading[host] = phrase
+                for index in phrase { hosts[index] = host }
+            }
         }
-        return indices.filter { !moved.contains($0) }.flatMap { index in
-            [self[index]]
-                + marks[index, default: []].map {
-                    var mark: WordOverlay.Word = self[$0]
-                    (mark.phrase, mark.placed.box.bottom) = (self[index].phrase, self[index].box.bottom)
-                    return mark
-                }
+        let order: [Int] = indices.filter { hosts[$0] == nil }.flatMap {
+            leading[$0, default: []] + [$0] + trailing[$0, default: []]
         }
+        return order.map { index in
+            var word: WordOverlay.Word = self[index]
+            if let host = hosts[index] {
+                (word.phrase, word.placed.box.bottom) = (self[host].phrase, self[host].box.bottom)
+            }
+            return word
+        }
+    }
+
+    private static func isRaised(_ own: PageBox, beside word: PageBox) -> Bool {
+        own.height <= word.height + 1 && word.height < largerType.upperBound * own.height
+            && own.middle.y < word.top + mark.overlap * word.height
+            && own.intersection(word).height > mark.overlap * word.height
+    }
+}
+
+extension WordOverlay.Word {
+    /// False if the page is known to draw it before another word, or to draw a third one in between.
+    fileprivate func mayBeDrawn(after other: Self, among ranks: [Int]) -> Bool {
+        guard let own = drawingRank, let before = other.drawingRank else { return true }
+        return before <= own && !ranks.contains { before < $0 && $0 < own }
     }
 }

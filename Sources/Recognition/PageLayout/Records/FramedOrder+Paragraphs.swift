@@ -33,6 +33,7 @@ extension FramedOrder {
             )
             above[next[0]] = frames.division(between: upper, and: lower)
         }
+        guard above.contains(where: { $0 != nil }) else { return ([], false) }
         let numbers: [[Int]?] = parts.map { part in
             guard part.record?.column == nil, part.record != nil || lines[part.line].table == nil else { return nil }
             return part.record.map { [$0.block, $0.row] } ?? [lines[part.line].paragraph]
