@@ -12,7 +12,7 @@ from typing import Any
 
 from PIL import Image
 
-from api_nodes import start_server
+from api_nodes import Node, command, start_server
 from documents import DocumentTest, image, scanned, words_in
 
 
@@ -340,6 +340,16 @@ class METSTests(DocumentTest):
         self.assertEqual(exported("first"), {True: ["anchor"]})
         self.assertRegex(self.submit("--file-group", "MAX").stderr, "warning: .*DEFAULT, and now has them twice")
         self.assertEqual(exported("second"), {True: ["barrel"], False: ["anchor"]})
+
+    def test_a_new_cluster_keeps_the_group_that_its_sink_has(self) -> None:
+        self.remote({"MAX": blank(1000, 1400), "DEFAULT": blank(500, 700)})
+        sink = ["--sink", str(self.write("sink/.keep", b"").parent)]
+        self.submit("--file-group", "DEFAULT", *sink)
+        self.ocr("wait", *self.batch)
+        other = Node(self.folder / "other", self.addCleanup)
+        again = command("submit", "m.xml", *self.batch, *sink, "--data-dir", other.data, cwd=self.folder)
+        self.assertIn("0 submitted", again.stdout)
+        self.assertRegex(again.stderr, "warning: .*DEFAULT is kept.*would take MAX")
 
     def test_a_page_with_only_a_thumbnail_fails_in_its_position(self) -> None:
         self.write("small.png", blank(140, 200))

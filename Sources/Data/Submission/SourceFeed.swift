@@ -50,6 +50,8 @@ package enum FeedItem: Hashable, Sendable {
 package struct SourceFeed: Sendable {
     /// Sources as bytes; "-" is standard input.
     package var sources: [[UInt8]]
+    /// Given out before the sources, without being examined.
+    package var entries: [SourceEntry] = []
     /// Path or URL of the manifest.
     package var manifest: [UInt8]?
     /// Whether names on standard input end with NUL rather than with a line end.
@@ -156,6 +158,7 @@ package struct SourceFeed: Sendable {
     }
 
     private func readAll(_ body: (FeedItem) -> Bool) throws(SubmissionError) {
+        guard entries.allSatisfy({ body(.entry($0)) }) else { return }
         var rest = sources[...]
         while let source = rest.first {
             let goesOn: Bool

@@ -32,7 +32,9 @@ extension ImageFormat {
             return "an HTML page, perhaps of a failed download"
         }
         if text.contains("<svg") { return "an SVG drawing" }
-        if text.contains("<mets") || text.contains(":mets") { return "a METS file; name it as a source of `submit`" }
+        if text.contains("<mets") || text.contains(":mets") {
+            return "a METS file; name it as a source, uncompressed and as NAME.xml"
+        }
         if text.contains("<?xml") || text.contains("<error>") {
             return "XML, perhaps the error answer of an object store"
         }

@@ -228,7 +228,7 @@ private final class RunOperation: Sendable {
             if request.comparesChecksums, !batch.isNew { try await readChecksums(of: batch, admin) }
             let unlisted: SubmissionError? = try await select(input.prefixes, in: batch, feed)
             self.batch.withLock { [batch] in $0 = batch }
-            let held = try await admin.held(batch.isNew ? [] : feed.book?.witnesses ?? [], in: batch.name)
+            let held = try await admin.held(batch.isNew ? [] : feed.book?.witnesses ?? [], in: batch.name).held
             let chosen: SourceFeed = try await context.choosingImages(of: feed, held: held)
             let tally = try await context.session(header, chosen, filter: try uploader(for: header)) { [selection] in
                 selection.inspect($0)

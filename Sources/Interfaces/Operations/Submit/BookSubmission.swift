@@ -67,20 +67,45 @@ extension OperationContext {
         feed.book = book
         return feed
     }
+
+    /// The witnesses of a METS file's groups that its batch has, in the cluster or only in its sink so far.
+    func heldWitnesses(
+        of feed: SourceFeed, _ header: SubmitHeader, filter: (any SubmissionFilter)?, _ admin: AdminClient
+    ) async throws -> Set<SourceReference> {
+        guard let witnesses = feed.book?.witnesses, !witnesses.isEmpty else { return [] }
+        let batch: String = try await batchName(header, feed, filter: filter, admin)
+        var (held, unknown) = try await admin.held(witnesses, in: batch)
+        func isAnyInSink(_ sources: [SourceReference]) async throws -> Bool {
+            let tally: SubmissionTally = try await preview(of: sources, header, feed, filter: filter, admin)
+            return tally.known + tally.changed > 0
+        }
+        do {
+            guard !unknown.isEmpty, try await isAnyInSink(unknown) else { return held }
+            for source in unknown where try await isAnyInSink([source]) { held.insert(source) }
+        } catch {
+            try Task.checkCancellation()
+            // The node may refuse the images of a group that is not needed.
+            let reason: String = OperationError(from: error).message
+            report(.warning("cannot check which file group an earlier cluster has taken: \(reason)"))
+        }
+        return held
+    }
 }
 
 extension AdminClient {
-    /// Those of the sources that have a job in a batch which has not failed.
-    func held(_ sources: [SourceReference], in batch: String) async throws -> Set<SourceReference> {
-        let found: [SourceReference?] = try await sources.concurrentMap(limit: OperationContext.sampleConcurrency) {
+    /// Those of the sources that have a job in a batch which has not failed, and those without any job.
+    func held(_ sources: [SourceReference], in batch: String) async throws -> (
+        held: Set<SourceReference>, unknown: [SourceReference]
+    ) {
+        let found: [[JobDetail]] = try await sources.concurrentMap(limit: OperationContext.sampleConcurrency) {
             do {
-                let target = JobTarget(source: $0.withoutSecrets.bytes)
-                let details: [JobDetail] = try await jobs(of: target, in: batch, withResults: false)
-                return details.contains { $0.line.part.outcome != .failed } ? $0 : nil
+                return try await jobs(of: JobTarget(source: $0.withoutSecrets.bytes), in: batch, withResults: false)
             } catch  where OperationError(from: error).kind == .notFound {
-                return nil
+                return []
             }
         }
-        return Set(found.compactMap(\.self))
+        let held: [SourceReference] = zip(sources, found).filter { $1.contains { $0.line.part.outcome != .failed } }
+            .map(\.0)
+        return (Set(held), zip(sources, found).filter(\.1.isEmpty).map(\.0))
     }
 }

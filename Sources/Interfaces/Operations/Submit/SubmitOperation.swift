@@ -72,10 +72,7 @@ extension OperationContext {
         let header: SubmitHeader = try request.header()
         return try await withNode { [feed] admin in
             let header: SubmitHeader = try await uploadModels(of: header, admin)
-            var held: Set<SourceReference> = []
-            if let witnesses = feed.book?.witnesses, !witnesses.isEmpty {
-                held = try await admin.held(witnesses, in: try await batchName(header, feed, filter: filter, admin))
-            }
+            let held: Set<SourceReference> = try await heldWitnesses(of: feed, header, filter: filter, admin)
             let chosen: SourceFeed = try await choosingImages(of: feed, held: held)
             var tally: SubmissionTally = try await session(header, chosen, filter: filter).run(admin)
             let unapplied = try await warnOfUnapplied(request, tally, countsLanguages: !request.isDryRun, admin)
@@ -88,10 +85,19 @@ extension OperationContext {
     func batchName(
         _ header: SubmitHeader, _ feed: SourceFeed, filter: (any SubmissionFilter)?, _ admin: AdminClient
     ) async throws -> String {
+        try await preview(of: [], header, feed, filter: filter, admin).batch
+    }
+
+    /// A silent dry run with some sources in the place of a feed's own.
+    func preview(
+        of sources: [SourceReference], _ header: SubmitHeader, _ feed: SourceFeed, filter: (any SubmissionFilter)?,
+        _ admin: AdminClient
+    ) async throws -> SubmissionTally {
         var (header, feed, quiet) = (header, feed, self)
         (header.dryRun, feed.sources, feed.manifest) = (true, [], nil)
+        feed.entries = sources.map { SourceEntry(source: $0, language: nil, priority: nil, fingerprint: nil) }
         quiet.report = { _ in }
-        return try await quiet.session(header, feed, filter: filter).run(admin).batch
+        return try await quiet.session(header, feed, filter: filter).run(admin)
     }
 
     /// Reports and returns what a request asked for in vain.
