@@ -85,15 +85,15 @@ class ParagraphTests(DocumentTest):
         self.assertEqual("".join(row["text"].split()), expected.replace(" ", ""))
 
     def test_a_high_mark_stays_before_its_word(self) -> None:
-        drawing, expected = "", ""
-        for row, name in enumerate(NAMES[:3]):
-            drawing += f"BT /F 7 Tf 30 {106.5 - 14 * row} Td ({row + 1}) Tj ET "
-            drawing += f"BT /F 11 Tf 34 {100 - 14 * row} Td ({name}, {CLAUSES[row]}) Tj ET "
-            expected += f"{row + 1}{name}, {CLAUSES[row]}"
-        self.write("in/notes.pdf", pdf(drawing, size="400 140"))
-        [row] = self.rows("in")
-        self.assertEqual("".join(row["text"].split()), expected.replace(" ", ""))
-        self.assertEqual(len(row["text"].split("\n\n")), 1)
+        for size, gap in itertools.product((7, 4), (0, 2)):
+            drawing = "".join(
+                f"BT /F {size} Tf 30 {106.5 - 14 * row} Td ({row + 1}) Tj ET "
+                f"BT /F 11 Tf {30 + 0.556 * size + gap} {100 - 14 * row} Td ({NAMES[row]}, {CLAUSES[row]}) Tj ET "
+                for row in range(3)
+            )
+            self.write(f"in/{size}-{gap}.pdf", pdf(drawing, size="400 140"))
+        expected = [f"{row + 1}{NAMES[row]}, {CLAUSES[row]}".replace(" ", "") for row in range(3)]
+        self.assertEqual([row["text"].replace(" ", "").split() for row in self.rows("in")], [expected] * 4)
 
     def test_a_cell_that_touches_the_next_row_is_no_footnote_mark(self) -> None:
         cells = [("Adams", "1701"), ("Baker of the town", "1702"), ("Hill", "1703"), ("Baker of the town", "1704")]

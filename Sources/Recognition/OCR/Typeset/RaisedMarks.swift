@@ -3,10 +3,13 @@
 import PageLayout
 
 extension [WordOverlay.Word] {
-    /// In heights of the word: the most between it and its mark, and the least that they share.
-    private static let mark: (gap: Double, overlap: Double) = (0.1, 0.15)
-    /// In heights of the mark. A drop capital is taller beside its first line, and a cell of the next row is lower.
-    private static let largerType: Range<Double> = 1.15..<2
+    /// In heights of the word: the most between it and a mark of its own size or a smaller one, and the least that they
+    /// share.
+    private static let mark: (gap: Double, space: Double, overlap: Double) = (0.1, 0.4, 0.15)
+    /// In heights of the mark: a word in larger type, and one that may have several lines beside it, like a drop capital.
+    private static let wordHeight: (larger: Double, tall: Double) = (1.15, 2)
+    /// Characters of a mark that may be drawn apart from its word.
+    private static let shortLength: Int = 3
 
     /// With each such mark beside the word that it touches. Its box reaches down into their line.
     func attachingRaisedMarks() -> [WordOverlay.Word] {
@@ -20,13 +23,23 @@ extension [WordOverlay.Word] {
         where phrase.allSatisfy({ leading[$0] == nil && trailing[$0] == nil }) {
             let (first, last) = (self[phrase[0]], self[phrase[phrase.count - 1]])
             let own: PageBox = first.box.union(last.box)
+            let isShort: Bool = phrase.count == 1 && first.placed.text.count <= Self.shortLength
             let lower: [Int] = byTop[(positions[phrase[0]] ?? 0)...].prefix { self[$0].box.top < own.bottom }.filter {
                 hosts[$0] == nil && self[$0].phrase != first.phrase && Self.isRaised(own, beside: self[$0].box)
             }
             func belongs(_ host: Int, _ before: WordOverlay.Word, _ after: WordOverlay.Word) -> Bool {
-                let height: Double = self[host].box.height
-                return abs(after.box.left - before.box.right) < Self.mark.gap * height
-                    && (Self.largerType.contains(height / own.height) || after.mayBeDrawn(after: before, among: ranks))
+                let word: PageBox = self[host].box
+                let gap: Double = (after.box.left - before.box.right) / word.height
+                let (isSmaller, touches) = (
+                    word.height >= Self.wordHeight.larger * own.height, abs(gap) < Self.mark.gap
+                )
+                // A cell of the row above, or the label of a chart, comes as close by chance.
+                guard touches || isSmaller && (0...Self.mark.space).contains(gap),
+                    after.mayBeDrawn(after: before, among: ranks) || touches && isSmaller && isShort
+                else { return false }
+                let below = PageBox(left: own.left, top: own.bottom, right: own.right, bottom: word.bottom)
+                return word.height < Self.wordHeight.tall * own.height
+                    || !level.contains { $0 != host && self[$0].box.liesAcross(below) }
             }
             if let host = lower.first(where: { trailing[$0] == nil && belongs($0, self[$0], first) }) {
                 trailing[host] = phrase
@@ -49,9 +62,15 @@ extension [WordOverlay.Word] {
     }
 
     private static func isRaised(_ own: PageBox, beside word: PageBox) -> Bool {
-        own.height <= word.height + 1 && word.height < largerType.upperBound * own.height
-            && own.middle.y < word.top + mark.overlap * word.height
+        own.height <= word.height + 1 && own.middle.y < word.top + mark.overlap * word.height
             && own.intersection(word).height > mark.overlap * word.height
+    }
+}
+
+extension PageBox {
+    /// Whether a word reaches into an area with the middle of its height.
+    fileprivate func liesAcross(_ area: PageBox) -> Bool {
+        middle.y > area.top && middle.y < area.bottom && intersection(area).width > Swift.min(width, area.width) / 2
     }
 }
 
