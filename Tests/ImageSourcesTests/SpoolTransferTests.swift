@@ -140,6 +140,23 @@ import Testing
         }
     }
 
+    @Test(arguments: [nil, 150]) func `a job waits while a node that may have its copy is down`(byteCount: Int?) throws
+    {
+        let (job, own) = (try jobs(1)[0], try spool("n1"))
+        _ = FakeNode(2, in: network, spool: try spool("n2"))
+        #expect(try send([job], to: [nodeID(2)], spool: own).stored == 1)
+        unlink(job.specification.source.text)
+        if let byteCount { _ = try folder.write("f0", pattern(byteCount, seed: 7)) }
+        let origin = FakeNode(1, in: network, spool: own, replicas: [nodeID(2)], origins: [job.key])
+        for node in [origin, FakeNode(3, in: network, replicas: [nodeID(2)])] {
+            network.change { $0.broken[nodeID(2)] = "it is dead" }
+            let failure = #expect(throws: Failure.self) { try node.open(0, job.specification).get() }
+            #expect(failure == Failure(.sourceUnreachable, "its file may be on scan-2, which cannot be reached"))
+            network.change { $0.broken = [:] }
+            #expect(try bytes(node.open(0, job.specification).get()) == pattern(100, seed: 0))
+        }
+    }
+
     @Test func `an origin without its file reads, serves and hands over its copy`() throws {
         let kept = try spool("n2")
         _ = FakeNode(2, in: network, spool: kept)

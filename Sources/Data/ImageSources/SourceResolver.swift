@@ -183,7 +183,9 @@ package struct SourceResolver: Sendable {
         let request = SourceRequest(key: key, specification, prefersCopy: true)
         var fetched = fetch(request, from: origin, cancellation: cancellation, grant: grant)
         switch fetched {
-        case .notHere, .unreachable: if let copy = handedOver() { return copy }
+        case .notHere: if let copy = handedOver() { return copy }
+        // The job waits anyway, and the reason names the origin.
+        case .unreachable: if case .success(let copy)? = handedOver() { return .success(copy) }
         case .file, .failed, .cancelled: break
         }
         if case .notHere = fetched {
@@ -204,7 +206,8 @@ package struct SourceResolver: Sendable {
     /// Whether other nodes may have copies of this node's files. Looking for one costs a call to every node.
     var hasHandedOver: Bool { spool?.hasHandedOver ?? false }
 
-    /// A copy that a drain has handed over to this node, a replica of the job or any other node; nil if none has one.
+    /// A copy that a drain has handed over to this node, a replica of the job or any other node. Nil only if all
+    /// say that they have none.
     private func fetchCopy(
         _ key: JobKey, _ specification: JobSpecification, cancellation: SourceCancellation,
         grant: (Int) -> MemoryGrant?
@@ -213,17 +216,21 @@ package struct SourceResolver: Sendable {
         let request = SourceRequest(key: key, specification)
         let replicas: [NodeID] = neighbourhood.replicas(key)
         let others: [NodeID] = neighbourhood.holders(specification).filter { !replicas.contains($0) }
+        var silence: Failure?
         for holder in replicas + others where holder != node && holder != specification.origin {
             // A node without the job's record cannot tell that another file of that path has replaced its own.
             let version: SourceFingerprint? = replicas.contains(holder) ? nil : specification.fingerprint
             switch fetch(request, from: holder, only: version, cancellation: cancellation, grant: grant) {
             case .file(let source): return .success(source)
             case .cancelled: return .failure(Self.cancelled)
+            case .unreachable:
+                let name: String = neighbourhood.name(holder)
+                silence = silence ?? Failure(.sourceUnreachable, "its file may be on \(name), which cannot be reached")
             // What a holder cannot read says nothing about the file.
-            case .failed, .notHere, .unreachable: continue
+            case .failed, .notHere: continue
             }
         }
-        return nil
+        return silence.map { .failure($0) }
     }
 
     /// The file of a job, if a node that left has handed it over to this one.

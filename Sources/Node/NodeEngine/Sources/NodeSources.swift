@@ -46,7 +46,12 @@ package struct NodeSources: Sendable {
         @Sendable func firstKey(_ job: JobSpecification) -> JobKey {
             JobKeys.key(batch: (try? reader.firstPass(of: job.batch)) ?? job.batch, source: job.source, pages: .all)
         }
-        neighbourhood.holders = { loop.snapshot?.placement.holders(of: firstKey($0)) ?? [] }
+        neighbourhood.holders = { job in
+            guard let placement = loop.snapshot?.placement else { return [] }
+            let holders: [NodeID] = placement.holders(of: firstKey(job))
+            // A member that is down keeps its copies for as long as its shards.
+            return holders + placement.table.members.map(\.id).filter { !holders.contains($0) }
+        }
         neighbourhood.firstJob = { job in
             let key: JobKey = firstKey(job)
             return (try? reader.isOrigin(of: key)).map { (key, $0) }
