@@ -258,7 +258,7 @@ class ManifestContentTests(DocumentTest):
         self.write("m.xml", mets(groups, page(1, "d1", "m1") + page(2, "m2", "d2") + page(3, "m3", "t3")))
         words, messages = self.joined("m.xml", status=1)
         self.assertEqual(words, ["anchor", "barrel"])
-        self.assertRegex(messages, "(?s)lesser image.*m3.png")
+        self.assertRegex(messages, "(?s)of another group.*m3.png")
 
     def test_mets_without_pages_gives_every_volume(self) -> None:
         for word in WORDS[:3]:

@@ -351,6 +351,15 @@ class METSTests(DocumentTest):
         self.assertIn("0 submitted", again.stdout)
         self.assertRegex(again.stderr, "warning: .*DEFAULT is kept.*would take MAX")
 
+    def test_a_group_whose_images_are_gone_still_counts_as_submitted(self) -> None:
+        small = self.write("small.png", blank(500, 700))
+        self.write("large.png", blank(1000, 1400))
+        self.write("m.xml", mets({"MAX": ["large.png"], "DEFAULT": ["small.png"]}))
+        self.submit("--file-group", "DEFAULT")
+        self.ocr("wait", *self.batch)
+        small.unlink()
+        self.assertRegex(self.submit().stderr, "warning: .*DEFAULT, and now has them twice")
+
     def test_a_page_with_only_a_thumbnail_fails_in_its_position(self) -> None:
         self.write("small.png", blank(140, 200))
         self.write("large.png", image("anchor"))

@@ -97,7 +97,7 @@ import Testing
         }
         let (images, warnings) = try chosen(groups.joined(), pages)
         #expect(images == ["3000/1.png", "1500/2.png", "3000/gone3.png", "none"])
-        #expect(warnings.contains("lesser image"))
+        #expect(warnings.contains("image of another group"))
     }
 
     @Test func `an incomplete group is compared on the pages that it has`() throws {

@@ -76,12 +76,17 @@ extension BookPages {
 
     private func witnesses(of group: Int) -> [SourceReference] {
         let own: [SourceReference] = samples(of: group)
-        return own.isEmpty ? Self.spread(over: unwanted[group, default: []].map { [$0] }) : own
+        guard own.isEmpty else { return own }
+        // A batch may have read images that are gone now.
+        let all: [[Image]] = versions(of: group) + unwanted[group, default: []].map { [$0] }
+        return Self.spread(over: all) { _ in true }
     }
 
     /// From the middle outwards, which avoids covers and colour targets.
-    private static func spread(over pages: [[Image]]) -> [SourceReference] {
-        let own: [[Image]] = pages.map { $0.filter(\.isReachable) }.filter { !$0.isEmpty }
+    private static func spread(over pages: [[Image]], where isUsable: (Image) -> Bool = \.isReachable)
+        -> [SourceReference]
+    {
+        let own: [[Image]] = pages.map { $0.filter(isUsable) }.filter { !$0.isEmpty }
         let count: Int = min(sampleCount, own.count)
         return (0..<count).map { index in
             let images: [Image] = own[((index + count / 2) % count + 1) * own.count / (count + 1)]
@@ -232,7 +237,7 @@ extension BookPages {
         if !replaced.isEmpty {
             warnings.append(
                 "the batch already has these pages from the file group \(names(replaced)), and now has them twice; "
-                    + "export --join takes the larger images")
+                    + "export --join takes each once")
         }
         if let best, let first, best != first {
             warnings.append(
@@ -302,9 +307,10 @@ extension BookPages {
                 "\(warnings.count - Self.namedGroupLimit) more warnings about file groups"
             ]
         }
-        let lesserCount: Int = versions.dropFirst().reduce(0) { $0 + (counts[$1] ?? 0) }
-        if lesserCount > 0 {
-            warnings.append("pages that take a lesser image, because \(groups[first].name) lacks them: \(lesserCount)")
+        let otherCount: Int = versions.dropFirst().reduce(0) { $0 + (counts[$1] ?? 0) }
+        if otherCount > 0 {
+            warnings.append(
+                "pages that take an image of another group, because \(groups[first].name) lacks them: \(otherCount)")
         }
         return warnings + structureWarnings(about: selection)
     }
