@@ -262,6 +262,12 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         #expect(overlaid([word("text", 0, .suspect)], on: [("read", 0, confidence)]) == [kept])
     }
 
+    @Test(arguments: [("cost", "Crc cost"), ("east", "Cre east")])
+    func `a character that another suspect word confirms is not replaced`(other: String, kept: String) {
+        let words = [word("Crc", 0, .suspect), word("cost", 100, .suspect)]
+        #expect(overlaid(words, on: [("Cre", 0, 90), (other, 100, 90)]) == [kept])
+    }
+
     @Test(arguments: [(0, ["INTE"]), (4, ["INTE"]), (40, [])] as [(Int, [String])])
     func `a reading is dropped if unread letters continue it, but not for a rule`(unread: Int, kept: [String]) {
         let read = PositionedWord(text: "INTE", box: box(100, "INTE"), confidence: 96)

@@ -268,14 +268,16 @@ struct WordOverlay {
         var leads: [Int: Float] = [:]
         var lengths: [Int: Int] = [:]
         var readingsOfWord: [Int: String] = [:]
+        var confirmed: Set<Character> = []
         for (read, matches) in readings {
             for index in matches { readingsOfWord[index, default: ""] += read.text }
         }
         for (read, matches) in readings {
             // Recognition often divides the same letters into other words.
-            let own: String = matches.map { words[$0] }.sorted { $0.box.left < $1.box.left }.map(\.placed.text).joined()
+            let own: String = text(of: matches)
             for index in matches where words[index].trust == .suspect || words[index].trust == .refuted {
                 if [read.text, readingsOfWord[index]].contains(words[index].placed.text) || own == read.text {
+                    if words[index].trust == .suspect { confirmed.formUnion(words[index].placed.text) }
                     (words[index].trust, words[index].placed.confidence) = (.sound, 100)
                 } else if read.box.height <= Self.leading * words[index].box.height,
                     !Self.isRowOfBoxes(read, for: words[index])
@@ -286,10 +288,26 @@ struct WordOverlay {
                 }
             }
         }
-        for (index, lead) in leads where lead >= 0 && words[index].trust == .suspect {
-            // The reading of a small part says nothing of the rest.
-            if 2 * lengths[index, default: 0] >= words[index].placed.text.count { words[index].trust = .refuted }
+        // A character that another suspect word shows rightly is misread here, not mapped wrongly.
+        for (read, matches) in readings where matches.contains(where: { leads[$0] != nil }) {
+            let own: String = text(of: matches)
+            if own.count == read.text.count, zip(own, read.text).allSatisfy({ $0 == $1 || confirmed.contains($0) }) {
+                for index in matches { leads[index] = nil }
+            }
         }
+        let replaced: [Int] = leads.filter { $1 >= 0 }.keys.filter {
+            // The reading of a small part says nothing of the rest.
+            words[$0].trust == .suspect && 2 * lengths[$0, default: 0] >= words[$0].placed.text.count
+        }
+        for index in replaced { words[index].trust = .refuted }
+        if !replaced.isEmpty {
+            remarks.append("words replaced by a reading, because their font may be wrong: \(replaced.count)")
+        }
+    }
+
+    /// From left to right, without spaces.
+    private func text(of indices: [Int]) -> String {
+        indices.map { words[$0] }.sorted { $0.box.left < $1.box.left }.map(\.placed.text).joined()
     }
 
     /// The boxes that a font draws for punctuation that it lacks are read as one letter again and again.
