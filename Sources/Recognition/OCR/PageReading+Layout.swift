@@ -164,6 +164,7 @@ extension [PositionedLine] {
         return map { line in
             // Like a sideways line, a stamp is no part of a record.
             let isStamp: Bool = line.words.allSatisfy { tilt?.isStamp($0.box) == true } && !line.words.isEmpty
+            var last: (rank: Int, right: Double)?
             return LayoutLine(
                 words: line.words.map { word in
                     let x: Double = word.box.middle.x
@@ -172,7 +173,14 @@ extension [PositionedLine] {
                         untilted ?? (word.box.mapped(level), level.point(x, line.baseline + line.slope * x).y)
                     var own = LayoutLine.Word(
                         box: box, text: word.text, baseline: baseline, confidence: word.confidence)
-                    if word.isTypeset, untilted == nil { own.drawingRank = origins?.rank(of: word.box) }
+                    if word.isTypeset, untilted == nil {
+                        // No operator begins on the baseline of a mark that the text rise has moved.
+                        let inherited: Int? = last.flatMap {
+                            abs(word.box.left - $0.right) < word.box.height ? $0.rank : nil
+                        }
+                        own.drawingRank = origins?.rank(of: word.box) ?? inherited
+                    }
+                    last = own.drawingRank.map { ($0, word.box.right) }
                     return own
                 }, quarterTurns: isStamp ? 1 : line.quarterTurns, paragraph: line.paragraph, table: line.table,
                 cell: line.cell)

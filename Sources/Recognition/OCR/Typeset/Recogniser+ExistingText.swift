@@ -174,7 +174,7 @@ struct ExistingText {
                     trust: .sound, quarterTurns: turns & 3, phrase: .max - line)
             }
         }
-        return (placed.attachingRaisedMarks() + read, rest)
+        return (placed.attachingMarks() + read, rest)
     }
 
     /// Whether the operator before that of a word begins on its baseline, and before it.
