@@ -360,6 +360,10 @@ class METSTests(DocumentTest):
         small.unlink()
         self.assertRegex(self.submit().stderr, "warning: .*DEFAULT, and now has them twice")
 
+    def test_the_fragment_of_its_address_is_no_folder(self) -> None:
+        url = self.serve({"m.xml": mets({"MAX": ["scan"]}), "scan": image("anchor")})
+        self.assertEqual(words_in(self.ocr("run", f"{url}/m.xml#page/2").stdout), ["anchor"])
+
     def test_a_page_with_only_a_thumbnail_fails_in_its_position(self) -> None:
         self.write("small.png", blank(140, 200))
         self.write("large.png", image("anchor"))

@@ -14,7 +14,7 @@ struct ManifestLocation {
     init(_ manifest: [UInt8], base: [UInt8]) {
         let isRemote: Bool = SourceFeed.isRemote(manifest)
         let isWeb: Bool = isRemote && !SourceReference(bytes: manifest).isInBucket
-        let path: ArraySlice<UInt8> = manifest.prefix { !isWeb || $0 != UInt8(ascii: "?") }
+        let path: ArraySlice<UInt8> = manifest.prefix { !isWeb || !"?#".utf8.contains($0) }
         folder =
             isRemote
             ? Array(path[..<(path.lastIndex(of: RawPath.slash) ?? 0)])
