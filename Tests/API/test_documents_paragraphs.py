@@ -99,7 +99,8 @@ class ParagraphTests(DocumentTest):
         lines = ["The first line of the report runs along here and", "then we measured water", "closes the paragraph."]
         for size, rise, gap in (8, 4, 0), (7, 6, 2), (4, -4, 0), (6, -5, 2):
             drawing = f"BT /F 12 Tf 14.4 TL 30 100 Td ({lines[0]}) Tj T* ({lines[1]}) Tj /F {size} Tf {rise} Ts "
-            drawing += f"[{-1000 * gap // size} (2)] TJ /F 12 Tf 0 Ts ( in the old harbour town) Tj T* ({lines[2]}) Tj ET"
+            drawing += f"[{-1000 * gap // size} (2)] TJ /F 12 Tf 0 Ts ( in the old harbour town) Tj "
+            drawing += f"T* ({lines[2]}) Tj ET"
             self.write(f"in/{size}.pdf", pdf(drawing, size="400 140"))
         expected = f"{lines[0]}\n{lines[1]} 2 in the old harbour town\n{lines[2]}\n"
         self.assertEqual([(row["text"], row.get("remark")) for row in self.rows("in")], [(expected, None)] * 4)
@@ -108,7 +109,8 @@ class ParagraphTests(DocumentTest):
         rows = [("Ammonia", "HN", 3), ("Methane", "HC", 4), ("Sulphite", "NH", 3), ("Ozone", "CH", 3)]
         for rise in -5, 6:
             drawing = "".join(
-                f"BT /F 12 Tf 0 Ts 30 {100 - 13 * row} Td ({name}) Tj 90 0 Td ({stem}) Tj /F 7 Tf {rise} Ts ({mark}) Tj ET "
+                f"BT /F 12 Tf 0 Ts 30 {100 - 13 * row} Td ({name}) Tj 90 0 Td ({stem}) Tj "
+                f"/F 7 Tf {rise} Ts ({mark}) Tj ET "
                 for row, (name, stem, mark) in enumerate(rows)
             )
             self.write(f"in/{rise}.pdf", pdf(drawing, size="400 140"))

@@ -174,6 +174,12 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         #expect(check.verdicts().words.map(\.trust) == [trust])
     }
 
+    @Test(arguments: [("ni", "in"), ("tiwh", "with"), ("hte", "the")])
+    func `swapped characters do not confirm each other`(text: String, reading: String) {
+        let matches = GlyphAlignment.matches(of: Array(text.unicodeScalars), in: Array(reading.unicodeScalars))
+        #expect(matches == zip(text, reading).map { $0 == $1 ? .equal : .different })
+    }
+
     @Test func `a word with a subscript is no sample`() throws {
         let glyphs = try typeset("A").glyphs + typeset("V", x: 20, y: 18, size: 28).glyphs
         var check = FontCheck(

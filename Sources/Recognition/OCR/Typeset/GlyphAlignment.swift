@@ -41,6 +41,12 @@ enum GlyphAlignment {
                     costs[row][column - 1] + gap)
             }
         }
+        // A shift that gains so little would let two swapped characters confirm each other.
+        if text.count == reading.count,
+            text.indices.reduce(0, { $0 + cost($1 + 1, $1 + 1) }) <= costs[text.count][reading.count] + gap
+        {
+            return text.indices.map { pairs[$0][$0] }
+        }
         var matches: [Match] = Array(repeating: .equal, count: text.count)
         var (row, column) = (text.count, reading.count)
         while row > 0 || column > 0 {
