@@ -31,6 +31,8 @@ constexpr double baseline_tolerance = 0.35;
 // Numbers, dates and abbreviations are at most this wide.
 constexpr double widest_short_cell = 7, widest_amount = 6;
 constexpr size_t cell_line_limit = 5;
+// The first line of a cell is indented by at most this, unless its lines are centred or flush right within the tolerance.
+constexpr double widest_indent = 5, alignment_tolerance = 1;
 // Lines that are so many times as far apart as those of a cell belong to different records.
 constexpr double record_spacing = 1.15;
 // The mean height of the rows of a grid is less.
@@ -46,6 +48,12 @@ bool has_leader(const Row &row) {
 bool crosses(const Rule &horizontal, const Rule &vertical, double size) {
     const double y = horizontal.at(vertical.at_begin), x = vertical.at(y);
     return y > vertical.begin - size && y < vertical.end + size && horizontal.begin < x - 2 * size && horizontal.end > x + 2 * size;
+}
+
+// Whether a line may continue the one above it in a cell, which is otherwise a heading.
+bool is_aligned_below(const Area &line, const Area &above, double size) {
+    return above.left - line.left <= widest_indent * size
+        || std::min(std::fabs(above.middle().x - line.middle().x), std::fabs(above.right - line.right)) <= alignment_tolerance * size;
 }
 
 template <typename Items, typename Test> size_t count_of(const Items &items, const Test &test) {
@@ -364,13 +372,15 @@ class Finder {
             while (end < rows.size() && pitches[end] < reach && !rule_between(rows[end - 1].middle, rows[end].middle, rows[end - 1])) end++;
             size_t single = 0, tall = 0;
             double neighbour = NAN, amount = NAN;
-            bool stacks_values = false;
+            bool stacks_values = false, has_heading = false;
             for (size_t column = 0; column < columns.size(); column++) {
                 std::vector<double> baselines;
                 for (size_t index = first; index < end; index++) {
                     if (is_filled(grid[index][column])) baselines.push_back(grid[index][column].baseline());
                 }
                 if (baselines.empty()) continue;
+                const bool is_alone = end - first > 1 && count_of(grid[first], is_filled) == 1 && is_filled(grid[first][column]);
+                if (is_alone && is_filled(grid[first + 1][column])) has_heading = !is_aligned_below(grid[first + 1][column], grid[first][column], size);
                 const bool is_amount = columns[column].usual_width <= widest_amount * size;
                 const double own = baselines.size() == 1 ? baselines[0] : NAN;
                 // A debit and a credit on different lines are two records.
@@ -381,7 +391,7 @@ class Finder {
                 (baselines.size() == 1 ? single : tall)++;
             }
             // Several tall cells may be rows under one date.
-            if (stacks_values || single + tall < 2 || (tall > 1 && tall >= single)) continue;
+            if (stacks_values || has_heading || single + tall < 2 || (tall > 1 && tall >= single)) continue;
             record_count++;
             for (size_t index = first + 1; index < end; index++) joined[index] = true;
         }
