@@ -10,6 +10,7 @@ from __future__ import annotations
 import argparse
 import re
 import sys
+import unicodedata
 from collections import Counter
 from difflib import SequenceMatcher
 from pathlib import Path
@@ -28,7 +29,9 @@ LIMIT_SECONDS = 600
 
 def order_share(one: str, other: str) -> float:
     """Of the words that both texts have exactly once, those that are in the same order."""
-    counts = [Counter(re.findall(r"\w{4,}", text.lower())) for text in (one, other)]
+    # A vowel point would cut its word into pieces, which match by chance.
+    plain = ("".join(letter for letter in text if not unicodedata.combining(letter)) for text in (one, other))
+    counts = [Counter(re.findall(r"\w{4,}", text.lower())) for text in plain]
     first, second = ([word for word in own if counts[0][word] == counts[1][word] == 1] for own in counts)
     return SequenceMatcher(None, first, second, autojunk=False).ratio()
 
