@@ -163,10 +163,11 @@ bool pdf_render_colour(pdf_document *document, int index, pdf_region region, uin
         const poppler::image image = rendered(document, index, region, poppler::image::format_argb32);
         if (!image.is_valid()) return false;
         for (int row = 0; row < region.height; row++) {
+            const int drawn = row < image.height() ? image.width() : 0;
+            const char *from = image.const_data() + (drawn > 0 ? static_cast<ptrdiff_t>(image.bytes_per_row()) * row : 0);
             for (int column = 0; column < region.width; column++) {
                 uint32_t pixel = 0xFFFFFF;
-                const ptrdiff_t offset = static_cast<ptrdiff_t>(image.bytes_per_row()) * row + 4 * column;
-                if (row < image.height() && column < image.width()) std::memcpy(&pixel, image.const_data() + offset, 4);
+                if (column < drawn) std::memcpy(&pixel, from + 4 * column, 4);
                 *pixels++ = pixel << 8;
             }
         }
