@@ -188,6 +188,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
             operands.pop_back();
             auto font = resource("/Font");
             state.font = findings.fonts.emplace(font.unparse(), findings.fonts.size()).first->second;
+            if (findings.font_objects.size() < findings.fonts.size()) findings.font_objects.push_back(font);
             state.type3_font = font.isDictionaryOfType("", "/Type3") ? std::optional(font.getObjGen()) : std::nullopt;
         } else if (name == "Tz") {
             state.scaling_sign = number(0) < 0 ? -1 : 1;

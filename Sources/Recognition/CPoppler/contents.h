@@ -90,6 +90,8 @@ struct Findings {
     // What the operators of the last run have in common; empty once something else was painted.
     std::string run_style;
     std::map<std::string, int> fonts;
+    // By those numbers.
+    std::vector<QPDFObjectHandle> font_objects;
     // From the coordinates of the page to units from its upper left corner as it is shown.
     QPDFMatrix shown;
     std::set<QPDFObjGen> icons;

@@ -6,6 +6,7 @@
 #include <deque>
 
 #include "ligatures.h"
+#include "shared_characters.h"
 #include "writing.h"
 
 #include <qpdf/QPDFPageObjectHelper.hh>
@@ -16,7 +17,6 @@ namespace {
 
 constexpr int catalogue = 1, page_tree = 2;
 constexpr int field_depth_limit = 32;
-constexpr size_t map_byte_limit = 16 << 20;
 // Of the widgets that wait for the end of the document. Beyond it they keep their appearances, which may be outdated.
 constexpr size_t held_byte_limit = 64 << 20;
 
@@ -130,6 +130,7 @@ struct pdf_writer {
         repairs_metrics = (removed_text & PDF_TEXT_GRAPHICS) != 0;
         if (repairs_metrics) type3_balances = contents.findings.type3_balances;
         draws_placeholders = (removed_text & PDF_TEXT_NAMED_GLYPHS) != 0;
+        separates_shared = (removed_text & PDF_TEXT_SHARED) != 0;
         keeps_appearances = pdf::needs_appearances(contents.document.getRoot().getKey("/AcroForm"));
         omits_redrawing = (removed_text & PDF_TEXT_REDRAWN) != 0;
         substitutes_values = contents.findings.needs_substitutes;
@@ -339,13 +340,11 @@ struct pdf_writer {
     }
 
     // A map that cannot be unpacked is copied as it is.
-    void order_ligatures(Object map) {
-        if (replaced.count(map.getObjGen()) != 0) return;
-        std::string text;
-        pdf::Collector collector(text, map_byte_limit);
-        bool is_unpacked = false;
-        const bool is_read = map.pipeStreamData(&collector, &is_unpacked, 0, qpdf_dl_specialized, true, false);
-        if (is_read && is_unpacked && !collector.is_full) replaced[map.getObjGen()] = pdf::with_visual_ligatures(text);
+    void rewrite_map(Object font) {
+        const QPDFObjGen id = font.getKey("/ToUnicode").getObjGen();
+        if (replaced.count(id) != 0) return;
+        const std::optional<std::string> map = pdf::character_map_of(font);
+        if (map) replaced[id] = pdf::with_visual_ligatures(*map) + (separates_shared ? pdf::distinct_characters(font, *map) : "");
     }
 
     std::string keys_of(Object dictionary, bool is_of_stream) {
@@ -365,7 +364,7 @@ struct pdf_writer {
             if (keeps_appearances && key == "/Subtype" && value.isNameAndEquals("/Widget") && pdf::cannot_be_redrawn(dictionary)) {
                 value = Object::newName("/Stamp");
             }
-            if (repairs_metrics && key == "/ToUnicode" && value.isStream()) order_ligatures(value);
+            if (repairs_metrics && key == "/ToUnicode" && value.isStream()) rewrite_map(dictionary);
             const bool is_value = ((key == "/V" || key == "/DV" || key == "/Opt") && !value.isName())
                                   || ((key == "/Contents" || key == "/RC" || key == "/CA") && value.isString());
             if (omits_redrawing && key == "/NeedAppearances") continue;
@@ -439,6 +438,7 @@ struct pdf_writer {
     bool repairs_metrics = false;
     std::map<QPDFObjGen, long> type3_balances;
     bool draws_placeholders = false;
+    bool separates_shared = false;
 };
 
 pdf_writer *pdf_writer_create(pdf_sink sink, bool is_archival) {

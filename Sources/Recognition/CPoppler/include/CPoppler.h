@@ -117,6 +117,9 @@ enum {
     PDF_TEXT_INVISIBLE_MARKS = 512,
     /// The fields that a viewer draws anew. An excerpt without them has their stored appearances instead.
     PDF_TEXT_REDRAWN = 1024,
+    /// The letters and digits that several glyphs of a font claim. An excerpt without them has a private-use character for
+    /// each of those glyphs.
+    PDF_TEXT_SHARED = 2048,
 };
 
 /// Text operators in a row that have one font, angle, colour and clip, with nothing painted between them.
@@ -132,6 +135,9 @@ typedef struct pdf_run {
 
 /// The runs of a page, from 0, which live until another page is looked at. Returns their number.
 size_t pdf_contents_runs(pdf_contents *contents, int index, const pdf_run **runs);
+
+/// Whether a font of a page, from 0, has PDF_TEXT_SHARED. It takes reading their character maps, so `pdf_look` does not tell.
+bool pdf_contents_shares_characters(pdf_contents *contents, int index);
 
 /// Opaque rectangles and small images that are painted onto an image, the form fields, or for each operator that paints
 /// text, in their order, the point at which its line begins.

@@ -26,6 +26,7 @@ struct FontCheck {
         let scalar: Unicode.Scalar
         /// In tenths of the font's size.
         let width: Int
+        let variant: UInt32
     }
 
     private struct Evidence {
@@ -106,7 +107,9 @@ struct FontCheck {
                 let own = word.glyphs[start...].prefix(Rules.sampleLength).prefix { $0.font == font }
                 let found: [Int] = own.map { glyph in
                     let width: Double = glyph.box.levelled(quarterTurns: word.quarterTurns).width / word.size
-                    let entry = Entry(font: font, scalar: glyph.scalar, width: width < 9 ? Int(10 * width + 0.37) : 0)
+                    let entry = Entry(
+                        font: font, scalar: glyph.scalar, width: width < 9 ? Int(10 * width + 0.37) : 0,
+                        variant: glyph.variant)
                     if let number = numbers[entry] { return number }
                     let kind: GlyphKind = self.sorter.facts(glyph.scalar).kind
                     numbers[entry] = glyphs.count

@@ -23,6 +23,7 @@ struct TextKinds: OptionSet {
     static let lines: TextKinds = TextKinds(rawValue: UInt32(PDF_TEXT_LINES))
     static let invisibleMarks: TextKinds = TextKinds(rawValue: UInt32(PDF_TEXT_INVISIBLE_MARKS))
     static let redrawn: TextKinds = TextKinds(rawValue: UInt32(PDF_TEXT_REDRAWN))
+    static let shared: TextKinds = TextKinds(rawValue: UInt32(PDF_TEXT_SHARED))
     static let painted: TextKinds = [.inFront, .behind, .optional]
 }
 

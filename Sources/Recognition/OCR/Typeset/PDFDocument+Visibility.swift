@@ -39,6 +39,7 @@ extension PDFDocument {
     ) throws(Failure) -> PaintedText? {
         var pieces: [TypesetWord] = try pieces(.painted, ofPage: number, rendering, limits: limits)
         guard !pieces.isEmpty else { return nil }
+        try markVariants(in: &pieces, ofPage: number, rendering, limits: limits)
         let ink = try TextInk(
             page,
             withoutText: withoutText(rendering.region, ofPage: number, resolution: rendering.resolution, limits: limits)

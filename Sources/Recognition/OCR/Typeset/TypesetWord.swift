@@ -10,6 +10,8 @@ struct TypesetWord {
         var scalar: Unicode.Scalar
         /// Equal for the glyphs of one font on a page.
         var font: Int = 0
+        /// Differs between the glyphs of one font that claim the same character.
+        var variant: UInt32 = 0
         var box: PageBox
         /// The `pdf_run` that draws it, if it has one.
         var run: Int?
@@ -180,6 +182,11 @@ struct TypesetWord {
 
     /// Notes that a glyph is not seen after all.
     mutating func hideGlyph(at index: Int) { glyphs[index].isSeen = false }
+
+    /// Gives each glyph the variant of its box.
+    mutating func markVariants(_ variant: (PageBox) -> UInt32) {
+        for index in glyphs.indices { glyphs[index].variant = variant(glyphs[index].box) }
+    }
 
     /// What is drawn in its box, in the order of its line.
     func drawnParts(among drawn: [TypesetWord]) -> [TypesetWord] {

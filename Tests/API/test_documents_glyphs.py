@@ -1,0 +1,55 @@
+"""A glyph that claims the character of another is checked by itself."""
+
+from __future__ import annotations
+
+import itertools
+
+from documents import DocumentTest, assembled, stream
+
+LINES = [
+    "John Adams was born in 1848 and died in 1880",
+    "Mary Baker was born in 1868 and died in 1898",
+    "Anne Clark was born in 1837 and died in 1893",
+    "Paul Davis was born in 1735 and died in 1803",
+    "and the sum of 388 pounds was found unspent",
+]
+# The code that a wrong map is given for, and what it claims. Both are equally wide in each of the fonts.
+CLAIMS = ["38", "49", "un"]
+
+
+def entries(form, code, claim):
+    """One wrong entry in each form that a map allows, among right ones or alone."""
+    own, wrong = f"<{ord(code):02x}>", f"<{ord(claim):04x}>"
+    others = f"<20> <{ord(code) - 1:02x}> <0020> <{ord(code) + 1:02x}> <7e> <{ord(code) + 1:04x}>"
+    return {
+        "alone": f"1 beginbfchar {own} {wrong} endbfchar",
+        "range": f"3 beginbfrange {own} {own} {wrong} {others} endbfrange",
+        "array": f"3 beginbfrange {own}{own}[{wrong}] {others} endbfrange",
+        "later": f"1 beginbfrange <20> <7e> <0020> endbfrange 1 beginbfchar {own} {wrong} endbfchar",
+    }[form]
+
+
+def document(mapped, font, matrix="1 0 0 1"):
+    drawing = f"BT /F 12 Tf 16 TL {matrix} 20 110 Tm " + "".join(f"({line}) Tj T* " for line in LINES) + "ET"
+    return assembled([
+        b"<</Type/Catalog/Pages 2 0 R>>",
+        b"<</Type/Pages/Kids[3 0 R]/Count 1>>",
+        b"<</Type/Page/Parent 2 0 R/MediaBox[0 0 380 180]/Contents 4 0 R/Resources<</Font<</F 5 0 R>>>>>>",
+        stream("", drawing.encode()),
+        f"<</Type/Font/Subtype/Type1/BaseFont/{font}/ToUnicode 6 0 R>>".encode(),
+        stream("", f"begincmap 1 begincodespacerange <00> <ff> endcodespacerange {mapped} endcmap".encode()),
+    ])
+
+
+class SharedCharacterTests(DocumentTest):
+    def test_a_right_glyph_does_not_vouch_for_a_wrong_one(self):
+        fonts = itertools.cycle(["Helvetica", "Times-Roman"])
+        for claim, form in itertools.product(CLAIMS, ["alone", "range", "array", "later"]):
+            self.write(f"in/{claim}-{form}.pdf", document(entries(form, *claim), next(fonts)))
+        self.write("in/slanted.pdf", document(entries("alone", *"38"), "Helvetica", "1 .02 -.02 1"))
+        rows = self.rows("in")
+        self.assertEqual(len(rows), 13)
+        for row in rows:
+            with self.subTest(row["source"]):
+                self.assertEqual(row["text"].split(), " ".join(LINES).split())
+                self.assertIn("font may be wrong", row["remark"])
