@@ -29,8 +29,8 @@ def entries(form, code, claim):
     }[form]
 
 
-def document(mapped, font, matrix="1 0 0 1"):
-    drawing = f"BT /F 12 Tf 16 TL {matrix} 20 110 Tm " + "".join(f"({line}) Tj T* " for line in LINES) + "ET"
+def document(mapped, font, matrix="1 0 0 1", lines=LINES):
+    drawing = f"BT /F 12 Tf 16 TL {matrix} 20 110 Tm " + "".join(f"({line}) Tj T* " for line in lines) + "ET"
     return assembled([
         b"<</Type/Catalog/Pages 2 0 R>>",
         b"<</Type/Pages/Kids[3 0 R]/Count 1>>",
@@ -53,3 +53,19 @@ class SharedCharacterTests(DocumentTest):
             with self.subTest(row["source"]):
                 self.assertEqual(row["text"].split(), " ".join(LINES).split())
                 self.assertIn("font may be wrong", row["remark"])
+
+    def test_a_wrong_digit_is_found_where_it_stands_alone(self):
+        lines = ["John Adams had 3 children", "Mary Baker had 8 children", "Anne Clark had 3 children"]
+        swapped = "2 beginbfchar <33> <0038> <38> <0033> endbfchar"
+        for number, mapped in enumerate([entries("alone", *"38"), swapped]):
+            for font in "Helvetica", "Times-Roman":
+                self.write(f"in/{number}-{font}.pdf", document(mapped, font, lines=lines))
+        self.assertEqual([row["text"].split() for row in self.rows("in")], [" ".join(lines).split()] * 4)
+
+    def test_letters_that_resemble_a_third_do_not_resemble_each_other(self):
+        lines = ["The baptisms of the parish were entered", "in the book before the end of the season",
+                 "and both members observed the absent names"]
+        for one, other in "eo", "bs", "ae":
+            mapped = f"2 beginbfchar <{ord(one):x}> <{ord(other):04x}> <{ord(other):x}> <{ord(one):04x}> endbfchar"
+            self.write(f"in/{one}{other}.pdf", document(mapped, "Times-Roman", lines=lines))
+        self.assertEqual([row["text"].split() for row in self.rows("in")], [" ".join(lines).split()] * 3)

@@ -152,10 +152,12 @@ struct FontCheck {
 
     private func font(of sample: Int) -> Int { glyphs[samples[sample].glyphs[0]].entry.font }
 
-    /// Single glyphs are misread with confidence, and so are words that lie on others, or are vertical, curved or mirrored.
+    /// Single letters are misread with confidence, and so are words that lie on others, or are vertical, curved or mirrored.
     private func isLegible(_ sample: Int) -> Bool {
         let word: TypesetWord = words[samples[sample].place.word]
-        return samples[sample].glyphs.count > 1 && !word.isOverlapped && !word.isVertical && !word.isCurved
+        let own: [Int] = samples[sample].glyphs
+        return (own.count > 1 || glyphs[own[0]].entry.scalar.isASCIIDigit) && !word.isOverlapped && !word.isVertical
+            && !word.isCurved
             && word.slant?.isMirrored != true && !hasSubscript(samples[sample].place)
     }
 
@@ -177,8 +179,12 @@ struct FontCheck {
         var chosen: [Int] = []
         for number in glyphs.indices.sorted(by: { glyphs[$0].samples.count < glyphs[$1].samples.count })
         where open[number] {
-            let choices: [(sample: Int, worth: Double)] = glyphs[number].samples.lazy.filter(isLegible)
-                .prefix(Rules.choiceCount).filter { samples[$0].readingCount < 2 }.map { sample in
+            let legible = glyphs[number].samples.lazy.filter(isLegible)
+            let longer: [Int] = Array(
+                legible.filter { [samples] in samples[$0].glyphs.count > 1 }.prefix(Rules.choiceCount))
+            let choices: [(sample: Int, worth: Double)] =
+                (longer.isEmpty ? Array(legible.prefix(Rules.choiceCount)) : longer)
+                .filter { samples[$0].readingCount < 2 }.map { sample in
                     let own: [Int] = samples[sample].glyphs
                     let gain = Double(Set(own.filter { open[$0] }).count) / Double(own.count + 3)
                     return (sample, gain - Double(samples[sample].readingCount))
@@ -225,6 +231,8 @@ struct FontCheck {
         }
         let matches: [GlyphAlignment.Match] = GlyphAlignment.matches(of: text.map(\.letter), in: read)
         let isCertain: Bool = reading.confidence >= Rules.confident && reading.isKnown
+        // Without neighbours, a doubtful reading is a guess either way.
+        guard own.count > 1 || isCertain else { return }
         let letterCount: Int = read.count { $0 != "." }
         // In a word that is mostly wrong, a letter agrees by chance.
         let agreeing: Int = matches.count { $0 <= .similar }
@@ -246,7 +254,11 @@ struct FontCheck {
             guard match == .different else { continue }
             if glyphs[number].kind == .weak, showsLigature { glyphs[number].suspicion += Rules.proof }
             guard glyphs[number].kind == .strict, !lacksLetter else { continue }
-            let isNumber: Bool = !agrees && read.allSatisfy { $0 == "." || ("0"..."9").contains($0) }
+            guard own.count > 1 else {
+                if read.count == 1, read[0].isASCIIDigit { glyphs[number].suspicion += Rules.proof }
+                continue
+            }
+            let isNumber: Bool = !agrees && read.allSatisfy { $0 == "." || $0.isASCIIDigit }
             glyphs[number].suspicion += contradicts || isLonger ? Rules.proof : isCertain || isNumber ? 1 : 0
         }
     }

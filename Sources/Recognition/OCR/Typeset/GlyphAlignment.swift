@@ -11,12 +11,12 @@ enum GlyphAlignment {
         case different
     }
 
-    /// Folded as `GlyphSorter.Facts.folded` is. The last are letters of other alphabets that look like Latin ones.
+    /// Folded as `GlyphSorter.Facts.folded` is. All characters of a set resemble each other, so a letter that resembles two
+    /// unlike ones has a set with each. The last are letters of other alphabets that look like Latin ones.
     private static let lookalikes: [Set<Unicode.Scalar>] = [
-        "il1j.", "ti1.", "o0q", "o.", "s5.", "8.", "7.", "x.", "ae.", "g9", "z2", "uv", "æae", "œoe", "bsß", "fs",
-        "łlt",
-        "øo0",
-        "đðd", "ıi", "aаα", "eе", "oоο0", "pрρ", "cс", "xхχ", "yуυ", "3з", "6б", "ו1ןי.", "ס0ם",
+        "il1j.", "ti1.", "lt", "o0q", "o.", "s5.", "8.", "7.", "x.", "a.", "e.", "g9", "z2", "uv", "fs",
+        "æa", "æe", "œo", "œe", "ßb", "ßs", "łl", "łt", "øo0", "đðd", "ıi",
+        "aаα", "eе", "oоο0", "pрρ", "cс", "xхχ", "yуυ", "3з", "6б", "ו1ןי.", "ס0ם",
     ].map { Set($0.unicodeScalars) }
 
     /// One match for each of `text`, by the fewest edits. Both are folded.

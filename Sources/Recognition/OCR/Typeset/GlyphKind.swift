@@ -88,6 +88,8 @@ extension Unicode.Scalar {
         return ("a"..."z").contains(self) || ("A"..."Z").contains(self) || ("0"..."9").contains(self)
     }
 
+    var isASCIIDigit: Bool { ("0"..."9").contains(self) }
+
     /// Whether it is the number of a glyph instead of a character.
     var isMeaningless: Bool {
         self == "\u{FFFD}" || [.privateUse, .control, .unassigned, .surrogate].contains(properties.generalCategory)
