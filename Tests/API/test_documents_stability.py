@@ -25,3 +25,22 @@ class StabilityTests(DocumentTest):
             with self.subTest(found["source"]):
                 lines = found["text"].replace(" ", "").splitlines()
                 self.assertEqual([line for line in lines if line[:2] == "17"], expected)
+
+    def test_a_line_above_a_row_joins_it_only_if_it_has_run_out_of_room(self):
+        headings = {"Summer": 20, "Second quarter": 100, "Sold in the second quarter": 135}
+        lines = headings | {"From the estate of the late William and": 100}
+        # Entries of one length resemble prose, and become a table only after recognition.
+        columns = [f"{artist}, Harbour at dawn" for artist in ARTISTS], WORKS
+        for (number, (line, x)), (kind, cells) in itertools.product(enumerate(lines.items()), enumerate(columns)):
+            drawing = ""
+            for row, cell in enumerate(cells + cells[:2]):
+                y = 250 - 22 * row - 12 * (row // 3)
+                drawing += f"BT /F 10 Tf {x} {y + 12} Td ({line}) Tj ET " if row in (3, 6) else ""
+                drawing += f"BT /F 10 Tf 20 {y} Td ({row + 13} May 1851) Tj 80 0 Td ({cell}) Tj "
+                drawing += f"240 0 Td ({200 + 30 * row}) Tj ET "
+            self.write(f"in/{number}-{kind}.png", png(pdf(drawing, size="400 280"), 300))
+        for index, found in enumerate(self.rows("in", "--quality", "better")):
+            line = list(lines)[index // len(columns)]
+            with self.subTest(found["source"]):
+                row = f"{line}\n16 May 1851" if line in headings else f"16 May 1851 {line}"
+                self.assertIn(row, "\n".join(" ".join(own.split()) for own in found["text"].splitlines() if own))

@@ -32,7 +32,8 @@ constexpr double baseline_tolerance = 0.35;
 constexpr double widest_short_cell = 7, widest_amount = 6;
 constexpr size_t cell_line_limit = 5;
 // The first line of a cell is indented by at most this, unless its lines are centred or flush right within the tolerance.
-constexpr double widest_indent = 5, alignment_tolerance = 1;
+constexpr double widest_indent = 2, alignment_tolerance = 1;
+constexpr double narrowest_space = 0.35;
 // Lines that are so many times as far apart as those of a cell belong to different records.
 constexpr double record_spacing = 1.15;
 // The mean height of the rows of a grid is less.
@@ -48,12 +49,6 @@ bool has_leader(const Row &row) {
 bool crosses(const Rule &horizontal, const Rule &vertical, double size) {
     const double y = horizontal.at(vertical.at_begin), x = vertical.at(y);
     return y > vertical.begin - size && y < vertical.end + size && horizontal.begin < x - 2 * size && horizontal.end > x + 2 * size;
-}
-
-// Whether a line may continue the one above it in a cell, which is otherwise a heading.
-bool is_aligned_below(const Area &line, const Area &above, double size) {
-    return above.left - line.left <= widest_indent * size
-        || std::min(std::fabs(above.middle().x - line.middle().x), std::fabs(above.right - line.right)) <= alignment_tolerance * size;
 }
 
 template <typename Items, typename Test> size_t count_of(const Items &items, const Test &test) {
@@ -86,6 +81,37 @@ std::vector<Column> columns_of(const Grid &grid, double size) {
         column.is_justified = column.is_prose && 5 * flush >= 3 * cells.size();
     }
     return columns;
+}
+
+// With the space before it.
+double first_word_width(const Phrase &line, double size) {
+    std::vector<Area> letters(line.pieces.begin(), line.pieces.end());
+    std::sort(letters.begin(), letters.end(), [](const Area &a, const Area &b) { return a.left < b.left; });
+    double right = line.left;
+    for (const Area &letter : letters) right = letter.left - right < narrowest_space * size ? std::max(right, letter.right) : right;
+    return right - line.left + narrowest_space * size;
+}
+
+// Whether more lines of a group stand alone above its cells than below them.
+bool has_early_lines(const Grid &grid, size_t first, size_t end) {
+    const auto is_shared = [](const std::vector<Phrase> &row) { return count_of(row, is_filled) > 1; };
+    const auto begin = grid.begin() + static_cast<long>(first), stop = grid.begin() + static_cast<long>(end);
+    const auto shared = std::find_if(begin, stop, is_shared);
+    return shared != stop && shared - begin > stop - shared - 1;
+}
+
+// Whether such a line is a heading. That of a cell is aligned with the next and, unless it is usual, has run out of room.
+bool is_heading(const Grid &grid, size_t index, const std::vector<Column> &columns, bool is_usual, double size) {
+    const auto column = static_cast<size_t>(std::find_if(grid[index].begin(), grid[index].end(), is_filled) - grid[index].begin());
+    if (column == columns.size() || !is_filled(grid[index + 1][column])) return false;
+    const Phrase &line = grid[index][column], &next = grid[index + 1][column];
+    const bool is_aligned = line.left - next.left <= widest_indent * size
+        || std::min(std::fabs(line.middle().x - next.middle().x), std::fabs(line.right - next.right)) <= alignment_tolerance * size;
+    // An item with its amount on its last line wraps well before the edge of its column.
+    const bool is_item = &next == &*std::find_if(grid[index + 1].begin(), grid[index + 1].end(), is_filled);
+    const bool is_full = line.width() > narrowest_prose * size
+        && (is_item || line.width() + first_word_width(next, size) > columns[column].right - columns[column].left);
+    return !is_aligned || !(is_usual || is_full);
 }
 
 // The number of columns after which the same columns follow again, as in an index or a directory; 0 if they do not.
@@ -367,20 +393,23 @@ class Finder {
         std::copy_if(stacked.begin(), stacked.end(), std::back_inserter(close), [&](double pitch) { return record_spacing * pitch < wide; });
         const double reach = record_spacing * (close.empty() ? wide : quantile(close, 0.25));
         std::vector<bool> joined = continues;
-        size_t group_count = 0, record_count = 0;
-        for (size_t first = 0, end = 1; first < rows.size(); first = end++, group_count++) {
+        std::vector<std::pair<size_t, size_t>> groups;
+        for (size_t first = 0, end = 1; first < rows.size(); first = end++) {
             while (end < rows.size() && pitches[end] < reach && !rule_between(rows[end - 1].middle, rows[end].middle, rows[end - 1])) end++;
+            groups.emplace_back(first, end);
+        }
+        const size_t early_count = count_of(groups, [&](const auto &group) { return has_early_lines(grid, group.first, group.second); });
+        size_t record_count = 0;
+        for (const auto &[first, end] : groups) {
             size_t single = 0, tall = 0;
             double neighbour = NAN, amount = NAN;
-            bool stacks_values = false, has_heading = false;
+            bool stacks_values = false;
             for (size_t column = 0; column < columns.size(); column++) {
                 std::vector<double> baselines;
                 for (size_t index = first; index < end; index++) {
                     if (is_filled(grid[index][column])) baselines.push_back(grid[index][column].baseline());
                 }
                 if (baselines.empty()) continue;
-                const bool is_alone = end - first > 1 && count_of(grid[first], is_filled) == 1 && is_filled(grid[first][column]);
-                if (is_alone && is_filled(grid[first + 1][column])) has_heading = !is_aligned_below(grid[first + 1][column], grid[first][column], size);
                 const bool is_amount = columns[column].usual_width <= widest_amount * size;
                 const double own = baselines.size() == 1 ? baselines[0] : NAN;
                 // A debit and a credit on different lines are two records.
@@ -391,11 +420,13 @@ class Finder {
                 (baselines.size() == 1 ? single : tall)++;
             }
             // Several tall cells may be rows under one date.
-            if (stacks_values || has_heading || single + tall < 2 || (tall > 1 && tall >= single)) continue;
+            if (stacks_values || single + tall < 2 || (tall > 1 && tall >= single)) continue;
             record_count++;
+            const bool is_usual = first == 0 || 2 * early_count > groups.size();
+            if (has_early_lines(grid, first, end) && is_heading(grid, first, columns, is_usual, size)) continue;
             for (size_t index = first + 1; index < end; index++) joined[index] = true;
         }
-        if (record_count >= least_marked_rows && 4 * record_count >= 3 * group_count) continues = std::move(joined);
+        if (record_count >= least_marked_rows && 4 * record_count >= 3 * groups.size()) continues = std::move(joined);
     }
 
     // Accounts set a minus sign at the left edge of its column. Beside an empty cell, a dash in the gutter may stand for nil.

@@ -250,8 +250,11 @@ struct RecordRows {
         let hasEntries: Bool = entries?.areCertain == true
         let paragraphs: [Double]? = evidentTops ?? entries?.tops
         let tops: [Double] = paragraphs ?? columns[key].lines.map { $0.baseline - $0.height / 2 }
-        let rows: [Row] = ([-.infinity] + tops.sorted() + [.infinity]).neighbours.flatMap { top, bottom -> [Row] in
-            let cells: Row = columns.map { $0.lines.filter { (top..<bottom).contains($0.baseline) } }
+        let groups: [Row] = ([-.infinity] + tops.sorted() + [.infinity]).neighbours.map { top, bottom in
+            columns.map { $0.lines.filter { (top..<bottom).contains($0.baseline) } }
+        }
+        let rows: [Row] = (ruledTops == nil ? groups.separatingHeadings(in: columns) : groups).flatMap {
+            cells -> [Row] in
             let tall: [Int] = cells.indices.filter { $0 != key && cells[$0].count > 1 }
             let amounts: [Phrase] = zip(columns, cells).dropFirst(key + 1)
                 .filter { $0.isNumeric && (ruledTops == nil || $1.count == 1) }.flatMap(\.1)
