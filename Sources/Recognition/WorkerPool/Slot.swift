@@ -142,7 +142,7 @@ final class Slot: Sendable {
             statistics.cpuSeconds = shared.reapedCPUSeconds
             if let pid = statistics.pid {
                 statistics.rssBytes = ProcessMetrics.rssBytes(of: pid)
-                statistics.cpuSeconds += ProcessMetrics.cpuSeconds(of: pid)
+                statistics.cpuSeconds += Double(ProcessMetrics.cpuNanoseconds(of: pid)) / 1e9
             }
             return statistics
         }

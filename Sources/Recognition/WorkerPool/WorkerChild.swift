@@ -227,7 +227,7 @@ package enum ProcessMetrics {
         return Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec)
     }
 
-    static func cpuSeconds(of pid: pid_t) -> Double {
+    private static func cpuSeconds(of pid: pid_t) -> Double {
         // The fields after the command's name, which may hold anything, are counted from its closing parenthesis.
         let fields = fields(of: "/proc/\(pid)/stat", after: UInt8(ascii: ")"))
         guard fields.count > 12, let user = Double(fields[11]), let system = Double(fields[12]) else { return 0 }
