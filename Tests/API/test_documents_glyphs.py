@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 
-from documents import DocumentTest, assembled, stream
+from documents import DocumentTest, assembled, stream, tool
 
 LINES = [
     "John Adams was born in 1848 and died in 1880",
@@ -17,7 +17,7 @@ LINES = [
 CLAIMS = ["38", "49", "un"]
 
 
-def entries(form, code, claim):
+def entries(form: str, code: str, claim: str) -> str:
     """One wrong entry in each form that a map allows, among right ones or alone."""
     own, wrong = f"<{ord(code):02x}>", f"<{ord(claim):04x}>"
     others = f"<20> <{ord(code) - 1:02x}> <0020> <{ord(code) + 1:02x}> <7e> <{ord(code) + 1:04x}>"
@@ -29,7 +29,7 @@ def entries(form, code, claim):
     }[form]
 
 
-def document(mapped, font, matrix="1 0 0 1", lines=LINES):
+def document(mapped: str, font: str, matrix: str = "1 0 0 1", lines: list[str] = LINES) -> bytes:
     drawing = f"BT /F 12 Tf 16 TL {matrix} 20 110 Tm " + "".join(f"({line}) Tj T* " for line in lines) + "ET"
     return assembled([
         b"<</Type/Catalog/Pages 2 0 R>>",
@@ -42,7 +42,7 @@ def document(mapped, font, matrix="1 0 0 1", lines=LINES):
 
 
 class SharedCharacterTests(DocumentTest):
-    def test_a_right_glyph_does_not_vouch_for_a_wrong_one(self):
+    def test_a_right_glyph_does_not_vouch_for_a_wrong_one(self) -> None:
         fonts = itertools.cycle(["Helvetica", "Times-Roman"])
         for claim, form in itertools.product(CLAIMS, ["alone", "range", "array", "later"]):
             self.write(f"in/{claim}-{form}.pdf", document(entries(form, *claim), next(fonts)))
@@ -54,18 +54,25 @@ class SharedCharacterTests(DocumentTest):
                 self.assertEqual(row["text"].split(), " ".join(LINES).split())
                 self.assertIn("font may be wrong", row["remark"])
 
-    def test_a_wrong_digit_is_found_where_it_stands_alone(self):
+    def test_a_wrong_digit_is_found_where_it_stands_alone(self) -> None:
         lines = ["John Adams had 3 children", "Mary Baker had 8 children", "Anne Clark had 3 children"]
         swapped = "2 beginbfchar <33> <0038> <38> <0033> endbfchar"
-        for number, mapped in enumerate([entries("alone", *"38"), swapped]):
+        for number, mapped in enumerate([entries("alone", *"38"), entries("alone", *"3x"), swapped]):
             for font in "Helvetica", "Times-Roman":
                 self.write(f"in/{number}-{font}.pdf", document(mapped, font, lines=lines))
-        self.assertEqual([row["text"].split() for row in self.rows("in")], [" ".join(lines).split()] * 4)
+        self.assertEqual([row["text"].split() for row in self.rows("in")], [" ".join(lines).split()] * 6)
 
-    def test_letters_that_resemble_a_third_do_not_resemble_each_other(self):
+    def test_letters_that_resemble_a_third_do_not_resemble_each_other(self) -> None:
         lines = ["The baptisms of the parish were entered", "in the book before the end of the season",
                  "and both members observed the absent names"]
         for one, other in "eo", "bs", "ae":
             mapped = f"2 beginbfchar <{ord(one):x}> <{ord(other):04x}> <{ord(other):x}> <{ord(one):04x}> endbfchar"
             self.write(f"in/{one}{other}.pdf", document(mapped, "Times-Roman", lines=lines))
         self.assertEqual([row["text"].split() for row in self.rows("in")], [" ".join(lines).split()] * 3)
+
+    def test_a_glyph_with_a_font_of_its_own_is_read_in_its_word(self) -> None:
+        lines = ["seven men under the command of the captain", "and nobody knew when their account was sent"]
+        for claim in "nu", "ce":
+            given = self.write(f"{claim}.pdf", document(entries("alone", *claim), "Helvetica", lines=lines))
+            self.write(f"in/{claim}.pdf", tool("pdftocairo", "-pdf", given, "-"))
+        self.assertEqual([row["text"].split() for row in self.rows("in")], [" ".join(lines).split()] * 2)

@@ -6,7 +6,7 @@
 import PageLayout
 
 struct FontCheck {
-    /// Glyphs of a word, all of one font, that are read together.
+    /// Glyphs of a word that are read together: those of one font, or all if that font has too few.
     struct Sample {
         let word: Int
         let glyphs: Range<Int>
@@ -27,6 +27,9 @@ struct FontCheck {
         /// In tenths of the font's size.
         let width: Int
         let variant: UInt32
+
+        /// Single letters are misread with confidence, so only those that share their character are read.
+        var isCheckedAlone: Bool { scalar.isASCIIDigit || variant != 0 }
     }
 
     private struct Evidence {
@@ -75,6 +78,8 @@ struct FontCheck {
         static let sampleLength: Int = 24
         /// Readings with less confidence contradict nothing.
         static let confident: Float = 80
+        /// From this, one reading of a single glyph is proof.
+        static let certain: Float = 90
         /// That of a longer reading that shares hardly a letter with the alphabet of its sample, as in another language.
         static let fair: Float = 55
         /// The suspicion from which a glyph is wrong. A reading that differs adds 1.
@@ -89,7 +94,7 @@ struct FontCheck {
 
     private let words: [TypesetWord]
     private var sorter: GlyphSorter
-    private var samples: [(place: Sample, glyphs: [Int], readingCount: Int)] = []
+    private var samples: [(place: Sample, glyphs: [Int], font: Int, readingCount: Int)] = []
     private var glyphs: [Evidence] = []
     private var fonts: [Int: Font] = [:]
     private var pending: [Int] = []
@@ -101,33 +106,39 @@ struct FontCheck {
         (self.words, self.sorter) = (words, sorter)
         var numbers: [Entry: Int] = [:]
         for (index, word) in words.enumerated() {
+            let all: [Int] = word.glyphs.map { glyph in
+                let width: Double = glyph.box.levelled(quarterTurns: word.quarterTurns).width / word.size
+                let entry = Entry(
+                    font: glyph.font, scalar: glyph.scalar, width: width < 9 ? Int(10 * width + 0.37) : 0,
+                    variant: glyph.variant)
+                if let number = numbers[entry] { return number }
+                let kind: GlyphKind = self.sorter.facts(glyph.scalar).kind
+                numbers[entry] = glyphs.count
+                glyphs.append(Evidence(entry: entry, kind: kind))
+                let isSymbol: Bool = kind == .weak && glyph.scalar >= Rules.firstSymbol
+                if kind != .blank { fonts[glyph.font, default: Font()].kinds[isSymbol ? .sign : kind, default: 0] += 1 }
+                return glyphs.count - 1
+            }
             var start: Int = 0
             while start < word.glyphs.count {
                 let font: Int = word.glyphs[start].font
-                let own = word.glyphs[start...].prefix(Rules.sampleLength).prefix { $0.font == font }
-                let found: [Int] = own.map { glyph in
-                    let width: Double = glyph.box.levelled(quarterTurns: word.quarterTurns).width / word.size
-                    let entry = Entry(
-                        font: font, scalar: glyph.scalar, width: width < 9 ? Int(10 * width + 0.37) : 0,
-                        variant: glyph.variant)
-                    if let number = numbers[entry] { return number }
-                    let kind: GlyphKind = self.sorter.facts(glyph.scalar).kind
-                    numbers[entry] = glyphs.count
-                    glyphs.append(Evidence(entry: entry, kind: kind))
-                    let isSymbol: Bool = kind == .weak && glyph.scalar >= Rules.firstSymbol
-                    if kind != .blank { fonts[font, default: Font()].kinds[isSymbol ? .sign : kind, default: 0] += 1 }
-                    return glyphs.count - 1
-                }
+                let own: Range<Int> = word.glyphs[start...].prefix(Rules.sampleLength).prefix { $0.font == font }
+                    .indices
                 // Within a word, a glyph without a character is no bullet, unless another font's capital follows it.
                 let isWord: Bool =
-                    found.contains { glyphs[$0].kind == .strict }
+                    all[own].contains { glyphs[$0].kind == .strict }
                     || word.glyphs.contains(where: \.scalar.isAlphanumeric)
                         && (start > 0 || word.glyphs[own.endIndex...].first?.scalar.properties.isUppercase != true)
-                for number in found {
+                for number in all[own] {
                     if glyphs[number].samples.last != samples.count { glyphs[number].samples.append(samples.count) }
                     if isWord, glyphs[number].kind == .meaningless { glyphs[number].suspicion = Rules.proof }
                 }
-                samples.append((Sample(word: index, glyphs: own.indices), found, 0))
+                // A rewritten PDF may have a font for one glyph.
+                let isWhole: Bool =
+                    own.count < Rules.wordLength && (Rules.wordLength...Rules.sampleLength).contains(all.count)
+                    && word.isPlainRun
+                let read: Range<Int> = isWhole ? all.indices : own
+                samples.append((Sample(word: index, glyphs: read), Array(all[read]), font, 0))
                 start = own.endIndex
             }
         }
@@ -150,13 +161,12 @@ struct FontCheck {
         samples[sample].glyphs.contains { BidiOrder.isRightToLeft(glyphs[$0].entry.scalar) }
     }
 
-    private func font(of sample: Int) -> Int { glyphs[samples[sample].glyphs[0]].entry.font }
-
-    /// Single letters are misread with confidence, and so are words that lie on others, or are vertical, curved or mirrored.
+    /// Words that lie on others, or are vertical, curved or mirrored, are misread with confidence.
     private func isLegible(_ sample: Int) -> Bool {
         let word: TypesetWord = words[samples[sample].place.word]
         let own: [Int] = samples[sample].glyphs
-        return (own.count > 1 || glyphs[own[0]].entry.scalar.isASCIIDigit) && !word.isOverlapped && !word.isVertical
+        return (own.count > 1 || glyphs[own[0]].entry.isCheckedAlone && !word.isOverInk) && !word.isOverlapped
+            && !word.isVertical
             && !word.isCurved
             && word.slant?.isMirrored != true && !hasSubscript(samples[sample].place)
     }
@@ -199,21 +209,24 @@ struct FontCheck {
     /// Adds the most varied samples of the fonts that have too few.
     private func withFontSamples(_ chosen: [Int]) -> [Int] {
         var (chosen, counts) = (chosen, [Int: Int]())
-        for sample in chosen where isWord(sample) { counts[font(of: sample), default: 0] += 1 }
+        for sample in chosen where isWord(sample) { counts[samples[sample].font, default: 0] += 1 }
         let others: [(sample: Int, variety: Int)] = samples.indices.filter {
-            counts[font(of: $0), default: 0] < Rules.fontSampleCount && isLegible($0) && isWord($0)
+            counts[samples[$0].font, default: 0] < Rules.fontSampleCount && isLegible($0) && isWord($0)
                 && !chosen.contains($0)
         }.map { ($0, Set(samples[$0].glyphs).count) }
         for (sample, _) in others.sorted(by: { $0.variety > $1.variety })
-        where counts[font(of: sample), default: 0] < Rules.fontSampleCount {
-            counts[font(of: sample), default: 0] += 1
+        where counts[samples[sample].font, default: 0] < Rules.fontSampleCount {
+            counts[samples[sample].font, default: 0] += 1
             chosen.append(sample)
         }
         return chosen
     }
 
-    /// Leaders and lines to write on are none.
-    private func isWord(_ sample: Int) -> Bool { Set(samples[sample].glyphs).count >= Rules.wordLength }
+    /// Whether it says something of its font as a whole. Leaders and lines to write on do not.
+    private func isWord(_ sample: Int) -> Bool {
+        let own: [Int] = samples[sample].glyphs
+        return Set(own).count >= Rules.wordLength && own.allSatisfy { glyphs[$0].entry.font == samples[sample].font }
+    }
 
     /// Takes what was read of the latest samples, in their order.
     mutating func take(_ readings: [Reading]) {
@@ -243,7 +256,7 @@ struct FontCheck {
         let contradicts: Bool = !agrees && isCertain && letterCount >= Rules.wordLength || isFair
         if isWord(sample), samples[sample].readingCount == 1 || contradicts {
             let count: WritableKeyPath<Font, Int> = agrees ? \.agreeing : contradicts ? \.contradicting : \.unclear
-            fonts[font(of: sample), default: Font()][keyPath: count] += 1
+            fonts[samples[sample].font, default: Font()][keyPath: count] += 1
         }
         // A model that lacks a letter reads others for it, such as "ii" for "ü", and its neighbours get the blame.
         let lacksLetter: Bool = own.contains { ![.strict, .sign].contains(glyphs[$0].kind) }
@@ -255,7 +268,9 @@ struct FontCheck {
             if glyphs[number].kind == .weak, showsLigature { glyphs[number].suspicion += Rules.proof }
             guard glyphs[number].kind == .strict, !lacksLetter else { continue }
             guard own.count > 1 else {
-                if read.count == 1, read[0].isASCIIDigit { glyphs[number].suspicion += Rules.proof }
+                if read.count == 1, read[0].isASCIIDigit || glyphs[number].entry.variant != 0 {
+                    glyphs[number].suspicion += reading.confidence >= Rules.certain ? Rules.proof : 1
+                }
                 continue
             }
             let isNumber: Bool = !agrees && read.allSatisfy { $0 == "." || $0.isASCIIDigit }
@@ -269,8 +284,8 @@ struct FontCheck {
     mutating func verdicts() -> (words: [TypesetWord], uncheckedCount: Int) {
         let trusts: [Int: TypesetWord.Trust] = fonts.mapValues(\.trust)
         var judged: [TypesetWord] = words
-        for (index, sample) in samples.enumerated() where judged[sample.place.word].trust != .refuted {
-            let trust: TypesetWord.Trust = trusts[font(of: index)] ?? .sound
+        for sample in samples where judged[sample.place.word].trust != .refuted {
+            let trust: TypesetWord.Trust = trusts[sample.font] ?? .sound
             if trust != .sound || sample.glyphs.contains(where: { glyphs[$0].isWrong }) {
                 judged[sample.place.word].trust = trust == .refuted ? .refuted : .suspect
             }
@@ -286,5 +301,17 @@ struct FontCheck {
             if word.scalars.contains(where: { sorter.facts($0).kind == .meaningless }) { judged[index].trust = .flawed }
         }
         return (judged, uncheckedCount)
+    }
+}
+
+extension TypesetWord {
+    /// Of a font's size, by which the baselines of a word's fonts may differ.
+    private static let baselineSlack: Double = 0.12
+
+    /// Whether it is mostly letters or digits on one baseline, unlike a formula.
+    fileprivate var isPlainRun: Bool {
+        let bottoms: [Double] = glyphs.map { $0.box.levelled(quarterTurns: quarterTurns).bottom }
+        return scalars.dropLast().allSatisfy(\.isAlphanumeric)
+            && bottoms.allSatisfy { abs($0 - bottoms[0]) < Self.baselineSlack * size }
     }
 }
