@@ -13,7 +13,7 @@ WORKS = ["Harbour at dawn", "The old mill in winter near Leeds", "Flowers", "Por
 
 
 class StabilityTests(DocumentTest):
-    def test_centred_headings_stay_apart_from_the_rows_below_them(self):
+    def test_centred_headings_stay_apart_from_the_rows_below_them(self) -> None:
         for above, dpi in itertools.product((19, 20, 22, 25), (270, 330)):
             drawing = " ".join(
                 f"BT /F 10 Tf 130 {270 - (above + 17) * row} Td ({artist}) Tj -110 -17 Td ({170 + row}) Tj "
@@ -26,7 +26,7 @@ class StabilityTests(DocumentTest):
                 lines = found["text"].replace(" ", "").splitlines()
                 self.assertEqual([line for line in lines if line[:2] == "17"], expected)
 
-    def test_a_line_above_a_row_joins_it_only_if_it_has_run_out_of_room(self):
+    def test_a_line_above_a_row_joins_it_only_if_it_has_run_out_of_room(self) -> None:
         headings = {"Summer": 20, "Second quarter": 100, "Sold in the second quarter": 135}
         lines = headings | {"From the estate of the late William and": 100}
         # Entries of one length resemble prose, and become a table only after recognition.
@@ -42,5 +42,6 @@ class StabilityTests(DocumentTest):
         for index, found in enumerate(self.rows("in", "--quality", "better")):
             line = list(lines)[index // len(columns)]
             with self.subTest(found["source"]):
-                row = f"{line}\n16 May 1851" if line in headings else f"16 May 1851 {line}"
-                self.assertIn(row, "\n".join(" ".join(own.split()) for own in found["text"].splitlines() if own))
+                start = f"{line}\n16 May 1851" if line in headings else f"16 May 1851 {line}"
+                self.assertIn(start, "\n".join(" ".join(own.split()) for own in found["text"].splitlines() if own))
+                self.assertTrue(line in headings or "ambiguous" in found.get("remark", ""))

@@ -42,7 +42,7 @@ package struct OrderCheck {
     /// Whether a person should check the order.
     package var needsReview: Bool {
         maySeparateRows || mayMixCards || mayCrossColumns || hasDetachedValues || hasDisorderedHeadings
-            || mayMisfileLines || hasLateLine
+            || mayMisfileLines || hasLateLine || mayHaveJoinedHeading
     }
 
     /// Whether a line of a PDF's own words is read after the one just below it, which no layout calls for.
@@ -57,6 +57,23 @@ package struct OrderCheck {
                     && below.intersection(late).width > min(late.width, below.width) / 2
             }
         }
+    }
+
+    /// Whether a few unruled records have a line above their key, which the next does not continue in lower case.
+    private var mayHaveJoinedHeading: Bool {
+        let horizontal: [PageInk.Rule] = rules.horizontal(isRightToLeft: isRightToLeft)
+        let keys: [Phrase] = rows.indices.dropLast(2).compactMap { index in
+            let (key, line, next): (Phrase, Phrase, Phrase) = (rows[index][0], rows[index + 1][0], rows[index + 2][0])
+            let isRuled: Bool = horizontal.contains {
+                $0.begin < key.box.middle.x && $0.end > line.box.middle.x
+                    && abs($0.position(at: line.box.left) - line.box.top) < line.height
+            }
+            let goesOn: Bool = rows.dropFirst(index + 3).first?[0].isAligned(with: next) == true
+            return line.box.left > key.box.right && line.baseline < key.box.top && next.isLevel(with: key)
+                && next.box.intersection(line.box).width > 0 && !next.beginsInLowerCase && !isRuled && !goesOn
+                ? key : nil
+        }
+        return keys.first.map { key in 2 * keys.count < rows.count { key.isAligned(with: $0[0]) } } ?? false
     }
 
     /// Whether a line may be read with another key than its own, also where only rules divide the columns.
