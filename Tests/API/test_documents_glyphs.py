@@ -2,7 +2,13 @@
 
 from __future__ import annotations
 
+import io
 import itertools
+
+from PIL import ImageFont
+from reportlab.pdfbase import pdfmetrics
+from reportlab.pdfbase.ttfonts import TTFont
+from reportlab.pdfgen.canvas import Canvas
 
 from documents import DocumentTest, assembled, stream, tool
 
@@ -76,3 +82,23 @@ class SharedCharacterTests(DocumentTest):
             given = self.write(f"{claim}.pdf", document(entries("alone", *claim), "Helvetica", lines=lines))
             self.write(f"in/{claim}.pdf", tool("pdftocairo", "-pdf", given, "-"))
         self.assertEqual([row["text"].split() for row in self.rows("in")], [" ".join(lines).split()] * 2)
+
+    def test_many_accented_letters_do_not_make_a_font_suspect(self) -> None:
+        texts = [
+            ["Łukasz Wałęsa otrzymał żółtą książkę", "Śląsk, Żywiec i Łódź są piękne", "Ćma, źródło, koń, miś, Źrebak",
+             "Şükrü Çağlayan, İsmail Güneş, Dvořák, Černý"],
+            ["Cộng hòa xã hội chủ nghĩa Việt Nam", "Độc lập, tự do, hạnh phúc của mọi người",
+             "Những cuốn sổ được lưu giữ ở tỉnh", "Mỗi thế kỷ đều có nhiều bản chép mới rất đẹp"],
+        ]
+        pdfmetrics.registerFont(TTFont("Sans", ImageFont.truetype("DejaVuSans.ttf").path))
+        for number, lines in enumerate(texts):
+            file = io.BytesIO()
+            canvas = Canvas(file, (380, 120))
+            canvas.setFont("Sans", 12)
+            for row, line in enumerate(lines):
+                canvas.drawString(20, 90 - 20 * row, line)
+            canvas.save()
+            given = self.write(f"in/{number}.pdf", file.getvalue())
+            self.write(f"in/{number}r.pdf", tool("pdftocairo", "-pdf", given, "-"))
+        found = [(row["text"].split(), row["confidence"]) for row in self.rows("in")]
+        self.assertEqual(found, [(" ".join(lines).split(), 100) for lines in texts for _ in range(2)])

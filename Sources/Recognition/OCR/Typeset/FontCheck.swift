@@ -116,7 +116,10 @@ struct FontCheck {
                 numbers[entry] = glyphs.count
                 glyphs.append(Evidence(entry: entry, kind: kind))
                 let isSymbol: Bool = kind == .weak && glyph.scalar >= Rules.firstSymbol
-                if kind != .blank { fonts[glyph.font, default: Font()].kinds[isSymbol ? .sign : kind, default: 0] += 1 }
+                // Among plain letters, an accented one belongs to their alphabet, whichever font has it.
+                let isSpelt: Bool = kind == .weak && word.scalars.contains { $0.isASCII && $0.properties.isAlphabetic }
+                let counted: GlyphKind = isSymbol ? .sign : isSpelt ? .strict : kind
+                if kind != .blank { fonts[glyph.font, default: Font()].kinds[counted, default: 0] += 1 }
                 return glyphs.count - 1
             }
             var start: Int = 0
