@@ -475,7 +475,15 @@ extension TypesetWord {
                     (piece: piece, glyph: $0, area: $1.box.intersection(near).area)
                 }
             }
-            guard let base = bases.max(by: { $0.area < $1.area }), base.area > 0 else { continue }
+            // A mark without a width stands between two letters. In left-to-right text it follows its own.
+            let preceding = bases.last { $0.piece < index }.flatMap { base in
+                let own: Glyph = pieces[base.piece].glyphs[base.glyph]
+                let left: Double = own.box.levelled(quarterTurns: mark.quarterTurns).left
+                return base.area > 0 && left < mark.levelBox.left - mark.size / 8
+                    && mark.levelBox.width < leastAdvance * mark.size
+                    && !pieces[base.piece].scalars.contains(where: BidiOrder.isRightToLeft) ? base : nil
+            }
+            guard let base = preceding ?? bases.max(by: { $0.area < $1.area }), base.area > 0 else { continue }
             let marks: [Glyph] = pieces[index].glyphs
             pieces[base.piece].glyphs.insert(contentsOf: marks, at: base.glyph + 1)
             pieces[base.piece].hasSpaceAfter = pieces[max(base.piece, index)].hasSpaceAfter
