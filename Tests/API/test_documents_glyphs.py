@@ -1,9 +1,10 @@
-"""A glyph that claims the character of another is checked by itself."""
+"""Wrong glyphs are found wherever they stand, and sound ones stay whether or not a model has their letters."""
 
 from __future__ import annotations
 
 import io
 import itertools
+import unicodedata
 
 from PIL import ImageFont
 from reportlab.pdfbase import pdfmetrics
@@ -47,7 +48,22 @@ def document(mapped: str, font: str, matrix: str = "1 0 0 1", lines: list[str] =
     ])
 
 
-class SharedCharacterTests(DocumentTest):
+def typeset(lines: list[str], has_fallback: bool = False) -> bytes:
+    """In DejaVu, or with only the characters beyond ASCII in it, as a program does that falls back on another font."""
+    pdfmetrics.registerFont(TTFont("Sans", ImageFont.truetype("DejaVuSans.ttf").path))
+    file = io.BytesIO()
+    canvas = Canvas(file, (380, 120))
+    for row, line in enumerate(lines):
+        text = canvas.beginText(15, 90 - 20 * row)
+        for is_plain, run in itertools.groupby(line, str.isascii):
+            text.setFont("Helvetica" if is_plain and has_fallback else "Sans", 11)
+            text.textOut("".join(run))
+        canvas.drawText(text)
+    canvas.save()
+    return file.getvalue()
+
+
+class FontCheckTests(DocumentTest):
     def test_a_right_glyph_does_not_vouch_for_a_wrong_one(self) -> None:
         fonts = itertools.cycle(["Helvetica", "Times-Roman"])
         for claim, form in itertools.product(CLAIMS, ["alone", "range", "array", "later"]):
@@ -83,22 +99,30 @@ class SharedCharacterTests(DocumentTest):
             self.write(f"in/{claim}.pdf", tool("pdftocairo", "-pdf", given, "-"))
         self.assertEqual([row["text"].split() for row in self.rows("in")], [" ".join(lines).split()] * 2)
 
-    def test_many_accented_letters_do_not_make_a_font_suspect(self) -> None:
-        texts = [
-            ["Łukasz Wałęsa otrzymał żółtą książkę", "Śląsk, Żywiec i Łódź są piękne", "Ćma, źródło, koń, miś, Źrebak",
-             "Şükrü Çağlayan, İsmail Güneş, Dvořák, Černý"],
-            ["Cộng hòa xã hội chủ nghĩa Việt Nam", "Độc lập, tự do, hạnh phúc của mọi người",
-             "Những cuốn sổ được lưu giữ ở tỉnh", "Mỗi thế kỷ đều có nhiều bản chép mới rất đẹp"],
-        ]
-        pdfmetrics.registerFont(TTFont("Sans", ImageFont.truetype("DejaVuSans.ttf").path))
+    def test_letters_and_symbols_that_the_model_lacks_stay_in_any_font(self) -> None:
+        polish = ["Łukasz Wałęsa otrzymał żółtą książkę", "Śląsk, Żywiec i Łódź są piękne", "Ćma, jaźń, koń, miś",
+                  "Ş. Çağlayan, Ž. Dvořák, Č. Černý, Ł. Król"]
+        vietnamese = ["Cộng hòa xã hội chủ nghĩa Việt Nam", "Ông ấy đã ở đó và đã được ưu đãi",
+                      "Những cuốn sổ được lưu giữ ở tỉnh", "Mỗi thế kỷ đều có nhiều bản chép mới rất đẹp"]
+        texts = [polish, vietnamese, [unicodedata.normalize("NFD", line) for line in ("Người Hường", *polish[1:])],
+
+                 ["The ship /ʃʌt/ and the shin /ʃəl/ of ðə θɛŋ", "agbe ƒe nya and ƒome"],
+                 ["about 5 ± 2 and 8 ÷ 2 or ½ kg and ¼ m at 20 °C", "£3 ¥4 ©5 ®6 ¶7 §8 ¾ cup, Noël du côté"]]
         for number, lines in enumerate(texts):
-            file = io.BytesIO()
-            canvas = Canvas(file, (380, 120))
-            canvas.setFont("Sans", 12)
-            for row, line in enumerate(lines):
-                canvas.drawString(20, 90 - 20 * row, line)
-            canvas.save()
-            given = self.write(f"in/{number}.pdf", file.getvalue())
-            self.write(f"in/{number}r.pdf", tool("pdftocairo", "-pdf", given, "-"))
-        found = [(row["text"].split(), row["confidence"]) for row in self.rows("in")]
-        self.assertEqual(found, [(" ".join(lines).split(), 100) for lines in texts for _ in range(2)])
+            given = self.write(f"in/{number}a.pdf", typeset(lines))
+            self.write(f"in/{number}b.pdf", tool("pdftocairo", "-pdf", given, "-"))
+            self.write(f"in/{number}c.pdf", typeset(lines, has_fallback=True))
+        for index, row in enumerate(self.rows("in")):
+            with self.subTest(row["source"]):
+                found, own = (unicodedata.normalize("NFC", text) for text in (row["text"], " ".join(texts[index // 3])))
+                self.assertEqual(found.split(), own.split())
+                self.assertTrue(row["confidence"] == 100 or index // 3 > 2)
+
+    def test_a_wrong_code_page_is_noticed_among_sound_words(self) -> None:
+        file = self.write("given.pdf", typeset([*LINES[:3], "PDF-файл и IT-отдел используют общий журнал записей"]))
+        readable = tool("qpdf", "--qdf", file, "-").decode("latin-1")
+        for letter in map(chr, range(0x430, 0x450)):
+            readable = readable.replace(f"> <{ord(letter):04X}>", f"> <{letter.encode('cp1251')[0]:04X}>")
+        [row] = self.rows(self.write("wrong.pdf", readable.encode("latin-1")))
+        self.assertEqual(row["text"].splitlines()[:3], LINES[:3])
+        self.assertIn("font that may be wrong", row["remark"])

@@ -46,6 +46,8 @@ struct FontCheck {
     private struct Font {
         /// Samples whose reading mostly agrees, is another word beyond doubt, or is neither.
         var (agreeing, contradicting, unclear): (Int, Int, Int) = (0, 0, 0)
+        /// Those of the last kind that have letters or symbols which a model may lack.
+        var excused: Int = 0
         /// Its distinct glyphs.
         var kinds: [GlyphKind: Int] = [:]
 
@@ -60,8 +62,8 @@ struct FontCheck {
             if contradicting > agreeing && 2 * contradicting >= unclear || hasAlphabet(of: .meaningless) {
                 return .refuted
             }
-            // No language is written in accented letters alone: it is another alphabet in the wrong code page.
-            return contradicting + unclear > 2 * agreeing || hasAlphabet(of: .weak) ? .suspect : .sound
+            guard contradicting + unclear > 2 * agreeing else { return .sound }
+            return contradicting + unclear - excused > 2 * agreeing + excused ? .suspect : .flawed
         }
     }
 
@@ -116,10 +118,7 @@ struct FontCheck {
                 numbers[entry] = glyphs.count
                 glyphs.append(Evidence(entry: entry, kind: kind))
                 let isSymbol: Bool = kind == .weak && glyph.scalar >= Rules.firstSymbol
-                // Among plain letters, an accented one belongs to their alphabet, whichever font has it.
-                let isSpelt: Bool = kind == .weak && word.scalars.contains { $0.isASCII && $0.properties.isAlphabetic }
-                let counted: GlyphKind = isSymbol ? .sign : isSpelt ? .strict : kind
-                if kind != .blank { fonts[glyph.font, default: Font()].kinds[counted, default: 0] += 1 }
+                if kind != .blank { fonts[glyph.font, default: Font()].kinds[isSymbol ? .sign : kind, default: 0] += 1 }
                 return glyphs.count - 1
             }
             var start: Int = 0
@@ -260,10 +259,16 @@ struct FontCheck {
         if isWord(sample), samples[sample].readingCount == 1 || contradicts {
             let count: WritableKeyPath<Font, Int> = agrees ? \.agreeing : contradicts ? \.contradicting : \.unclear
             fonts[samples[sample].font, default: Font()][keyPath: count] += 1
+            if count == \.unclear, own.contains(where: { glyphs[$0].kind == .weak }) {
+                fonts[samples[sample].font, default: Font()].excused += 1
+            }
         }
         // A model that lacks a letter reads others for it, such as "ii" for "ü", and its neighbours get the blame.
         let lacksLetter: Bool = own.contains { ![.strict, .sign].contains(glyphs[$0].kind) }
-        let showsLigature: Bool = isCertain && read.count { $0 == "f" } > text.count { $0.letter == "f" }
+        // One glyph for several letters: a single one may merely resemble an f.
+        let showsLigature: Bool =
+            isCertain && read.count > text.count && read.count { $0 == "f" } > text.count { $0.letter == "f" }
+            && zip(read, read.dropFirst()).contains { $0 == "f" && "filt".unicodeScalars.contains($1) }
         let isLonger: Bool = isCertain && letterCount > max(text.count { $0.letter != "." }, Rules.wordLength - 1)
         for (number, match) in Dictionary(zip(text.map(\.glyph), matches), uniquingKeysWith: max) {
             if match <= .similar, agrees, glyphs[number].kind != .meaningless { glyphs[number].isConfirmed = true }
@@ -289,14 +294,20 @@ struct FontCheck {
         var judged: [TypesetWord] = words
         for sample in samples where judged[sample.place.word].trust != .refuted {
             let trust: TypesetWord.Trust = trusts[sample.font] ?? .sound
-            if trust != .sound || sample.glyphs.contains(where: { glyphs[$0].isWrong }) {
+            if trust == .refuted || trust == .suspect || sample.glyphs.contains(where: { glyphs[$0].isWrong }) {
                 judged[sample.place.word].trust = trust == .refuted ? .refuted : .suspect
+            } else if judged[sample.place.word].trust == .sound {
+                judged[sample.place.word].trust = trust
             }
+        }
+        let codePages = WrongCodePages(words, sorter: &sorter)
+        for (index, word) in judged.enumerated() where word.trust != .refuted && codePages.garble(word) {
+            judged[index].trust = .suspect
         }
         var uncheckedCount: Int = 0
         for (index, word) in judged.enumerated() where word.trust != .refuted && sorter.areForeign([word]) {
             let isFlawed: Bool = word.glyphs.contains { sorter.facts($0.scalar).kind == .meaningless }
-            judged[index].trust = isFlawed || word.trust == .suspect ? .flawed : .sound
+            judged[index].trust = isFlawed || word.trust != .sound ? .flawed : .sound
             if word.glyphs.count > 1 { uncheckedCount += 1 }
         }
         // A glyph without a character may be a bullet, which needs no recognition, but also a digit or a sign.
