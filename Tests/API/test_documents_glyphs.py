@@ -104,9 +104,13 @@ class FontCheckTests(DocumentTest):
                   "Ş. Çağlayan, Ž. Dvořák, Č. Černý, Ł. Król"]
         vietnamese = ["Cộng hòa xã hội chủ nghĩa Việt Nam", "Ông ấy đã ở đó và đã được ưu đãi",
                       "Những cuốn sổ được lưu giữ ở tỉnh", "Mỗi thế kỷ đều có nhiều bản chép mới rất đẹp"]
-        texts = [polish, vietnamese, [unicodedata.normalize("NFD", line) for line in ("Người Hường", *polish[1:])],
+        czech = ["Zpráva se šíří a tříšť padá, TĚŽŠÍ časy", "Żółć, żółć i ŻÓŁĆ"]
+        decomposed = ["Độc lập Tự do Hạnh phúc Nguyễn Thị Hường", "Zażółć gęślą jaźń, żółć i łódź"]
+        texts = [polish, vietnamese, czech,
+                 [unicodedata.normalize("NFD", line) for line in decomposed],
 
                  ["The ship /ʃʌt/ and the shin /ʃəl/ of ðə θɛŋ", "agbe ƒe nya and ƒome"],
+                 ["àâæçéèêëîïôœùûüÿ and ąćęłńóśźż", "The word à means to, and é is common"],
                  ["about 5 ± 2 and 8 ÷ 2 or ½ kg and ¼ m at 20 °C", "£3 ¥4 ©5 ®6 ¶7 §8 ¾ cup, Noël du côté"]]
         for number, lines in enumerate(texts):
             given = self.write(f"in/{number}a.pdf", typeset(lines))
@@ -116,12 +120,12 @@ class FontCheckTests(DocumentTest):
             with self.subTest(row["source"]):
                 found, own = (unicodedata.normalize("NFC", text) for text in (row["text"], " ".join(texts[index // 3])))
                 self.assertEqual(found.split(), own.split())
-                self.assertTrue(row["confidence"] == 100 or index // 3 > 2)
+                self.assertTrue(row["confidence"] == 100 or index // 3 > 3)
 
     def test_a_wrong_code_page_is_noticed_among_sound_words(self) -> None:
-        file = self.write("given.pdf", typeset([*LINES[:3], "PDF-файл и IT-отдел используют общий журнал записей"]))
+        file = self.write("given.pdf", typeset([*LINES[:3], "the PDF-файл was signed by Иван Попов"]))
         readable = tool("qpdf", "--qdf", file, "-").decode("latin-1")
-        for letter in map(chr, range(0x430, 0x450)):
+        for letter in map(chr, range(0x410, 0x450)):
             readable = readable.replace(f"> <{ord(letter):04X}>", f"> <{letter.encode('cp1251')[0]:04X}>")
         [row] = self.rows(self.write("wrong.pdf", readable.encode("latin-1")))
         self.assertEqual(row["text"].splitlines()[:3], LINES[:3])

@@ -300,12 +300,16 @@ struct FontCheck {
                 judged[sample.place.word].trust = trust
             }
         }
-        let codePages = WrongCodePages(words, sorter: &sorter)
-        for (index, word) in judged.enumerated() where word.trust != .refuted && codePages.garble(word) {
-            judged[index].trust = .suspect
-        }
         var uncheckedCount: Int = 0
-        for (index, word) in judged.enumerated() where word.trust != .refuted && sorter.areForeign([word]) {
+        let codePages = WrongCodePages(
+            words, confirmed: Set(glyphs.filter(\.isConfirmed).map(\.entry.scalar)),
+            readsLatin: sorter.facts("a").kind == .strict)
+        for (index, word) in judged.enumerated() where word.trust != .refuted {
+            if codePages.garble(word) {
+                judged[index].trust = .suspect
+                continue
+            }
+            guard sorter.areForeign([word]) else { continue }
             let isFlawed: Bool = word.glyphs.contains { sorter.facts($0.scalar).kind == .meaningless }
             judged[index].trust = isFlawed || word.trust != .sound ? .flawed : .sound
             if word.glyphs.count > 1 { uncheckedCount += 1 }

@@ -276,7 +276,9 @@ struct WordOverlay {
             // Recognition often divides the same letters into other words.
             let own: String = text(of: matches)
             for index in matches where words[index].trust == .suspect || words[index].trust == .refuted {
-                if [read.text, readingsOfWord[index]].contains(words[index].placed.text) || own == read.text {
+                if [read.text, readingsOfWord[index]].contains(words[index].placed.text) || own == read.text
+                    || words[index].trust == .suspect && Self.lacksOnlyAccents(read.text, of: own)
+                {
                     if words[index].trust == .suspect { confirmed.formUnion(words[index].placed.text) }
                     (words[index].trust, words[index].placed.confidence) = (.sound, 100)
                 } else if read.box.height <= Self.leading * words[index].box.height,
@@ -303,6 +305,14 @@ struct WordOverlay {
         if !replaced.isEmpty {
             remarks.append("words replaced by a reading, because their font may be wrong: \(replaced.count)")
         }
+    }
+
+    /// A model reads the letters that it lacks without their accents.
+    private static func lacksOnlyAccents(_ reading: String, of text: String) -> Bool {
+        reading.count == text.count
+            && zip(reading, text).allSatisfy {
+                $0 == $1 || $0.isASCII && !$1.isASCII && "\($0)".folded == "\($1)".folded
+            }
     }
 
     /// From left to right, without spaces.

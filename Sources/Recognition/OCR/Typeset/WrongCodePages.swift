@@ -1,35 +1,40 @@
 // Finds the words of another alphabet that a font maps through a Latin code page, which no Latin model could contradict.
 
-/// The fonts of a page that have whole words of accented letters. No language is written in those alone.
+/// The fonts of a page that have runs of accented letters which no reading confirms, not even without their accents.
 struct WrongCodePages {
     private enum Rules {
-        /// Accented letters in a row. Vietnamese has three.
+        /// Accented letters in a row. Vietnamese has three, and a few Czech and Polish words more.
         static let runLength: Int = 4
-        /// The distinct letters of such runs, from which they are no exception.
-        static let letterCount: Int = 8
+        /// The distinct, unconfirmed letters that a font needs in such runs; more if no model could confirm any.
+        static let letterCount: (checked: Int, unchecked: Int) = (5, 12)
         /// The letters of 8-bit code pages end here, and phonetic ones follow.
         static let end: Unicode.Scalar = "\u{180}"
     }
 
-    /// The accented letters of a page that such code pages have.
-    private let accented: Set<Unicode.Scalar>
-    private var letters: [Int: Set<Unicode.Scalar>] = [:]
+    private let confirmed: Set<Unicode.Scalar>
+    private let fonts: Set<Int>
 
-    init(_ words: [TypesetWord], sorter: inout GlyphSorter) {
-        accented = Set(words.lazy.flatMap(\.glyphs).map(\.scalar).filter { !$0.isASCII && $0 < Rules.end })
-            .filter { sorter.facts($0).kind == .weak && $0.properties.isAlphabetic }
-        guard accented.count >= Rules.letterCount else { return }
-        for glyph in words.flatMap(runs).joined() { letters[glyph.font, default: []].insert(glyph.scalar) }
-        letters = letters.filter { $1.count >= Rules.letterCount }
+    init(_ words: [TypesetWord], confirmed: Set<Unicode.Scalar>, readsLatin: Bool) {
+        var letters: [Int: Set<String>] = [:]
+        for glyph in words.flatMap(Self.runs).joined() where !confirmed.contains(glyph.scalar) {
+            letters[glyph.font, default: []].insert(glyph.scalar.properties.lowercaseMapping)
+        }
+        let least: Int = readsLatin ? Rules.letterCount.checked : Rules.letterCount.unchecked
+        (self.confirmed, fonts) = (confirmed, Set(letters.filter { $1.count >= least }.keys))
     }
 
-    /// Whether a word is set in one of these fonts, and has such a run, or accented letters but no plain one.
+    /// Whether a word has an unconfirmed letter of these fonts, and such a run or no plain letter.
     func garble(_ word: TypesetWord) -> Bool {
-        word.glyphs.contains { letters[$0.font] != nil && accented.contains($0.scalar) }
-            && (!runs(in: word).isEmpty || !word.scalars.contains { $0.isASCII && $0.properties.isAlphabetic })
+        word.glyphs.contains { fonts.contains($0.font) && Self.isAccented($0) && !confirmed.contains($0.scalar) }
+            && (!Self.runs(in: word).isEmpty || !word.scalars.contains { $0.isASCII && $0.properties.isAlphabetic })
     }
 
-    private func runs(in word: TypesetWord) -> [ArraySlice<TypesetWord.Glyph>] {
-        word.glyphs.split { !accented.contains($0.scalar) }.filter { $0.count >= Rules.runLength }
+    private static func isAccented(_ glyph: TypesetWord.Glyph) -> Bool {
+        !glyph.scalar.isASCII && glyph.scalar < Rules.end && glyph.scalar.properties.isAlphabetic
+    }
+
+    private static func runs(in word: TypesetWord) -> [ArraySlice<TypesetWord.Glyph>] {
+        guard word.glyphs.contains(where: isAccented) else { return [] }
+        return word.glyphs.split { !isAccented($0) }.filter { $0.count >= Rules.runLength }
     }
 }
