@@ -180,6 +180,17 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         #expect(matches == zip(text, reading).map { $0 == $1 ? .equal : .different })
     }
 
+    @Test func `readings of letters that the model lacks do not refute a font`() throws {
+        let (names, read) = (["Şükrü", "Güçlü", "Sürücü"], ["$iikrii", "Giiclii", "Siiriicii"])
+        var check = FontCheck(
+            try names.map { try typeset($0) },
+            sorter: GlyphSorter(models: [NamedModel("eng", in: try #require(Samples.tessdata))]))
+        while case let samples = check.nextSamples(), !samples.isEmpty {
+            check.take(samples.map { FontCheck.Reading(text: read[$0.word], confidence: 70, isKnown: false) })
+        }
+        #expect(check.verdicts().words.allSatisfy { [.sound, .flawed].contains($0.trust) })
+    }
+
     @Test func `a word with a subscript is no sample`() throws {
         let glyphs = try typeset("A").glyphs + typeset("V", x: 20, y: 18, size: 28).glyphs
         var check = FontCheck(
@@ -266,6 +277,11 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
     @Test(arguments: [(90, "read"), (20, "text")] as [(Float, String)])
     func `a suspect word yields only to a confident reading`(confidence: Float, kept: String) {
         #expect(overlaid([word("text", 0, .suspect)], on: [("read", 0, confidence)]) == [kept])
+    }
+
+    @Test(arguments: [("Ķēniņš", "Kénins"), ("żółć", "zott")])
+    func `a reading that only lacks letters replaces no word`(text: String, reading: String) {
+        #expect(overlaid([word(text, 0, .suspect)], on: [(reading, 0, 90)]) == [text])
     }
 
     @Test(arguments: [("cost", "Crc cost"), ("east", "Cre east")])

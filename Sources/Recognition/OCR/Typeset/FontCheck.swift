@@ -252,9 +252,14 @@ struct FontCheck {
         // In a word that is mostly wrong, a letter agrees by chance.
         let agreeing: Int = matches.count { $0 <= .similar }
         let agrees: Bool = 2 * agreeing >= text.count
+        // What a model reads for the letters that it lacks must not count against the others.
+        let plain: [Unicode.Scalar] = text.filter { glyphs[$0.glyph].kind == .strict }.map(\.letter)
+        let hasPlainLetters: Bool =
+            !plain.isEmpty && own.contains { glyphs[$0].kind == .weak }
+            && read.reduce(plain[...]) { $0.first == $1 ? $0.dropFirst() : $0 }.isEmpty
         let isFair: Bool =
             reading.confidence >= Rules.fair && letterCount >= 2 * Rules.wordLength && 4 * agreeing < text.count
-            && !own.contains { glyphs[$0].kind == .foreign || glyphs[$0].kind == .bulk }
+            && !own.contains { glyphs[$0].kind == .foreign || glyphs[$0].kind == .bulk } && !hasPlainLetters
         let contradicts: Bool = !agrees && isCertain && letterCount >= Rules.wordLength || isFair
         if isWord(sample), samples[sample].readingCount == 1 || contradicts {
             let count: WritableKeyPath<Font, Int> = agrees ? \.agreeing : contradicts ? \.contradicting : \.unclear

@@ -277,12 +277,13 @@ struct WordOverlay {
             let own: String = text(of: matches)
             for index in matches where words[index].trust == .suspect || words[index].trust == .refuted {
                 if [read.text, readingsOfWord[index]].contains(words[index].placed.text) || own == read.text
-                    || words[index].trust == .suspect && Self.lacksOnlyAccents(read.text, of: own)
+                    || words[index].trust == .suspect && Self.differsOnlyInAccents(read.text, from: own)
                 {
                     if words[index].trust == .suspect { confirmed.formUnion(words[index].placed.text) }
                     (words[index].trust, words[index].placed.confidence) = (.sound, 100)
                 } else if read.box.height <= Self.leading * words[index].box.height,
-                    !Self.isRowOfBoxes(read, for: words[index])
+                    !Self.isRowOfBoxes(read, for: words[index]),
+                    !WrongCodePages.isGuess(read.text, at: words[index].placed.text)
                 {
                     // A larger reading is that of other ink, on which the word lies.
                     leads[index, default: 0] += (read.confidence - Self.confident) * Float(read.text.count)
@@ -307,12 +308,10 @@ struct WordOverlay {
         }
     }
 
-    /// A model reads the letters that it lacks without their accents.
-    private static func lacksOnlyAccents(_ reading: String, of text: String) -> Bool {
+    /// A model reads the letters that it lacks with other accents, or with none.
+    private static func differsOnlyInAccents(_ reading: String, from text: String) -> Bool {
         reading.count == text.count
-            && zip(reading, text).allSatisfy {
-                $0 == $1 || $0.isASCII && !$1.isASCII && "\($0)".folded == "\($1)".folded
-            }
+            && zip(reading, text).allSatisfy { $0 == $1 || !$1.isASCII && "\($0)".folded == "\($1)".folded }
     }
 
     /// From left to right, without spaces.

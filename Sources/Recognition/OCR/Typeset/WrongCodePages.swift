@@ -25,16 +25,23 @@ struct WrongCodePages {
 
     /// Whether a word has an unconfirmed letter of these fonts, and such a run or no plain letter.
     func garble(_ word: TypesetWord) -> Bool {
-        word.glyphs.contains { fonts.contains($0.font) && Self.isAccented($0) && !confirmed.contains($0.scalar) }
+        word.glyphs.contains { fonts.contains($0.font) && Self.isAccented($0.scalar) && !confirmed.contains($0.scalar) }
             && (!Self.runs(in: word).isEmpty || !word.scalars.contains { $0.isASCII && $0.properties.isAlphabetic })
     }
 
-    private static func isAccented(_ glyph: TypesetWord.Glyph) -> Bool {
-        !glyph.scalar.isASCII && glyph.scalar < Rules.end && glyph.scalar.properties.isAlphabetic
+    /// Whether a reading has only plain letters for a word of accented ones. Its model then lacks their alphabet, be that
+    /// the one which they claim or another.
+    static func isGuess(_ reading: String, at text: String) -> Bool {
+        let own: [Unicode.Scalar] = text.unicodeScalars.filter(\.isAlphanumeric)
+        return !own.isEmpty && own.allSatisfy(isAccented) && reading.allSatisfy(\.isASCII)
+    }
+
+    private static func isAccented(_ scalar: Unicode.Scalar) -> Bool {
+        !scalar.isASCII && scalar < Rules.end && scalar.properties.isAlphabetic
     }
 
     private static func runs(in word: TypesetWord) -> [ArraySlice<TypesetWord.Glyph>] {
-        guard word.glyphs.contains(where: isAccented) else { return [] }
-        return word.glyphs.split { !isAccented($0) }.filter { $0.count >= Rules.runLength }
+        guard word.glyphs.contains(where: { isAccented($0.scalar) }) else { return [] }
+        return word.glyphs.split { !isAccented($0.scalar) }.filter { $0.count >= Rules.runLength }
     }
 }
