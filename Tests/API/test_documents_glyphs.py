@@ -130,3 +130,8 @@ class FontCheckTests(DocumentTest):
         [row] = self.rows(self.write("wrong.pdf", readable.encode("latin-1")))
         self.assertEqual(row["text"].splitlines()[:3], LINES[:3])
         self.assertIn("font that may be wrong", row["remark"])
+
+    def test_a_font_that_is_left_to_recognition_gets_a_remark(self) -> None:
+        [row] = self.rows(self.write("in.pdf", document("1 beginbfrange <61> <7a> <0062> endbfrange", "Helvetica")))
+        self.assertEqual(row["text"].split(), " ".join(LINES).split())
+        self.assertIn("contradicts their font: ", row.get("remark", ""))

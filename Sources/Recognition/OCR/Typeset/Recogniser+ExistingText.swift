@@ -264,6 +264,9 @@ extension Recogniser {
             text.isScan || text.rest.continuesText || text.rest.glyphs?.isEmpty != true
             || judged.contains { $0.trust == .refuted || $0.trust == .suspect }
         text.remarks += painted.remarks
+        if case let refutedCount = judged.count(where: { $0.trust == .refuted }), refutedCount > 0 {
+            text.remarks.append("words left to recognition, because it contradicts their font: \(refutedCount)")
+        }
         if uncheckedCount > 0 {
             text.remarks.append(
                 "words extracted unchecked, because \(language) does not read their script: \(uncheckedCount)")
