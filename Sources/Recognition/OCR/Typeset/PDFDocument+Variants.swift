@@ -12,13 +12,13 @@ extension PDFDocument {
         in words: inout [TypesetWord], ofPage number: Int, _ rendering: Rendering, limits: RecognitionLimits
     ) throws(Failure) {
         guard let contents, pdf_contents_shares_characters(contents, Int32(number - 1)) else { return }
-        func place(_ box: PageBox) -> [Double] { [box.middle.x.rounded(), box.middle.y.rounded()] }
+        func location(_ box: PageBox) -> [Double] { [box.middle.x.rounded(), box.middle.y.rounded()] }
         var variants: [[Double]: UInt32] = [:]
         for word in try pieces(.painted, without: .shared, ofPage: number, rendering, limits: limits) {
             for glyph in word.glyphs where glyph.scalar.isMeaningless {
-                variants[place(glyph.box)] = glyph.scalar.value
+                variants[location(glyph.box)] = glyph.scalar.value
             }
         }
-        for index in words.indices { words[index].markVariants { variants[place($0)] ?? 0 } }
+        for index in words.indices { words[index].markVariants { variants[location($0)] ?? 0 } }
     }
 }
