@@ -135,3 +135,10 @@ class FontCheckTests(DocumentTest):
         [row] = self.rows(self.write("in.pdf", document("1 beginbfrange <61> <7a> <0062> endbfrange", "Helvetica")))
         self.assertEqual(row["text"].split(), " ".join(LINES).split())
         self.assertIn("contradicts their font: ", row.get("remark", ""))
+
+    def test_a_word_with_an_unmapped_ligature_keeps_its_accents(self) -> None:
+        file = self.write("given.pdf", typeset([*LINES[:2], "signed by Hoﬀmannová and Schäﬀer"]))
+        readable = tool("qpdf", "--qdf", file, "-").replace(b"> <FB00>", b"> <0000>")
+        [row] = self.rows(self.write("unmapped.pdf", readable))
+        self.assertIn("signed by Hoffmannová and Schäffer", row["text"])
+        self.assertIn("completed by a reading", row["remark"])

@@ -159,7 +159,7 @@ struct WordOverlay {
         }
         verifySuspectWords(Array(zip(lines.flatMap(\.words), matches.joined())))
         var (replacing, added) = (lines.map { _ in [PositionedWord]() }, lines.map { _ in [PositionedWord]() })
-        var contained: [Int] = []
+        var (contained, completedCount): ([Int], Int) = ([], 0)
         for (index, matches) in matches.enumerated() {
             for (position, (read, own)) in zip(lines[index].words, matches).enumerated() {
                 func share(_ own: [Int]) -> Double {
@@ -184,7 +184,9 @@ struct WordOverlay {
                         || addedCount > 1 && rest.continuesText && rest.mayBeText(read.box))
                 if completes || share(own.filter { !words[$0].counts }) > share(counted) / 2 {
                     replacing[index].append(read)
-                    let text: String = Self.reading(read.text, withDashesOf: texts)
+                    let parts: [PositionedWord] = repeated.filter { words[$0].trust == .sound }.map { words[$0].placed }
+                    let text: String = Self.reading(read.text(spelledAs: parts), withDashesOf: texts)
+                    if completes, !glyphs.isEmpty { completedCount += 1 }
                     lines[index].words[position].text = text
                     contained += repeated.filter {
                         !words[$0].placed.text.foldedLetters.isEmpty || text.contains(words[$0].placed.text)
@@ -206,6 +208,7 @@ struct WordOverlay {
             }
         }
         for index in contained { words[index].trust = .hidden }
+        if completedCount > 0 { remarks.append("words completed by a reading of unmapped glyphs: \(completedCount)") }
         let typesetCount: Int = words.reduce(0) { $0 + $1.placed.text.count }
         let addedCount: Int = added.joined().reduce(0) { $0 + $1.text.count }
         let isScan: Bool =
