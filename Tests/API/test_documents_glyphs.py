@@ -142,3 +142,13 @@ class FontCheckTests(DocumentTest):
         [row] = self.rows(self.write("unmapped.pdf", readable))
         self.assertIn("signed by Hoffmannová and Schäffer", row["text"])
         self.assertIn("completed by a reading", row["remark"])
+
+    def test_the_actual_text_of_an_unmapped_ligature_is_used(self) -> None:
+        # In the standard encoding, the codes AE and AF are the ligatures.
+        span = ") Tj /Span<</ActualText({})>> BDC <{}> Tj EMC ("
+        fi, fl = span.format("fi", "AE"), span.format("fl", "AF")
+        lines = [*LINES[:2], f"Au{fl}osung {fi}nalow Gra{fi}kow and {fl}aszka of So{fi}"]
+        mapped = "2 beginbfchar <AE> <0020> <AF> <0020> endbfchar"
+        [row] = self.rows(self.write("in.pdf", document(mapped, "Times-Roman", lines=lines)))
+        self.assertEqual(row["text"].splitlines()[2], "Auflosung finalow Grafikow and flaszka of Sofi")
+        self.assertEqual((row["confidence"], row.get("remark")), (100, None))

@@ -98,13 +98,20 @@ struct ActualText {
             return contradictsInASCII(Array(stated), Array(drawn), shown)
         }
         if regroupsDigits(piece, shown) { return true }
-        // A sign's glyph may be mapped to a space. It then leaves a gap between the drawn words, or beside them.
+        // A sign or a ligature may be mapped to a space or U+0000. It then leaves a gap between the drawn words, or beside them.
         let margin: Double = piece.box.height / 10
         var gaps: Set<Int> = Set(shown.indices.dropFirst().map { spelling(shown[..<$0].flatMap(\.scalars)).count })
         if shown.allSatisfy({ $0.box.left > piece.box.left + margin }) { gaps.insert(0) }
         if shown.allSatisfy({ $0.box.right < piece.box.right - margin }) { gaps.insert(drawn.endIndex) }
         while true {
-            if gaps.contains(drawn.startIndex) { stated = stated.drop { !$0.isAlphanumeric && $0 != drawn.first } }
+            if gaps.contains(drawn.startIndex) {
+                stated = stated.drop { !$0.isAlphanumeric && $0 != drawn.first }
+                let unmapped: String? = Rules.ligatures.first {
+                    stated.starts(with: $0.unicodeScalars) && !drawn.starts(with: $0.unicodeScalars)
+                        && stated.dropFirst($0.count).first == drawn.first
+                }
+                stated.removeFirst(unmapped?.count ?? 0)
+            }
             guard let next = drawn.popFirst() else { return !stated.isEmpty }
             // A ligature is mapped to its first letter, or to what is out of place in a word.
             let isOdd: Bool =
