@@ -152,3 +152,10 @@ class FontCheckTests(DocumentTest):
         [row] = self.rows(self.write("in.pdf", document(mapped, "Times-Roman", lines=lines)))
         self.assertEqual(row["text"].splitlines()[2], "Auflosung finalow Grafikow and flaszka of Sofi")
         self.assertEqual((row["confidence"], row.get("remark")), (100, None))
+
+    def test_actual_text_adds_nothing_that_is_not_drawn(self) -> None:
+        span = ") Tj /Span<</ActualText<FEFF{}>>> BDC ({}) Tj EMC ("
+        name, ligature = (span.format(stated.encode("utf-16-be").hex(), drawn)
+                          for stated, drawn in (("Mr Chellis", "Mr Ellis"), ("f\xadl", "\\257")))
+        [row] = self.rows(self.write("in.pdf", document("", "Times-Roman", lines=[f"{name} read the Au{ligature}age"])))
+        self.assertEqual(row["text"].strip(), "Mr Ellis read the Auflage")

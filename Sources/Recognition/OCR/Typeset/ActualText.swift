@@ -11,6 +11,8 @@ struct ActualText {
         static let leastLength: Int = 2
         /// The most letters that one glyph stands for.
         static let ligatureLength: Int = 3
+        /// In sizes of its font. A space is narrower.
+        static let ligatureWidths: ClosedRange<Double> = 0.45...1.2
         /// Those without a character of their own may be mapped to any.
         static let ligatures: [String] = "ffi ffl fft tti ff fi fl ft fj fb fh fk tt ti tf tz th st sp ct ch ck".split(
             separator: " "
@@ -54,7 +56,7 @@ struct ActualText {
                 pieces += shown[index]
                 ignoredCount += 1
             } else {
-                pieces.append(piece)
+                pieces.append(Self.withoutSoftHyphens(piece, shown[index]))
                 usedCount += max(differing[index].count, contradicts == nil ? 1 : 0)
             }
         }
@@ -98,14 +100,15 @@ struct ActualText {
             return contradictsInASCII(Array(stated), Array(drawn), shown)
         }
         if regroupsDigits(piece, shown) { return true }
-        // A sign or a ligature may be mapped to a space or U+0000. It then leaves a gap between the drawn words, or beside them.
+        // A sign's glyph may be mapped to a space. It then leaves a gap between the drawn words, or beside them.
         let margin: Double = piece.box.height / 10
         var gaps: Set<Int> = Set(shown.indices.dropFirst().map { spelling(shown[..<$0].flatMap(\.scalars)).count })
         if shown.allSatisfy({ $0.box.left > piece.box.left + margin }) { gaps.insert(0) }
         if shown.allSatisfy({ $0.box.right < piece.box.right - margin }) { gaps.insert(drawn.endIndex) }
+        let wideGaps: Set<Int> = ligatureGaps(in: piece, shown)
         while true {
-            if gaps.contains(drawn.startIndex) {
-                stated = stated.drop { !$0.isAlphanumeric && $0 != drawn.first }
+            if gaps.contains(drawn.startIndex) { stated = stated.drop { !$0.isAlphanumeric && $0 != drawn.first } }
+            if wideGaps.contains(drawn.startIndex) {
                 let unmapped: String? = Rules.ligatures.first {
                     stated.starts(with: $0.unicodeScalars) && !drawn.starts(with: $0.unicodeScalars)
                         && stated.dropFirst($0.count).first == drawn.first
@@ -132,6 +135,27 @@ struct ActualText {
                 return true
             }
         }
+    }
+
+    /// Where in the drawn spelling one stated word has room for a ligature that is mapped to a space or U+0000.
+    private static func ligatureGaps(in piece: TypesetWord, _ shown: [TypesetWord]) -> Set<Int> {
+        guard !piece.scalars.contains(where: \.properties.isWhitespace) else { return [] }
+        let starts: [Double] = [piece.levelBox.left] + shown.map(\.levelBox.right)
+        let ends: [Double] = shown.map(\.levelBox.left) + [piece.levelBox.right]
+        return Set(
+            starts.indices.filter { Rules.ligatureWidths.contains((ends[$0] - starts[$0]) / piece.size) }
+                .map { spelling(shown[..<$0].flatMap(\.scalars)).count })
+    }
+
+    /// Without the soft hyphens that it states but does not draw, as within a ligature.
+    private static func withoutSoftHyphens(_ piece: TypesetWord, _ shown: [TypesetWord]) -> TypesetWord {
+        let softHyphen: Unicode.Scalar = "\u{AD}"
+        guard !shown.isEmpty, piece.scalars.dropLast().contains(softHyphen),
+            !shown.flatMap(\.scalars).contains(where: { $0 == softHyphen || $0.properties.isDash })
+        else { return piece }
+        return TypesetWord(
+            piece.glyphs.filter { $0.scalar != softHyphen }, size: piece.size, quarterTurns: piece.quarterTurns,
+            hasSpaceAfter: piece.hasSpaceAfter, slant: piece.slant) ?? piece
     }
 
     private static func isOtherLetter(_ scalar: Unicode.Scalar) -> Bool { !scalar.isASCII && scalar.isAlphanumeric }
