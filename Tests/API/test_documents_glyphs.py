@@ -157,5 +157,6 @@ class FontCheckTests(DocumentTest):
         span = ") Tj /Span<</ActualText<FEFF{}>>> BDC ({}) Tj EMC ("
         name, ligature = (span.format(stated.encode("utf-16-be").hex(), drawn)
                           for stated, drawn in (("Mr Chellis", "Mr Ellis"), ("f\xadl", "\\257")))
-        [row] = self.rows(self.write("in.pdf", document("", "Times-Roman", lines=[f"{name} read the Au{ligature}age"])))
-        self.assertEqual(row["text"].strip(), "Mr Ellis read the Auflage")
+        line = f"{name} read the Au{ligature}age on a waf{ligature}e-iron"
+        [row] = self.rows(self.write("in.pdf", document("", "Times-Roman", lines=[line])))
+        self.assertEqual(row["text"].strip(), "Mr Ellis read the Auflage on a waffle-iron")

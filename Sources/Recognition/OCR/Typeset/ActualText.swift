@@ -150,12 +150,16 @@ struct ActualText {
     /// Without the soft hyphens that it states but does not draw, as within a ligature.
     private static func withoutSoftHyphens(_ piece: TypesetWord, _ shown: [TypesetWord]) -> TypesetWord {
         let softHyphen: Unicode.Scalar = "\u{AD}"
-        guard !shown.isEmpty, piece.scalars.dropLast().contains(softHyphen),
-            !shown.flatMap(\.scalars).contains(where: { $0 == softHyphen || $0.properties.isDash })
-        else { return piece }
+        func isDash(_ scalar: Unicode.Scalar) -> Bool { scalar == softHyphen || scalar.properties.isDash }
+        guard !shown.isEmpty, piece.scalars.dropLast().contains(softHyphen) else { return piece }
+        let rest: [TypesetWord.Glyph] =
+            piece.glyphs.dropLast().filter { $0.scalar != softHyphen } + piece.glyphs.suffix(1)
+        guard rest.count(where: { isDash($0.scalar) }) >= shown.flatMap(\.scalars).count(where: isDash) else {
+            return piece
+        }
         return TypesetWord(
-            piece.glyphs.filter { $0.scalar != softHyphen }, size: piece.size, quarterTurns: piece.quarterTurns,
-            hasSpaceAfter: piece.hasSpaceAfter, slant: piece.slant) ?? piece
+            rest, size: piece.size, quarterTurns: piece.quarterTurns, hasSpaceAfter: piece.hasSpaceAfter,
+            slant: piece.slant) ?? piece
     }
 
     private static func isOtherLetter(_ scalar: Unicode.Scalar) -> Bool { !scalar.isASCII && scalar.isAlphanumeric }
