@@ -95,7 +95,7 @@ struct ActualText {
         }
         // Symbol fonts map a glyph to any letter.
         let isSymbol: Bool = drawn.count == 1 && !stated.allSatisfy(\.isASCII)
-        if isSymbol { return stated.contains { ("0"..."9").contains($0) && $0 != drawn.first } }
+        if isSymbol { return stated.contains { $0.isASCIIDigit && $0 != drawn.first } }
         guard stated.filter(isOtherLetter) == drawn.filter(isOtherLetter) else {
             return contradictsInASCII(Array(stated), Array(drawn), shown)
         }
@@ -234,15 +234,14 @@ struct ActualText {
 
     /// A ligature may be mapped to a digit, but another number is no respelling.
     private static func respells(_ piece: TypesetWord, _ word: TypesetWord) -> Bool {
-        func isDigit(_ scalar: Unicode.Scalar) -> Bool { ("0"..."9").contains(scalar) }
         let own: [Unicode.Scalar] = key(word.scalars)
         let limit: Int = min(
             own.count(where: \.properties.isAlphabetic) / Rules.respelling.letters, Rules.respelling.limit)
         return piece.scalars.split(whereSeparator: \.properties.isWhitespace).contains {
             let stated: [Unicode.Scalar] = key(Array($0))
-            let digits: [Unicode.Scalar] = stated.filter(isDigit)
+            let digits: [Unicode.Scalar] = stated.filter(\.isASCIIDigit)
             return own.difference(from: stated).insertions.count <= max(limit, 1)
-                && (digits.isEmpty || digits == own.filter(isDigit))
+                && (digits.isEmpty || digits == own.filter(\.isASCIIDigit))
         }
     }
 

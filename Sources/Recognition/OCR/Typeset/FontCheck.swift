@@ -88,8 +88,6 @@ struct FontCheck {
         static let proof: Int = 2
         /// Distinct glyphs from which a font is no set of symbols.
         static let alphabetCount: Int = 12
-        /// Arrows, operators and East Asian punctuation begin here. A sound font may have nothing else.
-        static let firstSymbol: Unicode.Scalar = "\u{2190}"
         /// Characters from which a sample says something of its whole font.
         static let wordLength: Int = 3
     }
@@ -117,8 +115,7 @@ struct FontCheck {
                 let kind: GlyphKind = self.sorter.facts(glyph.scalar).kind
                 numbers[entry] = glyphs.count
                 glyphs.append(Evidence(entry: entry, kind: kind))
-                let isSymbol: Bool = kind == .weak && glyph.scalar >= Rules.firstSymbol
-                if kind != .blank { fonts[glyph.font, default: Font()].kinds[isSymbol ? .sign : kind, default: 0] += 1 }
+                if kind != .blank { fonts[glyph.font, default: Font()].kinds[kind, default: 0] += 1 }
                 return glyphs.count - 1
             }
             var start: Int = 0

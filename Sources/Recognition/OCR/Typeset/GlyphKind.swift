@@ -85,7 +85,7 @@ struct GlyphSorter {
 extension Unicode.Scalar {
     var isAlphanumeric: Bool {
         guard isASCII else { return properties.isAlphabetic || properties.numericType != nil }
-        return ("a"..."z").contains(self) || ("A"..."Z").contains(self) || ("0"..."9").contains(self)
+        return ("a"..."z").contains(self) || ("A"..."Z").contains(self) || isASCIIDigit
     }
 
     var isASCIIDigit: Bool { ("0"..."9").contains(self) }

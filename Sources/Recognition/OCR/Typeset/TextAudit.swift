@@ -210,7 +210,7 @@ struct TextAudit {
     /// right-to-left words reversed.
     static func key(_ text: String) -> [Unicode.Scalar] {
         let all: [Unicode.Scalar] = Array(text.unicodeScalars)
-        func isDigit(_ index: Int) -> Bool { all.indices.contains(index) && ("0"..."9").contains(all[index]) }
+        func isDigit(_ index: Int) -> Bool { all.indices.contains(index) && all[index].isASCIIDigit }
         let own: [Unicode.Scalar] = all.indices.filter {
             all[$0].isAlphanumeric || ".,:".unicodeScalars.contains(all[$0]) && isDigit($0 - 1) && isDigit($0 + 1)
         }.map { all[$0] }

@@ -41,7 +41,6 @@ struct WrongCodePages {
     }
 
     private static func runs(in word: TypesetWord) -> [ArraySlice<TypesetWord.Glyph>] {
-        guard word.glyphs.contains(where: { isAccented($0.scalar) }) else { return [] }
-        return word.glyphs.split { !isAccented($0.scalar) }.filter { $0.count >= Rules.runLength }
+        word.glyphs.split { !isAccented($0.scalar) }.filter { $0.count >= Rules.runLength }
     }
 }
