@@ -37,7 +37,7 @@ def entries(form: str, code: str, claim: str) -> str:
 
 
 def document(mapped: str, font: str, matrix: str = "1 0 0 1", lines: list[str] = LINES) -> bytes:
-    drawing = f"BT /F 12 Tf 16 TL {matrix} 20 110 Tm " + "".join(f"({line}) Tj T* " for line in lines) + "ET"
+    drawing = f"BT /F 12 Tf 16 TL {matrix} 20 150 Tm " + "".join(f"({line}) Tj T* " for line in lines) + "ET"
     return assembled([
         b"<</Type/Catalog/Pages 2 0 R>>",
         b"<</Type/Pages/Kids[3 0 R]/Count 1>>",
@@ -160,3 +160,26 @@ class FontCheckTests(DocumentTest):
         line = f"{name} read the Au{ligature}age on a waf{ligature}e-iron"
         [row] = self.rows(self.write("in.pdf", document("", "Times-Roman", lines=[line])))
         self.assertEqual(row["text"].strip(), "Mr Ellis read the Auflage on a waffle-iron")
+
+    def test_an_invisible_mark_neither_divides_nor_joins_words(self) -> None:
+        # A browser draws the mark as a space in the span of the glyph before it, and then steps back.
+        glyphs = [("s", "s"), ("t", "t"), ("i", "i"), ("f", "f"), ("fl", "\\257"), ("e", "e"), (",", ",")]
+        marks = "\xad\u200b\u200c\u200d\u2060\u034f"
+        for (font, space), mark in itertools.product([("Times-Roman", 250), ("Courier", 600)], marks):
+            lines = []
+            for index, (letters, code) in enumerate(glyphs):
+                if mark == "\xad" and len(letters) == 1:
+                    continue
+                stated = (letters[0] + mark + letters[1:]).encode("utf-16-be").hex()
+                span = f") Tj /Span<</ActualText<FEFF{stated}>>> BDC [({code} ) {space}] TJ EMC ("
+                before, after = ("".join(code for _, code in part) for part in (glyphs[:index], glyphs[index + 1:]))
+                lines += [f"Do not {before}{span}{after} it says"]
+                lines += [f"The end of a {span} is here"] if len(letters) > 1 else []
+            self.write(f"in/{font}-{ord(mark):x}.pdf", document("", font, lines=lines))
+        rows = self.rows("in")
+        self.assertEqual(len(rows), 2 * len(marks))
+        for row in rows:
+            with self.subTest(row["source"]):
+                found = {line for line in row["text"].translate(dict.fromkeys(map(ord, marks[2:]))).splitlines() if line}
+                self.assertEqual(found, {"Do not stiffle, it says", "The end of a fl is here"})
+                self.assertIsNone(row.get("remark"))

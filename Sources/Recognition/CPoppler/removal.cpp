@@ -53,10 +53,15 @@ std::string without_controls(const std::string &actual_text, bool may_erase) {
     std::string text = Object::newString(actual_text).getUTF8Value();
     std::replace_if(text.begin(), text.end(), [](char code) { return code > 0 && code < ' '; }, ' ');
     const std::string units = QUtil::utf8_to_utf16(text);
+    std::string kept;
+    bool is_visible = false;
     for (size_t index = 2; index + 1 < units.size(); index += 2) {
         const unsigned unit = 256u * static_cast<unsigned char>(units[index]) + static_cast<unsigned char>(units[index + 1]);
-        if (!is_invisible(unit) && !(may_erase && (unit == 0x200C || unit == 0x200D))) return Object::newString(units.substr(0, 2) + pdf::in_visual_order(units.substr(2))).unparseBinary();
+        is_visible = is_visible || (!is_invisible(unit) && !(may_erase && (unit == 0x200C || unit == 0x200D)));
+        // A soft hyphen may be drawn.
+        if (!is_invisible(unit) || unit == 0xAD) kept += units.substr(index, 2);
     }
+    if (is_visible) return Object::newString(units.substr(0, 2) + pdf::in_visual_order(kept)).unparseBinary();
     return may_erase ? " () " : " null ";
 }
 

@@ -32,6 +32,10 @@ struct ActualText {
     ///   - stated: the pieces of a page with its /ActualText.
     ///   - drawn: those without it; none if the page has no /ActualText.
     init(_ stated: [TypesetWord], drawn: [TypesetWord]) {
+        guard !drawn.isEmpty else {
+            pieces = stated
+            return
+        }
         let boxes: [[Unicode.Scalar]: [PageBox]] = Dictionary(grouping: drawn, by: \.scalars).mapValues {
             $0.map(\.box)
         }
@@ -56,12 +60,12 @@ struct ActualText {
                 pieces += shown[index]
                 ignoredCount += 1
             } else {
-                pieces.append(Self.withoutSoftHyphens(piece, shown[index]))
+                pieces.append(piece)
                 usedCount += max(differing[index].count, contradicts == nil ? 1 : 0)
             }
         }
         // A blank /ActualText leaves no piece.
-        let kept: [[Unicode.Scalar]: [TypesetWord]] = Dictionary(grouping: drawn.isEmpty ? [] : pieces, by: \.scalars)
+        let kept: [[Unicode.Scalar]: [TypesetWord]] = Dictionary(grouping: pieces, by: \.scalars)
         let erased: [TypesetWord] = drawn.filter { word in
             kept[word.scalars]?.contains { $0.box == word.box } != true
                 && word.scalars.count(where: \.isAlphanumeric) >= Rules.leastLength
@@ -145,21 +149,6 @@ struct ActualText {
         return Set(
             starts.indices.filter { Rules.ligatureWidths.contains((ends[$0] - starts[$0]) / piece.size) }
                 .map { spelling(shown[..<$0].flatMap(\.scalars)).count })
-    }
-
-    /// Without the soft hyphens that it states but does not draw, as within a ligature.
-    private static func withoutSoftHyphens(_ piece: TypesetWord, _ shown: [TypesetWord]) -> TypesetWord {
-        let softHyphen: Unicode.Scalar = "\u{AD}"
-        func isDash(_ scalar: Unicode.Scalar) -> Bool { scalar == softHyphen || scalar.properties.isDash }
-        guard !shown.isEmpty, piece.scalars.dropLast().contains(softHyphen) else { return piece }
-        let rest: [TypesetWord.Glyph] =
-            piece.glyphs.dropLast().filter { $0.scalar != softHyphen } + piece.glyphs.suffix(1)
-        guard rest.count(where: { isDash($0.scalar) }) >= shown.flatMap(\.scalars).count(where: isDash) else {
-            return piece
-        }
-        return TypesetWord(
-            rest, size: piece.size, quarterTurns: piece.quarterTurns, hasSpaceAfter: piece.hasSpaceAfter,
-            slant: piece.slant) ?? piece
     }
 
     private static func isOtherLetter(_ scalar: Unicode.Scalar) -> Bool { !scalar.isASCII && scalar.isAlphanumeric }

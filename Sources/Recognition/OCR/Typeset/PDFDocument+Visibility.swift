@@ -51,6 +51,7 @@ extension PDFDocument {
             textKinds(ofPage: number).contains(.actualText)
             ? try self.pieces(.painted, without: .actualText, ofPage: number, rendering, limits: limits) : []
         if !drawn.isEmpty {
+            pieces = TypesetWord.fitted(pieces, to: drawn)
             try TypesetWord.dropMarkSpaces(in: &pieces) { () throws(Failure) in
                 try self.pieces(.painted, without: .invisibleMarks, ofPage: number, rendering, limits: limits)
             }
