@@ -233,7 +233,7 @@ let package = Package(
                 """
                 CArchive CCompression CFriBidi CImages CLayout CLineModel CPageText CPoppler CTesseract ClusterModel
                 Crypto PageLayout SystemSupport
-                """),
+                """, settings: hot),
         library(
             "Sources/Recognition/WorkerPool", uses: "CWorkerSandbox ClusterModel SystemPackage SystemSupport"),
         library(

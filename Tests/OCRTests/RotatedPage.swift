@@ -20,12 +20,17 @@ enum RotatedPage {
             let grey = try #require(
                 scale == 1 ? ocr_image_reduced(page.image, .max) : ocr_image_prepared(page.image, scale))
             defer { ocr_image_free(grey) }
-            // Leptonica's words to bytes in their order; the same way back and forth.
-            ocr_image_grey_filled(grey)
             var rowByteCount = 0
             let rows = try #require(ocr_image_grey_rows(grey, &rowByteCount))
             let (width, height) = (Int(ocr_image_width(grey)), Int(ocr_image_height(grey)))
             var file = Data("P5\n\(width) \(height)\n255\n".utf8)
+            // Leptonica has the first of four pixels in the highest byte of a word.
+            let words = UnsafeMutableRawPointer(rows).assumingMemoryBound(to: UInt32.self)
+            var index = height * rowByteCount / 4
+            while index > 0 {
+                index -= 1
+                words[index] = words[index].bigEndian
+            }
             for y in 0..<height { file.append(rows + y * rowByteCount, count: width) }
             return file
         }

@@ -99,8 +99,8 @@ struct TableTests {
         }
         let image = try #require(ocr_image_grey(Int32(width), Int32(height), 300))
         var rowByteCount = 0
-        pixels.copyBytes(to: ocr_image_grey_rows(image, &rowByteCount), count: pixels.count)
-        ocr_image_grey_filled(image)
+        let rows = try #require(ocr_image_grey_rows(image, &rowByteCount))
+        for (index, pixel) in pixels.enumerated() { rows[index ^ 3] = pixel }
         let survey = try PageSurvey(DecodedPage(image: image, orientation: .upright), seeksColumns: false)
         #expect(survey.proposesTables == (rise == 0))
     }

@@ -35,8 +35,6 @@ uint8_t *ocr_image_grey_rows(ocr_image *image, size_t *row_byte_count) {
     return (uint8_t *)pixGetData(pix_of(image));
 }
 
-void ocr_image_grey_filled(ocr_image *image) { pixEndianByteSwap(pix_of(image)); }
-
 ocr_image *ocr_image_turned(ocr_image *image, int quarter_turns, bool mirrored) {
     PIX *pix = pix_of(image);
     if (quarter_turns % 4 != 0) {

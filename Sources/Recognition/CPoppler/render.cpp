@@ -7,6 +7,7 @@
 #include <poppler/cpp/poppler-page.h>
 #include <poppler/cpp/poppler-version.h>
 
+#include <endian.h>
 #include <iconv.h>
 
 #include <algorithm>
@@ -139,18 +140,19 @@ bool pdf_page_size(pdf_document *document, int index, double *width, double *hei
     }
 }
 
-bool pdf_render_grey(pdf_document *document, int index, pdf_region region, uint8_t *pixels, size_t row_byte_count) {
+bool pdf_render_grey(pdf_document *document, int index, pdf_region region, uint32_t *pixels, size_t row_word_count) {
     try {
         const int width = region.width, height = region.height;
         const poppler::image image = rendered(document, index, region, poppler::image::format_gray8);
-        if (!image.is_valid() || row_byte_count < static_cast<size_t>(width)) return false;
+        if (!image.is_valid() || 4 * row_word_count < static_cast<size_t>(width)) return false;
         const int rows = std::min(height, image.height());
         const size_t count = static_cast<size_t>(std::min(width, image.width()));
         for (int row = 0; row < height; row++) {
-            uint8_t *to = pixels + row_byte_count * static_cast<size_t>(row);
+            uint32_t *to = pixels + row_word_count * static_cast<size_t>(row);
             const size_t drawn = row < rows ? count : 0;
             if (drawn > 0) std::memcpy(to, image.const_data() + static_cast<ptrdiff_t>(image.bytes_per_row()) * row, drawn);
-            std::memset(to + drawn, 0xFF, row_byte_count - drawn);
+            std::memset(reinterpret_cast<uint8_t *>(to) + drawn, 0xFF, 4 * row_word_count - drawn);
+            for (size_t word = 0; word < row_word_count; word++) to[word] = be32toh(to[word]);
         }
         return true;
     } catch (...) {

@@ -199,20 +199,28 @@ final class PDFDocument {
 
     /// Renders a part of a page. The caller owns the image.
     ///
+    /// - Parameter drawnHeight: the rows below are white, and cost little.
     /// - Throws: `outOfMemory`, `undecodable`.
-    func grey(_ region: pdf_region, ofPage number: Int, resolution: Double) throws(Failure) -> OpaquePointer {
+    func grey(_ region: pdf_region, drawnHeight: Int32 = .max, ofPage number: Int, resolution: Double) throws(Failure)
+        -> OpaquePointer
+    {
         guard ocr_can_allocate(Self.neededByteCount(width: Int(region.width), height: Int(region.height))),
             let image = ocr_image_grey(region.width, region.height, Int32(resolution.rounded()))
         else {
             throw Failure(.outOfMemory, "no memory for \(region.width) × \(region.height) pixels of the page")
         }
         var rowByteCount = 0
-        let rows = ocr_image_grey_rows(image, &rowByteCount)
-        guard pdf_render_grey(handle, renderedIndex(ofPage: number), region, rows, rowByteCount) else {
+        let rows: UnsafeMutablePointer<UInt8> = ocr_image_grey_rows(image, &rowByteCount)
+        var drawn: pdf_region = region
+        drawn.height = min(drawnHeight, region.height)
+        let words: UnsafeMutablePointer<UInt32> = UnsafeMutableRawPointer(rows).assumingMemoryBound(to: UInt32.self)
+        guard drawnHeight == 0 || pdf_render_grey(handle, renderedIndex(ofPage: number), drawn, words, rowByteCount / 4)
+        else {
             ocr_image_free(image)
             throw Failure(.undecodable, "PDF: \(Self.complaint ?? "the page cannot be rendered")")
         }
-        ocr_image_grey_filled(image)
+        (rows + Int(drawn.height) * rowByteCount).update(
+            repeating: 0xFF, count: Int(region.height - drawn.height) * rowByteCount)
         return image
     }
 

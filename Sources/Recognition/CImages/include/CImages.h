@@ -88,12 +88,11 @@ void ocr_image_whiten_colour(ocr_image *image, uint32_t colour);
 // Makes lost rows white.
 void ocr_image_whiten(ocr_image *image, const ocr_damage *damage);
 
-// An 8-bit grey image without pixels set, of a resolution in pixels per inch; null if out of memory. Its rows are written
-// by `ocr_image_grey_rows`' caller and then brought into leptonica's order by `ocr_image_grey_filled`.
+// An 8-bit grey image without pixels set, of a resolution in pixels per inch; null if out of memory.
 ocr_image *ocr_image_grey(int width, int height, int resolution);
-// The rows of such an image, one after the other, each of `*row_byte_count` bytes.
+// The rows of such an image, one after the other, each of `*row_byte_count` bytes. The first of four pixels is the
+// highest byte of a word.
 uint8_t *ocr_image_grey_rows(ocr_image *image, size_t *row_byte_count);
-void ocr_image_grey_filled(ocr_image *image);
 
 // `image` turned clockwise by `quarter_turns` (0...3), then mirrored left to right. Consumes `image`; null if out of
 // memory.

@@ -44,9 +44,9 @@ typedef struct pdf_region {
     int left, top, width, height;
 } pdf_region;
 
-/// Renders a part of a page into 8-bit grey rows, white behind it. Returns false, with the pixels undefined, if the page
-/// cannot be rendered.
-bool pdf_render_grey(pdf_document *document, int index, pdf_region region, uint8_t *pixels, size_t row_byte_count);
+/// Renders a part of a page into 8-bit grey rows, white behind it. As in Leptonica, the first of four pixels is the highest
+/// byte of a word. Returns false, with the pixels undefined, if the page cannot be rendered.
+bool pdf_render_grey(pdf_document *document, int index, pdf_region region, uint32_t *pixels, size_t row_word_count);
 /// The same into rows without gaps of pixels 0xRRGGBB00.
 bool pdf_render_colour(pdf_document *document, int index, pdf_region region, uint32_t *pixels);
 

@@ -87,6 +87,10 @@ struct ocr_text_ink {
         int steps = 0;
         for (int y = box.top; y < box.bottom; y += 2) {
             const l_uint32 *row = row_of(without.get(), y);
+            // Most text stands on an even ground.
+            const size_t first = static_cast<size_t>(box.left) / 4, end = static_cast<size_t>(box.right + 3) / 4;
+            const bool is_even = first < end && row[first] == 0x01010101U * (row[first] & 0xFFU);
+            if (is_even && std::memcmp(row + first, row + first + 1, 4 * (end - first - 1)) == 0) continue;
             for (int x = box.left; x + 2 < box.right; x += 2) steps += std::abs(GET_DATA_BYTE(row, x) - GET_DATA_BYTE(row, x + 2)) >= mark_step;
         }
         return 2 * steps >= least_mark_steps;

@@ -2,7 +2,6 @@
 
 import CPoppler
 import CTesseract
-import Glibc
 import ClusterModel
 import PageLayout
 
@@ -153,27 +152,6 @@ extension PDFDocument {
             let gaps: [Int] = pieces[index].narrowGaps
             pieces[index].keepObscured { gaps.contains($0) && word.glyphs[$0].isSeen }
         }
-    }
-
-    /// Renders a part of a page without its text.
-    ///
-    /// - Throws: `undecodable`, `outOfMemory`.
-    func withoutText(_ region: pdf_region, ofPage number: Int, resolution: Double, limits: RecognitionLimits)
-        throws(Failure) -> DecodedPage
-    {
-        if !pageInfo(atPage: number).has_graphics,
-            let paper = ocr_image_grey(region.width, region.height, Int32(resolution.rounded()))
-        {
-            var rowByteCount: Int = 0
-            let rows: UnsafeMutablePointer<UInt8> = ocr_image_grey_rows(paper, &rowByteCount)
-            memset(rows, 0xFF, rowByteCount * Int(region.height))
-            return try DecodedPage(image: paper, orientation: .upright)
-        }
-        let image: OpaquePointer = try withExcerpt(ofPage: number, without: [.painted, .icon], limits: limits) {
-            copy throws(Failure) in
-            try copy.grey(region, ofPage: 1, resolution: resolution)
-        }
-        return try DecodedPage(image: image, orientation: .upright)
     }
 
     /// Measures the pieces again of which the grey rendering of all text says too little: a glyph without ink may only have

@@ -114,8 +114,10 @@ struct Cards {
             let (own, others) = (one.map(terms), other.map(terms))
             return own.indices.map { index in
                 func similarity(_ lines: some Sequence<Set<String>>) -> Double {
-                    lines.map { Double($0.intersection(own[index]).count) / Double($0.union(own[index]).count) }.max()
-                        ?? 0
+                    lines.map { line in
+                        let shared: Int = line.count(where: own[index].contains)
+                        return Double(shared) / Double(line.count + own[index].count - shared)
+                    }.max() ?? 0
                 }
                 return similarity(others) - similarity(own[..<index] + own[(index + 1)...])
             }
