@@ -180,6 +180,6 @@ class FontCheckTests(DocumentTest):
         self.assertEqual(len(rows), 2 * len(marks))
         for row in rows:
             with self.subTest(row["source"]):
-                found = {line for line in row["text"].translate(dict.fromkeys(map(ord, marks[2:]))).splitlines() if line}
+                found = set(row["text"].translate(dict.fromkeys(map(ord, marks[2:]))).splitlines()) - {""}
                 self.assertEqual(found, {"Do not stiffle, it says", "The end of a fl is here"})
                 self.assertIsNone(row.get("remark"))
