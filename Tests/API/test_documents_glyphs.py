@@ -162,24 +162,27 @@ class FontCheckTests(DocumentTest):
         self.assertEqual(row["text"].strip(), "Mr Ellis read the Auflage on a waffle-iron")
 
     def test_an_invisible_mark_neither_divides_nor_joins_words(self) -> None:
-        # A browser draws the mark as a space in the span of the glyph before it, and then steps back.
+        def span(stated: str, code: str, space: int) -> str:
+            """A browser draws a mark as a space, alone or in the span of the glyph before it, and steps back."""
+            text = stated.encode("utf-16-be").hex()
+            return f") Tj /Span<</ActualText<FEFF{text}>>> BDC [({code} ) {space}] TJ EMC ("
+
         glyphs = [("s", "s"), ("t", "t"), ("i", "i"), ("f", "f"), ("fl", "\\257"), ("e", "e"), (",", ",")]
         marks = "\xad\u200b\u200c\u200d\u2060\u034f"
         for (font, space), mark in itertools.product([("Times-Roman", 250), ("Courier", 600)], marks):
-            lines = []
+            fi, fl, lone = span(f"f{mark}i", "\\256", space), span(f"f{mark}l", "\\257", space), span(mark, "", space)
+            lines = [f"Sal{fi} has 5{lone}5{lone}5 and a{span(' ' + mark, ' ', space)}{fl} here"]
             for index, (letters, code) in enumerate(glyphs):
                 if mark == "\xad" and len(letters) == 1:
                     continue
-                stated = (letters[0] + mark + letters[1:]).encode("utf-16-be").hex()
-                span = f") Tj /Span<</ActualText<FEFF{stated}>>> BDC [({code} ) {space}] TJ EMC ("
                 before, after = ("".join(code for _, code in part) for part in (glyphs[:index], glyphs[index + 1:]))
-                lines += [f"Do not {before}{span}{after} it says"]
-                lines += [f"The end of a {span} is here"] if len(letters) > 1 else []
-            self.write(f"in/{font}-{ord(mark):x}.pdf", document("", font, lines=lines))
+                lines += [f"Do not {before}{span(letters[0] + mark + letters[1:], code, space)}{after} it says"]
+            unmapped = "1 beginbfchar <AE> <0020> endbfchar" if font == "Times-Roman" else ""
+            self.write(f"in/{font}-{ord(mark):x}.pdf", document(unmapped, font, lines=lines))
         rows = self.rows("in")
         self.assertEqual(len(rows), 2 * len(marks))
         for row in rows:
             with self.subTest(row["source"]):
                 found = set(row["text"].translate(dict.fromkeys(map(ord, marks[2:]))).splitlines()) - {""}
-                self.assertEqual(found, {"Do not stiffle, it says", "The end of a fl is here"})
+                self.assertEqual(found, {"Do not stiffle, it says", "Salfi has 555 and a fl here"})
                 self.assertIsNone(row.get("remark"))

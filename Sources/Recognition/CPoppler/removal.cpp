@@ -41,11 +41,17 @@ std::string operator_of(const QPDFMatrix &matrix) {
     return text + "cm ";
 }
 
-// Marks of direction and line breaking. The joiners are part of a word's spelling.
+// Marks of direction and line breaking.
 bool is_invisible(unsigned code) {
     return code == 0xAD || code == 0x061C || code == 0x200B || code == 0x200E || code == 0x200F || (code >= 0x202A && code <= 0x202E) ||
            (code >= 0x2060 && code <= 0x206F) || code == 0xFEFF;
 }
+
+// Joiners and variation selectors. They are part of the spelling in other scripts than those of `is_plain`.
+bool is_shaping(unsigned code) { return code == 0x200C || code == 0x200D || code == 0x034F || (code >= 0xFE00 && code <= 0xFE0F); }
+
+// Latin, Greek, Cyrillic and punctuation.
+bool is_plain(unsigned code) { return code < 0x0530 || (code >= 0x1E00 && code < 0x2060); }
 
 // Layout programs write indents and tabs as control characters, which would count as glyphs without a character.
 // An empty or invisible text would erase what is drawn.
@@ -53,16 +59,24 @@ std::string without_controls(const std::string &actual_text, bool may_erase) {
     std::string text = Object::newString(actual_text).getUTF8Value();
     std::replace_if(text.begin(), text.end(), [](char code) { return code > 0 && code < ' '; }, ' ');
     const std::string units = QUtil::utf8_to_utf16(text);
-    std::string kept;
-    bool is_visible = false;
+    std::vector<unsigned> codes, visible;
     for (size_t index = 2; index + 1 < units.size(); index += 2) {
-        const unsigned unit = 256u * static_cast<unsigned char>(units[index]) + static_cast<unsigned char>(units[index + 1]);
-        is_visible = is_visible || (!is_invisible(unit) && !(may_erase && (unit == 0x200C || unit == 0x200D)));
-        // A soft hyphen may be drawn.
-        if (!is_invisible(unit) || unit == 0xAD) kept += units.substr(index, 2);
+        codes.push_back(256u * static_cast<unsigned char>(units[index]) + static_cast<unsigned char>(units[index + 1]));
+        if (!is_invisible(codes.back()) && !is_shaping(codes.back())) visible.push_back(codes.back());
     }
-    if (is_visible) return Object::newString(units.substr(0, 2) + pdf::in_visual_order(kept)).unparseBinary();
-    return may_erase ? " () " : " null ";
+    if (visible.empty() && (may_erase || std::none_of(codes.begin(), codes.end(), is_shaping))) return may_erase ? " () " : " null ";
+    const bool keeps_shaping = visible.empty() || !std::all_of(visible.begin(), visible.end(), is_plain);
+    // A browser states a letter only for the mark after it. poppler would stretch it over the next letter.
+    if (!keeps_shaping && !may_erase && visible.size() == 1 && codes.back() != visible[0]) return " null ";
+    std::string kept;
+    for (size_t index = 0; index < codes.size(); index++) {
+        // A soft hyphen may be drawn.
+        const bool is_kept = is_shaping(codes[index]) ? keeps_shaping : !is_invisible(codes[index]) || codes[index] == 0xAD;
+        if (is_kept) kept += units.substr(2 + 2 * index, 2);
+    }
+    // A zero-width space after the first letter tells that a mark was drawn in the span.
+    if (!keeps_shaping && kept.size() + 2 < units.size()) kept.insert(2, "\x20\x0B");
+    return Object::newString(units.substr(0, 2) + pdf::in_visual_order(kept)).unparseBinary();
 }
 
 // Whether an operator is part of a path or of an inline image.

@@ -5,51 +5,67 @@ import PageLayout
 import SystemSupport
 
 extension TypesetWord {
-    /// The stated pieces of a page, each ending with its last drawn glyph. Marks that nothing draws have no width, and
-    /// soft hyphens among them are dropped.
+    /// The stated pieces of a page, each ending with its last drawn glyph. Marks of line breaking that nothing draws are
+    /// dropped, and other marks have no width.
     ///
     /// - Parameter drawn: the pieces of the page without its /ActualText.
     static func fitted(_ stated: [TypesetWord], to drawn: [TypesetWord]) -> [TypesetWord] {
         let boxes: [[Unicode.Scalar]: [PageBox]] = Dictionary(grouping: drawn, by: \.scalars).mapValues {
             $0.map(\.box)
         }
-        return stated.map { piece in
+        let fitted: [TypesetWord] = stated.map { piece in
             guard boxes[piece.scalars]?.contains(piece.box) != true else { return piece }
-            let starts: [Double] = piece.drawnParts(among: stated).map(\.levelBox.left)
-            let next: Double = starts.filter { $0 > piece.levelBox.left }.min() ?? .infinity
-            let shown: [Glyph] = piece.drawnParts(among: drawn).flatMap(\.glyphs).filter {
-                $0.box.levelled(quarterTurns: piece.quarterTurns).middle.x < next
-            }
-            var fitted: TypesetWord = piece.fitted(to: shown)
+            let start: Double = piece.levelBox.left
+            let later: [TypesetWord] = piece.drawnParts(among: stated.filter { $0.levelBox.left > start })
+            let next: Double = later.first?.levelBox.left ?? .infinity
+            let shown: [Glyph] = piece.drawnParts(among: drawn).flatMap(\.glyphs)
+            var fitted: TypesetWord = piece.fitted(to: shown.filter { piece.level($0).middle.x < next })
             // poppler cuts off a narrow letter that such a space overlaps.
             if piece.endsWithinWord(of: drawn) { fitted.hasSpaceAfter = false }
             return fitted
         }
+        return withLoneMarksAttached(fitted)
     }
 
-    private func fitted(to shown: [Glyph]) -> TypesetWord {
-        var fitted: [Glyph] = []
-        var rest: ArraySlice<Glyph> = glyphs[...]
-        let dropsSoftHyphens: Bool = !shown.isEmpty && hasUndrawnSoftHyphens(shown)
-        while let first = rest.first {
-            var span: [Glyph] = Array(
-                rest.prefix { glyph in !shown.contains { $0.box == glyph.box && $0.scalar == glyph.scalar } })
-            rest = rest.dropFirst(max(span.count, 1))
-            guard !span.isEmpty else {
-                fitted.append(first)
-                continue
+    /// poppler makes a piece of a mark that overlaps the next letter, and may put it after that letter. It belongs to the
+    /// piece that ends or begins where it stands, if there is one.
+    private static func withLoneMarksAttached(_ given: [TypesetWord]) -> [TypesetWord] {
+        func isLone(_ piece: TypesetWord) -> Bool { piece.levelBox.width == 0 && piece.scalars.allSatisfy(\.isUndrawn) }
+        func touches(_ gap: Double?) -> Bool { gap.map((-leastAdvance...Gap.glued.upperBound).contains) == true }
+        var pieces: [TypesetWord] = given.filter { !isLone($0) }
+        for mark in given where isLone(mark) {
+            if let index = pieces.firstIndex(where: { touches($0.gap(to: mark)) }) {
+                pieces[index] = pieces[index].with(pieces[index].glyphs + mark.glyphs)
+                pieces[index].hasSpaceAfter = false
+            } else if let index = pieces.firstIndex(where: { touches(mark.gap(to: $0)) }) {
+                pieces[index] = pieces[index].with(mark.glyphs + pieces[index].glyphs)
             }
-            var whole: PageBox = span.reduce(first.box) { $0.union($1.box) }.levelled(quarterTurns: quarterTurns)
-            let end: Double? = rest.isEmpty ? drawnEnd(shown).flatMap { $0 > whole.left ? $0 : nil } : nil
-            let hasMarks: Bool = span.contains(where: \.scalar.properties.isDefaultIgnorableCodePoint)
-            if dropsSoftHyphens {
-                span = span.filter { $0.scalar != .softHyphen || rest.isEmpty && $0.box == glyphs.last?.box }
-            }
-            whole.right = end ?? whole.right
-            fitted += hasMarks || end != nil ? spread(span, over: whole) : span
         }
-        return TypesetWord(fitted, size: size, quarterTurns: quarterTurns, hasSpaceAfter: hasSpaceAfter, slant: slant)
-            ?? self
+        return pieces
+    }
+
+    private func with(_ glyphs: [Glyph]) -> TypesetWord {
+        TypesetWord(glyphs, size: size, quarterTurns: quarterTurns, hasSpaceAfter: hasSpaceAfter, slant: slant) ?? self
+    }
+
+    private func level(_ glyph: Glyph) -> PageBox { glyph.box.levelled(quarterTurns: quarterTurns) }
+
+    /// Its spans are the runs of glyphs that are not drawn as they are stated.
+    private func fitted(to shown: [Glyph]) -> TypesetWord {
+        let areDrawn: [Bool] = glyphs.map { own in shown.contains { $0.box == own.box && $0.scalar == own.scalar } }
+        let dropped: [Int] = undrawnBreaks(shown)
+        let fitted: [[Glyph]] = glyphs.indices.runs { areDrawn[$0[0]] == areDrawn[$1] }.map { span in
+            let own: [Glyph] = span.map { glyphs[$0] }
+            guard !areDrawn[span[0]] else { return own }
+            var whole: PageBox = own.reduce(level(own[0])) { $0.union(level($1)) }
+            let end: Double? =
+                span.last == glyphs.indices.last
+                ? self.end(of: whole, hasBreak: span.contains(where: dropped.contains), shown) : nil
+            guard end != nil || own.contains(where: \.scalar.properties.isDefaultIgnorableCodePoint) else { return own }
+            whole.right = end ?? whole.right
+            return spread(span.filter { !dropped.contains($0) }.map { glyphs[$0] }, over: whole)
+        }
+        return with(Array(fitted.joined()))
     }
 
     /// Whether its last glyph is drawn as it is stated, and a drawn word continues after it.
@@ -62,19 +78,21 @@ extension TypesetWord {
         }
     }
 
-    /// Where its last character ends, if a glyph shows that. A ligature that is mapped to a space does not.
-    private func drawnEnd(_ shown: [Glyph]) -> Double? {
+    /// Where the last character of its last span ends, if a space follows within that span.
+    private func end(of span: PageBox, hasBreak: Bool, _ shown: [Glyph]) -> Double? {
         func letters(_ glyphs: [Glyph]) -> [Unicode.Scalar] {
             String(String.UnicodeScalarView(glyphs.map(\.scalar))).normalised(.nfkd).unicodeScalars
-                .filter { !$0.properties.isDefaultIgnorableCodePoint }
+                .filter { !$0.properties.isDefaultIgnorableCodePoint && !$0.properties.isWhitespace }
         }
         let (stated, drawn): ([Unicode.Scalar], [Unicode.Scalar]) = (letters(glyphs), letters(shown))
-        let isComplete: Bool = drawn.count >= stated.count || drawn.contains(where: \.isMeaningless)
-        guard let last = shown.last, isComplete, last.scalar.isMeaningless || drawn.last == stated.last else {
-            return nil
+        // poppler does not report a ligature that is mapped to a space or U+0000.
+        let isComplete: Bool =
+            drawn.last?.isMeaningless == true
+            || drawn.last == stated.last && !(drawn.count < stated.count && stated.starts(with: drawn))
+        guard isComplete, let end = shown.map({ level($0).right }).max() else {
+            return hasBreak ? max(span.right - Gap.space * span.height, span.middle.x) : nil
         }
-        let end: Double = shown.reduce(last.box) { $0.union($1.box) }.levelled(quarterTurns: quarterTurns).right
-        return levelBox.right - end > Self.leastAdvance * size ? end : nil
+        return end > span.left && span.right - end > Self.leastAdvance * size ? end : nil
     }
 
     /// Divides a level box evenly among the characters that have a shape.
@@ -90,11 +108,12 @@ extension TypesetWord {
         }
     }
 
-    /// Whether its other dashes account for all that are drawn, as where a soft hyphen lies within a ligature.
-    private func hasUndrawnSoftHyphens(_ shown: [Glyph]) -> Bool {
+    /// The indices of its zero-width spaces, and of its inner soft hyphens if other dashes account for all that are drawn.
+    private func undrawnBreaks(_ shown: [Glyph]) -> [Int] {
         func isDash(_ glyph: Glyph) -> Bool { glyph.scalar == .softHyphen || glyph.scalar.properties.isDash }
-        return glyphs.count(where: isDash) - glyphs.dropLast().count { $0.scalar == .softHyphen }
-            >= shown.count(where: isDash)
+        let hyphens: [Int] = glyphs.indices.dropLast().filter { glyphs[$0].scalar == .softHyphen }
+        let areUndrawn: Bool = glyphs.count(where: isDash) - hyphens.count >= shown.count(where: isDash)
+        return glyphs.indices.filter { glyphs[$0].scalar == "\u{200B}" } + (areUndrawn ? hyphens : [])
     }
 }
 
