@@ -22,6 +22,7 @@ LINES = [
 ]
 # The code that a wrong map is given for, and what it claims. Both are equally wide in each of the fonts.
 CLAIMS = ["38", "49", "un"]
+FONT = "<</Type/Font/Subtype/Type1/BaseFont/%s>>"
 
 
 def entries(form: str, code: str, claim: str) -> str:
@@ -152,6 +153,28 @@ class FontCheckTests(DocumentTest):
         [row] = self.rows(self.write("in.pdf", document(mapped, "Times-Roman", lines=lines)))
         self.assertEqual(row["text"].splitlines()[2], "Auflosung finalow Grafikow and flaszka of Sofi")
         self.assertEqual((row["confidence"], row.get("remark")), (100, None))
+
+    def test_words_do_not_depend_on_the_first_width_or_the_unit_of_a_type_3_font(self) -> None:
+        # A hyphen comes from a fallback font, and kerning widens a word.
+        hyphen = "/F 12 Tf (-) Tj /T {size} Tf"
+        line = f"(Due 2021) Tj {hyphen} (03) Tj {hyphen} [(16 to all Kauf) {{kern}} (leute)] TJ"
+        codes = sorted(set(b"Due 2021 03 16 to all Kaufleute"))
+        for first, unit in itertools.product([150, 280, 600, 1400], [1, 50]):
+            glyphs = [stream("", b"600 0 d0 BT /C 1000 Tf (%c) Tj ET" % code) for code in codes]
+            names = "".join(f"{code}/uni{code:04X} " for code in [1, *codes])
+            procedures = "".join(f"/uni{code:04X} {6 + index} 0 R" for index, code in enumerate(codes))
+            font = (f"<</Type/Font/Subtype/Type3/FontMatrix[{unit / 1000} 0 0 {unit / 1000} 0 0]/FontBBox[0 0 0 0]"
+                    f"/FirstChar 1/LastChar 126/Widths[{first} {'600 ' * 125}]/Encoding<</Differences[{names}]>>"
+                    f"/CharProcs<<{procedures}>>/Resources<</Font<</C{FONT % 'Courier'}>>>>>>")
+            drawing = f"BT /T {{size}} Tf 20 40 Td {line} ET".format(size=12 / unit, kern=-90 * unit)
+            self.write(f"in/{first}-{unit}.pdf", assembled([
+                b"<</Type/Catalog/Pages 2 0 R>>",
+                b"<</Type/Pages/Kids[3 0 R]/Count 1>>",
+                b"<</Type/Page/Parent 2 0 R/MediaBox[0 0 380 90]/Contents 4 0 R"
+                + f"/Resources<</Font<</T 5 0 R/F{FONT % 'Times-Roman'}>>>>>>".encode(),
+                stream("", drawing.encode()), font.encode(), *glyphs,
+            ]))
+        self.assertEqual([row["text"].strip() for row in self.rows("in")], ["Due 2021-03-16 to all Kaufleute"] * 8)
 
     def test_actual_text_adds_nothing_that_is_not_drawn(self) -> None:
         span = ") Tj /Span<</ActualText<FEFF{}>>> BDC ({}) Tj EMC ("

@@ -7,6 +7,7 @@
 
 #include "ligatures.h"
 #include "shared_characters.h"
+#include "type3.h"
 #include "writing.h"
 
 #include <qpdf/QPDFPageObjectHelper.hh>
@@ -127,7 +128,8 @@ struct pdf_writer {
     void copy_excerpt(pdf_contents &contents, int index, unsigned removed_text, const std::vector<pdf_move> &moves) {
         use(contents);
         replaced = pdf::without_text(contents, index, removed_text, moves);
-        repairs_metrics = (removed_text & PDF_TEXT_GRAPHICS) != 0;
+        // Only an excerpt that is read and not rendered loses its graphics but not its lines.
+        repairs_metrics = (removed_text & (PDF_TEXT_GRAPHICS | PDF_TEXT_LINES)) == PDF_TEXT_GRAPHICS;
         if (repairs_metrics) type3_balances = contents.findings.type3_balances;
         draws_placeholders = (removed_text & PDF_TEXT_NAMED_GLYPHS) != 0;
         separates_shared = (removed_text & PDF_TEXT_SHARED) != 0;
@@ -353,13 +355,8 @@ struct pdf_writer {
             if (repairs_metrics && value.isNumber() && !is_credible(key, std::abs(value.getNumericValue()))) {
                 value = Object::newInteger(key == "/Ascent" ? usual_ascent : -usual_descent);
             }
-            // poppler takes the direction of turned text from this, even where only the outlines of the glyphs are flipped.
-            if (key == "/FontMatrix" && value.isMatrix() && type3_balances[dictionary.getObjGen()] > 0) {
-                const Object::Matrix matrix = value.getArrayAsMatrix();
-                if (matrix.a > 0 && matrix.d < 0) {
-                    value = value.shallowCopy();
-                    value.setArrayItem(3, Object::newReal(-matrix.d, 12));
-                }
+            if (repairs_metrics && key == "/FontMatrix" && value.isMatrix()) {
+                value = pdf::text_matrix_of(dictionary, type3_balances[dictionary.getObjGen()] > 0);
             }
             if (keeps_appearances && key == "/Subtype" && value.isNameAndEquals("/Widget") && pdf::cannot_be_redrawn(dictionary)) {
                 value = Object::newName("/Stamp");
