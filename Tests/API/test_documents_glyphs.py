@@ -154,27 +154,30 @@ class FontCheckTests(DocumentTest):
         self.assertEqual(row["text"].splitlines()[2], "Auflosung finalow Grafikow and flaszka of Sofi")
         self.assertEqual((row["confidence"], row.get("remark")), (100, None))
 
-    def test_words_do_not_depend_on_the_first_width_or_the_unit_of_a_type_3_font(self) -> None:
+    def test_words_do_not_depend_on_one_width_or_the_unit_of_a_type_3_font(self) -> None:
         # A hyphen comes from a fallback font, and kerning widens a word.
         hyphen = "/F 12 Tf (-) Tj /T {size} Tf"
         line = f"(Due 2021) Tj {hyphen} (03) Tj {hyphen} [(16 to all Kauf) {{kern}} (leute)] TJ"
         codes = sorted(set(b"Due 2021 03 16 to all Kaufleute"))
-        for first, unit in itertools.product([150, 280, 600, 1400], [1, 50]):
+        # poppler goes by the first glyph, or by a code that the base encoding names "m".
+        for first, unit, is_m in itertools.product([150, 280, 1400], [1, 50], [False, True]):
+            widths = [first if code == (ord("m") if is_m else 1) else 600 * (code in codes) for code in range(1, 127)]
             glyphs = [stream("", b"600 0 d0 BT /C 1000 Tf (%c) Tj ET" % code) for code in codes]
             names = "".join(f"{code}/uni{code:04X} " for code in [1, *codes])
             procedures = "".join(f"/uni{code:04X} {6 + index} 0 R" for index, code in enumerate(codes))
             font = (f"<</Type/Font/Subtype/Type3/FontMatrix[{unit / 1000} 0 0 {unit / 1000} 0 0]/FontBBox[0 0 0 0]"
-                    f"/FirstChar 1/LastChar 126/Widths[{first} {'600 ' * 125}]/Encoding<</Differences[{names}]>>"
+                    f"/FirstChar 1/LastChar 126/Widths[{' '.join(map(str, widths))}]"
+                    f"/Encoding<</Differences[{names}]>>"
                     f"/CharProcs<<{procedures}>>/Resources<</Font<</C{FONT % 'Courier'}>>>>>>")
             drawing = f"BT /T {{size}} Tf 20 40 Td {line} ET".format(size=12 / unit, kern=-90 * unit)
-            self.write(f"in/{first}-{unit}.pdf", assembled([
+            self.write(f"in/{first}-{unit}-{is_m}.pdf", assembled([
                 b"<</Type/Catalog/Pages 2 0 R>>",
                 b"<</Type/Pages/Kids[3 0 R]/Count 1>>",
                 b"<</Type/Page/Parent 2 0 R/MediaBox[0 0 380 90]/Contents 4 0 R"
                 + f"/Resources<</Font<</T 5 0 R/F{FONT % 'Times-Roman'}>>>>>>".encode(),
                 stream("", drawing.encode()), font.encode(), *glyphs,
             ]))
-        self.assertEqual([row["text"].strip() for row in self.rows("in")], ["Due 2021-03-16 to all Kaufleute"] * 8)
+        self.assertEqual([row["text"].strip() for row in self.rows("in")], ["Due 2021-03-16 to all Kaufleute"] * 12)
 
     def test_actual_text_adds_nothing_that_is_not_drawn(self) -> None:
         span = ") Tj /Span<</ActualText<FEFF{}>>> BDC ({}) Tj EMC ("
@@ -191,7 +194,7 @@ class FontCheckTests(DocumentTest):
             return f") Tj /Span<</ActualText<FEFF{text}>>> BDC [({code} ) {space}] TJ EMC ("
 
         glyphs = [("s", "s"), ("t", "t"), ("i", "i"), ("f", "f"), ("fl", "\\257"), ("e", "e"), (",", ",")]
-        marks = "\xad\u200b\u200c\u200d\u2060\u034f"
+        marks = "\xad\u200b\u200e\u200f\u200c\u200d\u2060\u034f"
         for (font, space), mark in itertools.product([("Times-Roman", 250), ("Courier", 600)], marks):
             fi, fl, lone = span(f"f{mark}i", "\\256", space), span(f"f{mark}l", "\\257", space), span(mark, "", space)
             lines = [f"Sal{fi} has 5{lone}5{lone}5 and a{span(' ' + mark, ' ', space)}{fl} here"]
@@ -206,6 +209,30 @@ class FontCheckTests(DocumentTest):
         self.assertEqual(len(rows), 2 * len(marks))
         for row in rows:
             with self.subTest(row["source"]):
-                found = set(row["text"].translate(dict.fromkeys(map(ord, marks[2:]))).splitlines()) - {""}
+                found = set(row["text"].translate(dict.fromkeys(map(ord, marks[4:]))).splitlines()) - {""}
                 self.assertEqual(found, {"Do not stiffle, it says", "Salfi has 555 and a fl here"})
                 self.assertIsNone(row.get("remark"))
+
+    def test_a_combining_mark_moves_no_word_boundary_wherever_it_is_drawn(self) -> None:
+        # The code of "~" is an acute accent without an advance. A browser draws it before or after its letter.
+        font = f"Courier/FirstChar 32/LastChar 126/Widths[{'600 ' * 94}0]"
+        stated = "m\u0301".encode("utf-16-be").hex()
+        for back, rise, is_first in itertools.product([100, 300, 500], [0, 7], [False, True]):
+            mark = f"{rise} Ts [{back - 600 * is_first} (~) {600 * is_first - back}] TJ 0 Ts"
+            drawn = f"{mark} (m) Tj" if is_first else f"(m) Tj {mark}"
+            span = f") Tj /Span<</ActualText<FEFF{stated}>>> BDC {drawn} EMC ("
+            lines = [f"The su{span} of a {span}an is a nu{span}ber"]
+            page = document("1 beginbfchar <7e> <0301> endbfchar", font, lines=lines)
+            self.write(f"in/{back}-{rise}-{is_first}.pdf", page)
+        found = [unicodedata.normalize("NFC", row["text"].strip()) for row in self.rows("in")]
+        self.assertEqual(found, ["The su\u1e3f of a \u1e3fan is a nu\u1e3fber"] * 12)
+
+    def test_marks_of_direction_order_the_numbers_of_a_right_to_left_line(self) -> None:
+        rlm, lrm = (f") Tj /Span<</ActualText<FEFF{mark}>>> BDC [( ) 600] TJ EMC (" for mark in ("200F", "200E"))
+        mapped = "1 beginbfrange <61> <7a> <05d0> endbfrange"
+        lines = [f"fed 2021/{rlm}3/{rlm}16 cba", f"fed {lrm}555 0199 12{lrm} cba"]
+        [row] = self.rows(self.write("in.pdf", document(mapped, "Courier", lines=lines)))
+        self.assertEqual(row["text"].splitlines(), [
+            "\u05d0\u05d1\u05d2 16\u200f/3\u200f/2021 \u05d3\u05d4\u05d5",
+            "\u05d0\u05d1\u05d2 \u200e555 0199 12\u200e \u05d3\u05d4\u05d5",
+        ])

@@ -109,12 +109,6 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         #expect(texts(TypesetWord.assembled(pieces)) == ["港町", "北橋"])
     }
 
-    @Test func `a letter's mark does not end its word`() throws {
-        let pieces = [try typeset("a\u{301}"), try typeset("bc", x: 50), try typeset("d\u{301}", x: 110)]
-        let joined = TypesetWord.joinedAfterMarks(pieces, drawn: [try typeset("aaabc"), try typeset("d", x: 110)])
-        #expect(texts(joined) == ["a\u{301}bc", "d\u{301}"])
-    }
-
     @Test func `the stacked cells of a table stay in their rows`() throws {
         let rows = [("山田", "男"), ("佐藤", "女"), ("鈴木", "男")]
         let pieces = try rows.enumerated().flatMap { index, row in

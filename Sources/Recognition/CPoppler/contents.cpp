@@ -228,6 +228,10 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
         if (findings.texts.size() == actual_text.first) return;
         pdf::Text &last = findings.texts.back();
         last.ended_count = last.mark_count + 1 - state.mark_count - marks.size();
+        const auto first = findings.texts.begin() + static_cast<long>(actual_text.first);
+        const auto advances = [](const pdf::Text &text) { return std::count(text.marks.begin(), text.marks.end(), false) > 0; };
+        if (!first->begins_wrapped_span && std::any_of(first, findings.texts.end(), advances)) return;
+        std::for_each(first, findings.texts.end(), [](pdf::Text &text) { text.marks.clear(); });
     }
 
     void show_text() {
@@ -249,6 +253,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
         findings.texts.push_back({text_count++, kind, findings.runs.size() - 1, state.place, state.drawing, state.mark_count + marks.size()});
         findings.texts.back().x = line.e;
         findings.texts.back().y = line.f;
+        if (actual_text.depth > 0 && !operands.empty()) findings.note_marks(state.font, operands.back());
         if (state.text_mode >= 4) findings.texts.back().is_clip = state.is_special = true;
         if (kind != PDF_TEXT_HIDDEN) findings.has_other = true;
     }

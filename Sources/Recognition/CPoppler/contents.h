@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "CPoppler.h"
+#include "advances.h"
 
 namespace pdf {
 
@@ -64,6 +65,8 @@ struct Text {
     bool begins_wrapped_span = false;
     // Where its line begins, on the page as it is shown.
     double x = 0, y = 0;
+    // Within an /ActualText on one line that has other glyphs too: whether each of its strings shows only marks.
+    std::vector<bool> marks = {};
 };
 
 // The page's own contents, or a form each time that it is drawn.
@@ -92,6 +95,7 @@ struct Findings {
     std::map<std::string, int> fonts;
     // By those numbers.
     std::vector<QPDFObjectHandle> font_objects;
+    std::map<int, Advances> advances;
     // From the coordinates of the page to units from its upper left corner as it is shown.
     QPDFMatrix shown;
     std::set<QPDFObjGen> icons;
@@ -121,6 +125,15 @@ struct Findings {
     // Something is filled with a tiling pattern.
     bool has_pattern = false;
     size_t operator_bytes = 0;
+
+    // Fills `marks` of the last text. `shown` is the last operand of its operator.
+    void note_marks(int font, QPDFObjectHandle shown) {
+        if (font < 0 || static_cast<size_t>(font) >= font_objects.size()) return;
+        const Advances &own = advances.try_emplace(font, font_objects[static_cast<size_t>(font)]).first->second;
+        for (QPDFObjectHandle part : shown.isArray() ? shown.getArrayAsVector() : std::vector{shown}) {
+            if (part.isString()) texts.back().marks.push_back(own.has_only_marks(part.getStringValue()));
+        }
+    }
 
     void note_patch(const Box &box) {
         if (patches.size() == patch_limit || box.area() <= 0 || box.area() > patch_share * sheet.area()) return;

@@ -27,6 +27,7 @@ struct Changes {
     std::map<int, size_t> ended_counts;
     std::map<int, QPDFObjGen> copies;
     std::set<int> wrapped_spans;
+    std::map<int, std::vector<bool>> omitted_strings;
     std::vector<bool> omitted_strokes;
 };
 
@@ -41,14 +42,13 @@ std::string operator_of(const QPDFMatrix &matrix) {
     return text + "cm ";
 }
 
-// Marks of direction and line breaking.
+// Marks of embedding and line breaking.
 bool is_invisible(unsigned code) {
-    return code == 0xAD || code == 0x061C || code == 0x200B || code == 0x200E || code == 0x200F || (code >= 0x202A && code <= 0x202E) ||
-           (code >= 0x2060 && code <= 0x206F) || code == 0xFEFF;
+    return code == 0xAD || code == 0x200B || (code >= 0x202A && code <= 0x202E) || (code >= 0x2060 && code <= 0x206F) || code == 0xFEFF;
 }
 
-// Joiners and variation selectors. They are part of the spelling in other scripts than those of `is_plain`.
-bool is_shaping(unsigned code) { return code == 0x200C || code == 0x200D || code == 0x034F || (code >= 0xFE00 && code <= 0xFE0F); }
+// Joiners, marks of direction and variation selectors. They decide the spelling or the order in other scripts than those of `is_plain`.
+bool is_shaping(unsigned code) { return (code >= 0x200C && code <= 0x200F) || code == 0x061C || code == 0x034F || (code >= 0xFE00 && code <= 0xFE0F); }
 
 // Latin, Greek, Cyrillic and punctuation.
 bool is_plain(unsigned code) { return code < 0x0530 || (code >= 0x1E00 && code < 0x2060); }
@@ -98,7 +98,7 @@ class TextEditor : public Object::TokenFilter {
         if (is_actual_text && !changes.ended_counts.empty()) {
             pending += omits_actual_text || changes.wrapped_spans.count(text_count) != 0 ? " null " : without_controls(token.getValue(), omits_marks);
         } else {
-            pending += token.getRawValue();
+            pending += token.getType() == QPDFTokenizer::tt_string && omits_next_string() ? " () " : token.getRawValue();
         }
         if (token.getType() != QPDFTokenizer::tt_space) last_name = token.getType() == QPDFTokenizer::tt_name ? token.getValue() : "";
         if (token.getType() != QPDFTokenizer::tt_word) return;
@@ -123,12 +123,17 @@ class TextEditor : public Object::TokenFilter {
         }
         write(pending);
         pending.clear();
-        string_start = 0;
+        string_start = string_count = 0;
     }
 
     void handleEOF() override { write(pending); }
 
   private:
+    bool omits_next_string() {
+        const auto found = changes.omitted_strings.find(text_count);
+        return found != changes.omitted_strings.end() && string_count < found->second.size() && found->second[string_count++];
+    }
+
     void begin(const Edit *edit) {
         if (edit == active) return;
         if (active != nullptr) write(active->after);
@@ -146,7 +151,7 @@ class TextEditor : public Object::TokenFilter {
     const Edit *active = nullptr;
     // The operands so far, and where the last string among them begins.
     std::string pending;
-    size_t string_start = 0;
+    size_t string_start = 0, string_count = 0;
     size_t stroke_count = 0;
     // The token before this one, if it is a name.
     std::string last_name;
@@ -189,6 +194,7 @@ pdf::Operators pdf::without_text(pdf_contents &contents, int index, unsigned kin
         own.edits.emplace(text.index, !is_removed ? &edits.back() : text.is_clip ? &clip_removal : &removal);
         if (!is_removed && text.ended_count > 0) own.ended_counts.emplace(text.index, text.ended_count);
         if (text.begins_wrapped_span) own.wrapped_spans.insert(text.index);
+        if (!text.marks.empty() && is_read(kinds) && (kinds & PDF_TEXT_ACTUAL) == 0) own.omitted_strings.emplace(text.index, text.marks);
         for (int drawing = text.drawing; is_copy(drawing); drawing = drawings[drawing].parent) {
             changes_of(drawings[drawing].parent).copies.emplace(drawings[drawing].index, QPDFObjGen(-drawing, 0));
         }

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <cmath>
+#include <locale>
 
 using Object = QPDFObjectHandle;
 
@@ -21,41 +21,48 @@ struct Glyph {
     double width = 0;
 };
 
-// The named glyphs that advance, by their codes.
-std::vector<Glyph> glyphs_of(Object font, double scale) {
+using Glyphs = std::array<Glyph, code_count>;
+
+// By their codes. Only the names of letters matter, in which all base encodings agree.
+Glyphs glyphs_of(Object font, double scale) {
+    Glyphs glyphs;
+    for (size_t code = ' '; code < code_count; code++) glyphs.at(code).name = std::string(1, static_cast<char>(code));
     Object encoding = font.getKey("/Encoding"), widths = font.getKey("/Widths"), first = font.getKey("/FirstChar");
-    if (!encoding.isDictionary() || !encoding.getKey("/Differences").isArray() || !widths.isArray()) return {};
-    std::array<Glyph, code_count> glyphs;
     size_t code = 0;
-    for (Object entry : encoding.getKey("/Differences").aitems()) {
-        if (entry.isInteger()) code = static_cast<size_t>(entry.getIntValue());
-        if (entry.isName() && code < code_count) glyphs.at(code++).name = entry.getName().substr(1);
+    if (encoding.isDictionary() && encoding.getKey("/Differences").isArray()) {
+        for (Object entry : encoding.getKey("/Differences").getArrayAsVector()) {
+            if (entry.isInteger()) code = static_cast<size_t>(entry.getIntValue());
+            if (entry.isName() && code < code_count) glyphs.at(code++).name = entry.getName().substr(1);
+        }
     }
     code = first.isInteger() ? static_cast<size_t>(first.getIntValue()) : 0;
-    for (Object width : widths.aitems()) {
+    for (Object width : widths.isArray() ? widths.getArrayAsVector() : std::vector<Object>()) {
         if (code < code_count) glyphs.at(code++).width = width.isNumber() ? width.getNumericValue() * scale : 0;
     }
-    std::vector<Glyph> advancing;
-    std::copy_if(glyphs.begin(), glyphs.end(), std::back_inserter(advancing),
-                 [](const Glyph &glyph) { return !glyph.name.empty() && glyph.width > 0; });
-    return advancing;
+    return glyphs;
 }
 
 // As in poppler's TextPage::updateFont.
-double guessed_em(const std::vector<Glyph> &glyphs) {
+double guessed_em(const Glyphs &glyphs) {
     const auto m = std::find_if(glyphs.rbegin(), glyphs.rend(), [](const Glyph &glyph) { return glyph.name == "m"; });
-    if (m != glyphs.rend()) return m->width / m_width;
-    const auto letter = std::find_if(glyphs.begin(), glyphs.end(), [](const Glyph &glyph) {
-        return glyph.name.size() == 1 && std::isalpha(static_cast<unsigned char>(glyph.name[0])) != 0;
+    if (m != glyphs.rend() && m->width > 0) return m->width / m_width;
+    const auto *letter = std::find_if(glyphs.begin(), glyphs.end(), [](const Glyph &glyph) {
+        return glyph.name.size() == 1 && std::isalpha(glyph.name[0], std::locale::classic());
     });
-    return (letter == glyphs.end() ? glyphs.front() : *letter).width / usual_width;
+    if (letter != glyphs.end() && letter->width > 0) return letter->width / usual_width;
+    const auto *any = std::find_if(glyphs.begin(), glyphs.end(),
+                                   [](const Glyph &glyph) { return !glyph.name.empty() && glyph.width > 0; });
+    return any == glyphs.end() ? 1 : any->width / usual_width;
 }
 
-double em_of(std::vector<Glyph> glyphs) {
-    std::sort(glyphs.begin(), glyphs.end(),
-              [](const Glyph &one, const Glyph &other) { return one.width < other.width; });
-    const double widest = glyphs.back().width;
-    return widest >= least_widest && widest <= greatest_widest ? 1 : glyphs[glyphs.size() / 2].width / usual_width;
+double em_of(const Glyphs &glyphs) {
+    std::vector<double> widths;
+    for (const Glyph &glyph : glyphs) {
+        if (glyph.width > 0) widths.push_back(glyph.width);
+    }
+    std::sort(widths.begin(), widths.end());
+    if (widths.empty() || (widths.back() >= least_widest && widths.back() <= greatest_widest)) return 1;
+    return widths[widths.size() / 2] / usual_width;
 }
 
 } // namespace
@@ -63,9 +70,9 @@ double em_of(std::vector<Glyph> glyphs) {
 Object pdf::text_matrix_of(Object font, bool is_upright) {
     Object changed = font.getKey("/FontMatrix").shallowCopy();
     const Object::Matrix matrix = changed.getArrayAsMatrix();
-    const std::vector<Glyph> glyphs = glyphs_of(font, matrix.a);
+    const Glyphs glyphs = glyphs_of(font, matrix.a);
     // poppler multiplies its guess by the ratio of the two scales.
-    const double factor = glyphs.empty() ? 1 : em_of(glyphs) / guessed_em(glyphs);
+    const double factor = em_of(glyphs) / guessed_em(glyphs);
     const double height = factor * (is_upright && matrix.a > 0 ? std::abs(matrix.d) : matrix.d);
     if (std::isfinite(height)) changed.setArrayItem(3, Object::newReal(height, matrix_digits));
     return changed;

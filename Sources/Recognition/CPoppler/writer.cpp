@@ -128,8 +128,7 @@ struct pdf_writer {
     void copy_excerpt(pdf_contents &contents, int index, unsigned removed_text, const std::vector<pdf_move> &moves) {
         use(contents);
         replaced = pdf::without_text(contents, index, removed_text, moves);
-        // Only an excerpt that is read and not rendered loses its graphics but not its lines.
-        repairs_metrics = (removed_text & (PDF_TEXT_GRAPHICS | PDF_TEXT_LINES)) == PDF_TEXT_GRAPHICS;
+        repairs_metrics = pdf::is_read(removed_text);
         if (repairs_metrics) type3_balances = contents.findings.type3_balances;
         draws_placeholders = (removed_text & PDF_TEXT_NAMED_GLYPHS) != 0;
         separates_shared = (removed_text & PDF_TEXT_SHARED) != 0;

@@ -56,8 +56,7 @@ extension PDFDocument {
             }
         }
         let actual = ActualText(pieces, drawn: drawn)
-        pieces = drawn.isEmpty ? actual.pieces : TypesetWord.joinedAfterMarks(actual.pieces, drawn: drawn)
-        pieces = try TypesetWord.joiningUnspaced(pieces) { share throws(Failure) in
+        pieces = try TypesetWord.joiningUnspaced(actual.pieces) { share throws(Failure) in
             try unspacedWords(ofPage: number, rendering, sizeShare: share, limits: limits)
         }
         var sorter = GlyphSorter(models: [])

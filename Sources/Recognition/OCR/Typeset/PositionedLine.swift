@@ -63,7 +63,11 @@ extension PositionedLine {
         }
         for index in words.indices { words[index].spaces = 1 }
         let scalars = words.lazy.flatMap(\.text.unicodeScalars)
-        if scalars.contains(where: BidiOrder.isRightToLeft) {
+        if !scalars.contains(where: { BidiOrder.isRightToLeft($0) && !$0.properties.isBidiControl }) {
+            for index in words.indices where words[index].isTypeset {
+                words[index].text = Self.withoutDirectionMarks(words[index].text)
+            }
+        } else {
             let share: Double = Self.rightToLeftShare(scalars)
             words = Self.inReadingOrder(words, isRightToLeft: share > (isPageRightToLeft ? 0.25 : 0.75))
         }
@@ -93,6 +97,13 @@ extension PositionedLine {
             word.isRightToLeft = text.contains(where: BidiOrder.isRightToLeft)
             return word
         }
+    }
+
+    /// They change nothing in a left-to-right line. A word that has nothing else stays as it is.
+    private static func withoutDirectionMarks(_ text: String) -> String {
+        guard text.utf8.contains(where: { $0 > 0x7F }) else { return text }
+        let kept: String.UnicodeScalarView = text.unicodeScalars.filter { !$0.properties.isBidiControl }
+        return kept.isEmpty ? text : String(kept)
     }
 
     /// Whether a word is a number with its sign, which stands on its left in any script.

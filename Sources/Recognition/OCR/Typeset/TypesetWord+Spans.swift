@@ -85,6 +85,12 @@ extension TypesetWord {
                 .filter { !$0.properties.isDefaultIgnorableCodePoint && !$0.properties.isWhitespace }
         }
         let (stated, drawn): ([Unicode.Scalar], [Unicode.Scalar]) = (letters(glyphs), letters(shown))
+        // poppler ends a drawn letter where its mark stands.
+        guard shown.last?.scalar.properties.generalCategory != .nonspacingMark else {
+            return glyphs.last { !$0.scalar.isUndrawn }.map { level($0).right }.flatMap {
+                $0 > span.left && $0 < span.right ? $0 : nil
+            }
+        }
         // poppler does not report a ligature that is mapped to a space or U+0000.
         let isComplete: Bool =
             drawn.last?.isMeaningless == true

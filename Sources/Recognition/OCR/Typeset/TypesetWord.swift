@@ -328,28 +328,6 @@ struct TypesetWord {
         }
     }
 
-    /// Joins the pieces between which a letter is drawn, but none stated. poppler ends an /ActualText where its last mark stands, so that
-    /// the rest of the letter seems to be a space.
-    static func joinedAfterMarks(_ pieces: [TypesetWord], drawn: [TypesetWord]) -> [TypesetWord] {
-        func isMark(_ glyph: Glyph) -> Bool { glyph.scalar.properties.generalCategory == .nonspacingMark }
-        func haveLetter(_ words: [TypesetWord], between last: TypesetWord, and next: TypesetWord) -> Bool {
-            let middle: Double = (last.box.right + next.box.left) / 2
-            return words.contains { word in
-                word.box.intersection(next.box).height > next.box.height / 2
-                    && word.glyphs.contains {
-                        $0.scalar.properties.isAlphabetic && $0.box.left < middle && $0.box.right > middle
-                    }
-            }
-        }
-        return pieces.reduce(into: []) { joined, piece in
-            guard let last = joined.last, last.glyphs.contains(where: isMark) || piece.glyphs.contains(where: isMark),
-                let gap = last.gap(to: piece), (0..<Gap.phrase).contains(gap), piece.quarterTurns == 0,
-                haveLetter(drawn, between: last, and: piece), !haveLetter(pieces, between: last, and: piece)
-            else { return joined.append(piece) }
-            joined[joined.count - 1].append(piece)
-        }
-    }
-
     /// Adds the glyphs of a piece that continues it.
     mutating func append(_ other: TypesetWord) {
         glyphs += other.glyphs
