@@ -47,9 +47,9 @@ bool pdf::Advances::has_only_marks(const std::string &codes) const {
     for (size_t start = 0; start < codes.size(); start += code_bytes) {
         long long code = 0;
         for (const char byte : codes.substr(start, code_bytes)) code = 256 * code + static_cast<unsigned char>(byte);
-        auto range = ranges.upper_bound(code);
-        const bool is_listed = range != ranges.begin() && code <= (--range)->second.last;
-        if (!(is_listed ? range->second.is_mark : are_others_marks)) return false;
+        const auto next = ranges.upper_bound(code);
+        const bool is_listed = next != ranges.begin() && code <= std::prev(next)->second.last;
+        if (!(is_listed ? std::prev(next)->second.is_mark : are_others_marks)) return false;
     }
     return !codes.empty();
 }

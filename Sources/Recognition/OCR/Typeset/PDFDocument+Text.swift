@@ -162,21 +162,19 @@ extension PDFDocument {
     /// The painted, level words of a page, divided only at drawn spaces and at gaps that are wider than most spaces.
     /// poppler does not tell the two apart, so it gets a copy that is too narrow for other gaps to count.
     ///
-    /// - Parameter sizeShare: of the true size of the font, the one that poppler assumes.
     /// - Throws: `undecodable`, `outOfMemory`.
-    func unspacedWords(ofPage number: Int, _ rendering: Rendering, sizeShare: Double, limits: RecognitionLimits)
+    func unspacedWords(ofPage number: Int, _ rendering: Rendering, limits: RecognitionLimits)
         throws(Failure)
         -> [TypesetWord]
     {
         let scale: Double = rendering.unitResolution / 72
-        let share: Double = Self.narrowShare * sizeShare
         let moves: [PageMap] = runs(ofPage: number).map {
             TextKinds.painted.rawValue & $0.kind != 0 && abs($0.degrees) <= Self.levelDegrees
-                ? .scale(share, 1) : Self.offSheet
+                ? .scale(Self.narrowShare, 1) : Self.offSheet
         }
         return try withExcerpt(ofPage: number, without: [.icon, .graphics], moving: moves, limits: limits) {
             $0.pieces(ofPage: 1)
-        }.compactMap { Self.word($0, .scale(scale / share, scale), slant: nil) }
+        }.compactMap { Self.word($0, .scale(scale / Self.narrowShare, scale), slant: nil) }
     }
 
     /// Gives the slanted runs in front one angle where theirs differ only by the rounding of their matrices.

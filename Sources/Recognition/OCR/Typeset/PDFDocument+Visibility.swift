@@ -56,8 +56,8 @@ extension PDFDocument {
             }
         }
         let actual = ActualText(pieces, drawn: drawn)
-        pieces = try TypesetWord.joiningUnspaced(actual.pieces) { share throws(Failure) in
-            try unspacedWords(ofPage: number, rendering, sizeShare: share, limits: limits)
+        pieces = try TypesetWord.joiningUnspaced(actual.pieces) { () throws(Failure) in
+            try unspacedWords(ofPage: number, rendering, limits: limits)
         }
         var sorter = GlyphSorter(models: [])
         for index in pieces.indices {

@@ -27,15 +27,13 @@ extension TypesetWord {
 
     /// Joins the pieces between which no space is drawn, unless the page also draws none between its words.
     ///
-    /// - Parameter unspaced: `PDFDocument.unspacedWords`, told by what share poppler underrates the size of the font.
-    ///   Only a page that may have spaced-out words needs them.
-    static func joiningUnspaced(_ pieces: [TypesetWord], unspaced: (Double) throws(Failure) -> [TypesetWord])
+    /// - Parameter unspaced: `PDFDocument.unspacedWords`. Only a page that may have spaced-out words needs them.
+    static func joiningUnspaced(_ pieces: [TypesetWord], unspaced: () throws(Failure) -> [TypesetWord])
         throws(Failure) -> [TypesetWord]
     {
         let level: [Int] = pieces.indices.filter { pieces[$0].slant == nil && pieces[$0].quarterTurns == 0 }
-        let shares: [Double] = mayBeSpacedOut(among: level.map { pieces[$0] }).map { $0.size / $0.em }
-        guard !shares.isEmpty else { return pieces }
-        let words: [TypesetWord] = try unspaced(min(max(shares.quantile(0.5), 0.5), 1))
+        guard mayBeSpacedOut(level.map { pieces[$0] }) else { return pieces }
+        let words: [TypesetWord] = try unspaced()
         let chains: [Chain] = chains(of: words, in: pieces, at: level)
         let omitsSpaces: Bool = chains.contains { chain in
             zip(chain.indices, chain.indices.dropFirst()).map { (pieces[$0], pieces[$1]) }.contains {
@@ -105,7 +103,7 @@ extension TypesetWord {
 
     private var isLetter: Bool { glyphs.count == 1 && glyphs[0].scalar.properties.isCased }
 
-    /// The size of its font by the width of its letters, since a Type 3 font states none.
+    /// The size of its font by the width of its letters, with which the width of a space varies too.
     private var em: Double {
         glyphs.map {
             $0.box.width / ($0.scalar.properties.isUppercase ? Self.letterWidths.capital : Self.letterWidths.small)
@@ -113,16 +111,16 @@ extension TypesetWord {
         .quantile(0.5)
     }
 
-    /// The capitals that stand beside one or two others, and the pieces among single letters.
-    private static func mayBeSpacedOut(among pieces: [TypesetWord]) -> [TypesetWord] {
-        pieces.indices.dropFirst().filter { index in
+    /// Whether capitals stand beside one or two others, or a piece stands among single letters.
+    private static func mayBeSpacedOut(_ pieces: [TypesetWord]) -> Bool {
+        pieces.indices.dropFirst().contains { index in
             let (last, next): (TypesetWord, TypesetWord) = (pieces[index - 1], pieces[index])
             guard min(last.glyphs.count, next.glyphs.count) < kernedCount, next.em > 0,
                 last.gap(to: next).map((0..<Gap.phrase / 2).contains) == true
             else { return false }
             return [last.glyphs[last.glyphs.count - 1], next.glyphs[0]].allSatisfy(\.scalar.properties.isUppercase)
                 || pieces[(index - 1)...].prefix(kernedCount).count(where: \.isLetter) > 1
-        }.map { pieces[$0] }
+        }
     }
 
     /// The start of some short pieces, up to the words of prose at their end, or nothing if they begin with one. Those are
