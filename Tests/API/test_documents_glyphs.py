@@ -236,3 +236,12 @@ class FontCheckTests(DocumentTest):
             "\u05d0\u05d1\u05d2 16\u200f/3\u200f/2021 \u05d3\u05d4\u05d5",
             "\u05d0\u05d1\u05d2 \u200e555 0199 12\u200e \u05d3\u05d4\u05d5",
         ])
+
+    def test_a_mirrored_bracket_does_not_contradict_its_actual_text(self) -> None:
+        opening, closing = (f") Tj /Span<</ActualText<FEFF{stated}>>> BDC (\\{drawn}) Tj EMC ("
+                            for stated, drawn in (("0028", ")"), ("0029", "(")))
+        lines = [f"fed {closing}ihg{opening} cba"]
+        [row] = self.rows(self.write("in.pdf", document("1 beginbfrange <61> <7a> <05d0> endbfrange", "Courier",
+                                                        lines=lines)))
+        self.assertEqual(row["text"].strip(), "\u05d0\u05d1\u05d2 (\u05d6\u05d7\u05d8) \u05d3\u05d4\u05d5")
+        self.assertNotIn("ActualText", row.get("remark") or "")

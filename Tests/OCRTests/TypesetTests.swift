@@ -513,6 +513,12 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         ("14/03/2021 gba", "abg 14/03/2021"),
         ("SIGNED BY gd ba FOR THE HARBOUR", "SIGNED BY ab dg FOR THE HARBOUR"),
         ("dgba PDF 17 dgba dgba", "abgd abgd PDF 17 abgd"),
+        ("dgba ,PDF 17 dgba", "abgd PDF 17, abgd"), ("dgba \"PDF 17\" dgba", "abgd \"PDF 17\" abgd"),
+        ("dgba )PDF 17( dgba", "abgd (PDF 17) abgd"), ("dgba PDF (X86) dgba", "abgd PDF (X86) abgd"),
+        ("dgba 12 MAY 2024 dgba", "abgd 12 MAY 2024 abgd"), (".1 250 000 dgba", "abgd 1 250 000."),
+        ("dgba ,-$3.50 dgba", "abgd -$3.50, abgd"), ("dgba 15 ,12 dgba", "abgd 12, 15 abgd"),
+        ("dgba dgba PDF .3", "3. PDF abgd abgd"), ("dgba -3", "3- abgd"), ("(a)3 dgba", "abgd 3(a)"),
+        ("SIGNED BY 12 ,gd ba MAY FOR THE HARBOUR", "SIGNED BY ab dg, 12 MAY FOR THE HARBOUR"),
     ])
     func `right-to-left text comes in reading order`(visual: String, logical: String) {
         func hebrew(_ text: String) -> String {

@@ -195,6 +195,7 @@ struct ActualText {
         let plain: [Unicode.Scalar] = text.normalised(.nfkc).folded.unicodeScalars
             .filter { ![.control, .format].contains($0.properties.generalCategory) && !$0.properties.isWhitespace }
             .map { $0.properties.isDash ? "-" : $0.properties.isQuotationMark ? "'" : $0 == "\u{2044}" ? "/" : $0 }
+            .map(BidiOrder.unmirrored)
         return plain.enumerated().filter { index, own in
             let (before, after) = (plain[..<index].last, plain[(index + 1)...].first)
             let isLeader: Bool = ".-_·".unicodeScalars.contains(own) && (before == own || after == own)

@@ -1,8 +1,12 @@
 // From the order in which the characters of a line stand to the order in which they are read, by FriBidi.
 
 import CFriBidi
+import PageLayout
 
 enum BidiOrder {
+    /// Stands for a gap that is wider than a space, as between the cells of a row.
+    static let wideSpace: Unicode.Scalar = "\u{2003}"
+
     private static let brackets: [(opening: Unicode.Scalar, closing: Unicode.Scalar)] = [
         ("(", ")"), ("[", "]"), ("{", "}"),
     ]
@@ -14,31 +18,86 @@ enum BidiOrder {
     /// The indices of a line's characters in reading order.
     ///
     /// Unicode defines only the opposite direction. It is nearly its own inverse, but numbers depend on what precedes them,
-    /// so it is tried from both ends and checked.
-    static func logical(_ visual: [Unicode.Scalar], isRightToLeft: Bool) -> [Int] {
+    /// so it is tried from both ends and checked. Where both hold, punctuation should follow a word.
+    static func logical(_ line: [Unicode.Scalar], isRightToLeft: Bool) -> [Int] {
+        let visual: [Unicode.Scalar] = isRightToLeft ? withLeftToRightPartsTied(line) : line
+        func shown(_ order: [Int]) -> [Int] {
+            let words: [[Unicode.Scalar]] = order.map { visual[$0] }.runs { !isSpace($0[0]) && !isSpace($1) }
+            return Self.shown(words.flatMap(withBracketsRepaired), isRightToLeft).map { order[$0] }
+        }
+        func misplacedCount(_ order: [Int]) -> Int {
+            zip(order, order.dropFirst()).count { isSpace(line[$0]) && line[$1].properties.isTerminalPunctuation }
+        }
         let indices: [Int] = Array(visual.indices)
-        let reversed: [Int] = indices.reversed()
-        let candidates: [[Int]] = [
-            shown(visual, isRightToLeft),
-            shown(reversed.map { visual[$0] }, isRightToLeft).reversed().map { reversed[$0] },
-        ]
-        return candidates.first { order in
-            shown(order.map { visual[$0] }, isRightToLeft).map { order[$0] } == indices
-        } ?? candidates[0]
+        let candidates: [[Int]] = [shown(indices), shown(indices.reversed()).reversed()]
+        return candidates.filter { shown($0) == indices }.min { misplacedCount($0) < misplacedCount($1) }
+            ?? candidates[0]
+    }
+
+    private static func isSpace(_ scalar: Unicode.Scalar) -> Bool { scalar == " " || scalar == wideSpace }
+
+    /// Stand-ins for the characters of a right-to-left line, with which a Latin phrase, a grouped number and a number's
+    /// signs stay as they stand. Their authors isolate these with markup, of which a PDF keeps nothing.
+    private static func withLeftToRightPartsTied(_ line: [Unicode.Scalar]) -> [Unicode.Scalar] {
+        func isDigit(_ index: Int) -> Bool {
+            line.indices.contains(index) && line[index].properties.generalCategory == .decimalNumber
+        }
+        var tied: [Unicode.Scalar] = line
+        for (index, own) in line.enumerated() {
+            if own == " ", isDigit(index - 1), isDigit(index + 1) {
+                tied[index] = "\u{A0}"
+            } else if own == "%", isDigit(index - 1) {
+                tied[index] = line[index - 1]
+            } else if "-+\u{2212}".unicodeScalars.contains(own), index == 0 || !line[index - 1].isAlphanumeric,
+                let digit = line[(index + 1)...].firstIndex(where: { $0.properties.generalCategory != .currencySymbol }
+                ),
+                // A dash after the integer that begins a line numbers a list.
+                isDigit(digit), own != "-" || !line.indices[(index + 1)...].allSatisfy(isDigit)
+            {
+                tied.replaceSubrange(index..<digit, with: repeatElement(line[digit], count: digit - index))
+            }
+        }
+        func isForeign(_ index: Int) -> Bool {
+            !isRightToLeft(tied[index]) && tied[index] != wideSpace && !(isDigit(index) && !tied[index].isASCII)
+        }
+        // Without markup, no number stands on the left of a Latin word.
+        var isBeforeLetter: Bool = false
+        for index in tied.indices.reversed() {
+            isBeforeLetter = isForeign(index) && (isBeforeLetter || line[index].properties.isAlphabetic)
+            if isBeforeLetter, tied[index].isASCIIDigit { tied[index] = "a" }
+        }
+        return tied
     }
 
     /// Returns a word with opening brackets before its letters and digits, and closing brackets after them. Some PDFs
     /// give a mirrored bracket the character of its shape and others the one that was typed, so only its position is
-    /// reliable.
+    /// reliable. Inner brackets are mirrored where that balances the word.
     static func withBracketsRepaired(_ word: [Unicode.Scalar]) -> [Unicode.Scalar] {
         guard let first = word.firstIndex(where: \.isAlphanumeric), let last = word.lastIndex(where: \.isAlphanumeric)
         else { return word }
-        return word.enumerated().map { index, scalar in
-            guard let pair = brackets.first(where: { $0.opening == scalar || $0.closing == scalar }) else {
-                return scalar
+        let versions: [[Unicode.Scalar]] = [false, true].map { mirrorsInner in
+            word.enumerated().map { index, scalar in
+                guard let pair = brackets.first(where: { $0.opening == scalar || $0.closing == scalar }) else {
+                    return scalar
+                }
+                let opens: Bool = index < first || index < last && (scalar == pair.opening) != mirrorsInner
+                return opens ? pair.opening : pair.closing
             }
-            return index < first ? pair.opening : index > last ? pair.closing : scalar
         }
+        return versions.first(where: isBalanced) ?? versions[0]
+    }
+
+    /// The same for a bracket and its mirror image.
+    static func unmirrored(_ scalar: Unicode.Scalar) -> Unicode.Scalar {
+        brackets.first { $0.closing == scalar }?.opening ?? scalar
+    }
+
+    private static func isBalanced(_ word: [Unicode.Scalar]) -> Bool {
+        var depth: Int = 0
+        for scalar in word where depth >= 0 {
+            depth += brackets.count { $0.opening == scalar } - brackets.count { $0.closing == scalar }
+        }
+        return depth == 0
     }
 
     /// The indices of a text's characters from left to right.

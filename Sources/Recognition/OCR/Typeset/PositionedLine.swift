@@ -69,34 +69,11 @@ extension PositionedLine {
             }
         } else {
             let share: Double = Self.rightToLeftShare(scalars)
-            words = Self.inReadingOrder(words, isRightToLeft: share > (isPageRightToLeft ? 0.25 : 0.75))
+            words = PositionedWord.inReadingOrder(
+                words, quarterTurns: quarterTurns, isRightToLeft: share > (isPageRightToLeft ? 0.25 : 0.75))
         }
         for index in words.indices where words[index].isTypeset { words[index].text = Self.plain(words[index].text) }
         self.words = words
-    }
-
-    private static func inReadingOrder(_ words: [PositionedWord], isRightToLeft: Bool) -> [PositionedWord] {
-        var visual: [(letter: [Unicode.Scalar], word: Int?)] = []
-        for (index, word) in words.enumerated() {
-            if index > 0 { visual.append(([" "], nil)) }
-            let scalars: [Unicode.Scalar] = Array(word.text.unicodeScalars)
-            // A recognised word is in reading order already, and only takes its place.
-            let standIn: [Unicode.Scalar] = [scalars.first(where: \.isAlphanumeric) ?? "!"]
-            visual += (word.isTypeset ? withMarks(scalars) : [standIn]).map { ($0, index) }
-        }
-        var (order, texts): ([Int], [Int: [Unicode.Scalar]]) = ([], [:])
-        for position in BidiOrder.logical(visual.map { $0.letter[0] }, isRightToLeft: isRightToLeft) {
-            guard let index = visual[position].word else { continue }
-            if texts[index] == nil { order.append(index) }
-            texts[index, default: []] += visual[position].letter
-        }
-        return order.map { index in
-            var word: PositionedWord = words[index]
-            guard word.isTypeset, !isSigned(word.text), let text = texts[index] else { return word }
-            word.text = String(String.UnicodeScalarView(BidiOrder.withBracketsRepaired(text)))
-            word.isRightToLeft = text.contains(where: BidiOrder.isRightToLeft)
-            return word
-        }
     }
 
     /// They change nothing in a left-to-right line. A word that has nothing else stays as it is.
@@ -104,27 +81,6 @@ extension PositionedLine {
         guard text.utf8.contains(where: { $0 > 0x7F }) else { return text }
         let kept: String.UnicodeScalarView = text.unicodeScalars.filter { !$0.properties.isBidiControl }
         return kept.isEmpty ? text : String(kept)
-    }
-
-    /// Whether a word is a number with its sign, which stands on its left in any script.
-    private static func isSigned(_ text: String) -> Bool {
-        text.first.map("-+\u{2212}".contains) == true
-            && text.dropFirst().allSatisfy { $0.isNumber || ".,%".contains($0) }
-    }
-
-    /// Each letter with its vowel marks behind it. Some programs draw the marks first, which shows at a word's beginning.
-    private static func withMarks(_ scalars: [Unicode.Scalar]) -> [[Unicode.Scalar]] {
-        func isMark(_ scalar: Unicode.Scalar) -> Bool { scalar.properties.generalCategory == .nonspacingMark }
-        let areMarksFirst: Bool = scalars.first.map(isMark) ?? false
-        var letters: [[Unicode.Scalar]] = []
-        for scalar in areMarksFirst ? scalars.reversed() : scalars {
-            if isMark(scalar), !letters.isEmpty {
-                letters[letters.count - 1].append(scalar)
-            } else {
-                letters.append([scalar])
-            }
-        }
-        return areMarksFirst ? letters.reversed() : letters
     }
 
     /// Ligatures and Arabic presentation forms become their letters, and what XML cannot hold becomes U+FFFD.
