@@ -160,7 +160,7 @@ class FontCheckTests(DocumentTest):
         line = f"(Due 2021) Tj {hyphen} (03) Tj {hyphen} [(16 to all Kauf) {{kern}} (leute)] TJ"
         codes = sorted(set(b"Due 2021 03 16 to all Kaufleute"))
         # poppler goes by the first glyph, or by a code that the base encoding names "m".
-        for first, unit, is_m in itertools.product([150, 280, 1400], [1, 50], [False, True]):
+        for first, unit, is_m in itertools.product([150, 280, 1400], [0.25, 0.4, 1, 3, 50], [False, True]):
             widths = [first if code == (ord("m") if is_m else 1) else 600 * (code in codes) for code in range(1, 127)]
             glyphs = [stream("", b"600 0 d0 BT /C 1000 Tf (%c) Tj ET" % code) for code in codes]
             names = "".join(f"{code}/uni{code:04X} " for code in [1, *codes])
@@ -177,7 +177,7 @@ class FontCheckTests(DocumentTest):
                 + f"/Resources<</Font<</T 5 0 R/F{FONT % 'Times-Roman'}>>>>>>".encode(),
                 stream("", drawing.encode()), font.encode(), *glyphs,
             ]))
-        self.assertEqual([row["text"].strip() for row in self.rows("in")], ["Due 2021-03-16 to all Kaufleute"] * 12)
+        self.assertEqual([row["text"].strip() for row in self.rows("in")], ["Due 2021-03-16 to all Kaufleute"] * 30)
 
     def test_actual_text_adds_nothing_that_is_not_drawn(self) -> None:
         span = ") Tj /Span<</ActualText<FEFF{}>>> BDC ({}) Tj EMC ("
@@ -237,11 +237,11 @@ class FontCheckTests(DocumentTest):
             "\u05d0\u05d1\u05d2 \u200e555 0199 12\u200e \u05d3\u05d4\u05d5",
         ])
 
-    def test_a_mirrored_bracket_does_not_contradict_its_actual_text(self) -> None:
-        opening, closing = (f") Tj /Span<</ActualText<FEFF{stated}>>> BDC (\\{drawn}) Tj EMC ("
-                            for stated, drawn in (("0028", ")"), ("0029", "(")))
-        lines = [f"fed {closing}ihg{opening} cba"]
-        [row] = self.rows(self.write("in.pdf", document("1 beginbfrange <61> <7a> <05d0> endbfrange", "Courier",
-                                                        lines=lines)))
-        self.assertEqual(row["text"].strip(), "\u05d0\u05d1\u05d2 (\u05d6\u05d7\u05d8) \u05d3\u05d4\u05d5")
+    def test_a_mirrored_sign_does_not_contradict_its_actual_text(self) -> None:
+        opening, closing, greater = (f") Tj /Span<</ActualText<FEFF00{stated}>>> BDC <{drawn}> Tj EMC ("
+                                     for stated, drawn in (("28", "29"), ("29", "28"), ("3E", "3C")))
+        mapped = "1 beginbfrange <61> <7a> <05d0> endbfrange"
+        page = document(mapped, "Courier", lines=[f"65 {greater} {closing}fed{opening} cba"])
+        [row] = self.rows(self.write("in.pdf", page))
+        self.assertEqual(row["text"].strip(), "\u05d0\u05d1\u05d2 (\u05d3\u05d4\u05d5) > 65")
         self.assertNotIn("ActualText", row.get("remark") or "")

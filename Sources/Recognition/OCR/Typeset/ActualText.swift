@@ -48,8 +48,10 @@ struct ActualText {
             Set(words.filter { !$0.mayBeMask }.map(\.scalars)).count >= Rules.wrongFontWords
                 && 2 * words.count > drawn.count { $0.glyphs[0].font == font && Self.isComparable($0) }
         }
+        let mayBeMirrored: Bool = stated.contains { $0.scalars.contains(where: BidiOrder.isRightToLeft) }
         for (index, piece) in stated.enumerated() {
-            let contradicts: Bool? = shown[index].isEmpty ? false : Self.contradicts(piece, shown[index])
+            let contradicts: Bool? =
+                shown[index].isEmpty ? false : Self.contradicts(piece, shown[index], mayBeMirrored: mayBeMirrored)
             if differing[index].contains(where: { wrongFonts[$0.glyphs[0].font] == nil && !Self.respells(piece, $0) }) {
                 pieces += shown[index]
                 ignoredCount += differing[index].count
@@ -90,9 +92,12 @@ struct ActualText {
 
     /// Whether both differ in more than case, accents, spacing, leaders, hyphenation and ligatures. Nil if they differ in letters
     /// beyond ASCII, which a font's map may lack.
-    private static func contradicts(_ piece: TypesetWord, _ shown: [TypesetWord]) -> Bool? {
+    private static func contradicts(_ piece: TypesetWord, _ shown: [TypesetWord], mayBeMirrored: Bool) -> Bool? {
         let glyphs: [Unicode.Scalar] = Array(shown.map(\.scalars).joined(separator: [" "]))
         var (stated, drawn) = (spelling(piece.scalars)[...], spelling(glyphs)[...])
+        if mayBeMirrored {
+            (stated, drawn) = (stated.map(BidiOrder.unmirrored)[...], drawn.map(BidiOrder.unmirrored)[...])
+        }
         guard !drawn.isEmpty, !glyphs.contains(where: \.isMeaningless) else { return false }
         guard !stated.isEmpty else {
             return drawn.contains(where: \.isAlphanumeric)
@@ -195,7 +200,6 @@ struct ActualText {
         let plain: [Unicode.Scalar] = text.normalised(.nfkc).folded.unicodeScalars
             .filter { ![.control, .format].contains($0.properties.generalCategory) && !$0.properties.isWhitespace }
             .map { $0.properties.isDash ? "-" : $0.properties.isQuotationMark ? "'" : $0 == "\u{2044}" ? "/" : $0 }
-            .map(BidiOrder.unmirrored)
         return plain.enumerated().filter { index, own in
             let (before, after) = (plain[..<index].last, plain[(index + 1)...].first)
             let isLeader: Bool = ".-_·".unicodeScalars.contains(own) && (before == own || after == own)

@@ -7,6 +7,7 @@ enum BidiOrder {
     /// Stands for a gap that is wider than a space, as between the cells of a row.
     static let wideSpace: Unicode.Scalar = "\u{2003}"
 
+    private static let thousandDigits: Int = 3
     private static let brackets: [(opening: Unicode.Scalar, closing: Unicode.Scalar)] = [
         ("(", ")"), ("[", "]"), ("{", "}"),
     ]
@@ -43,18 +44,24 @@ enum BidiOrder {
             line.indices.contains(index) && line[index].properties.generalCategory == .decimalNumber
         }
         var tied: [Unicode.Scalar] = line
-        for (index, own) in line.enumerated() {
-            if own == " ", isDigit(index - 1), isDigit(index + 1) {
-                tied[index] = "\u{A0}"
-            } else if own == "%", isDigit(index - 1) {
-                tied[index] = line[index - 1]
-            } else if "-+\u{2212}".unicodeScalars.contains(own), index == 0 || !line[index - 1].isAlphanumeric,
-                let digit = line[(index + 1)...].firstIndex(where: { $0.properties.generalCategory != .currencySymbol }
-                ),
-                // A dash after the integer that begins a line numbers a list.
-                isDigit(digit), own != "-" || !line.indices[(index + 1)...].allSatisfy(isDigit)
+        for number in line.indices.split(whereSeparator: {
+            !isDigit($0) && !(line[$0] == " " && isDigit($0 - 1) && isDigit($0 + 1))
+        })
+        where isGrouped(line[number], hasPlus: line[..<number.lowerBound].last == "+") {
+            for index in number where line[index] == " " { tied[index] = "\u{A0}" }
+        }
+        for word in line.split(whereSeparator: isSpace) {
+            guard let first = word.firstIndex(where: \.isAlphanumeric),
+                let last = word.lastIndex(where: \.isAlphanumeric)
+            else { continue }
+            if isDigit(last), word[(last + 1)...].first == "%" { tied[last + 1] = line[last] }
+            // A dash after the integer that begins a line numbers a list.
+            if isDigit(first),
+                let sign = word[..<first].lastIndex(where: { $0.properties.generalCategory != .currencySymbol }),
+                "+\u{2212}".unicodeScalars.contains(line[sign])
+                    || line[sign] == "-" && !line.indices[(sign + 1)...].allSatisfy(isDigit)
             {
-                tied.replaceSubrange(index..<digit, with: repeatElement(line[digit], count: digit - index))
+                tied.replaceSubrange(sign..<first, with: repeatElement(line[first], count: first - sign))
             }
         }
         func isForeign(_ index: Int) -> Bool {
@@ -67,6 +74,14 @@ enum BidiOrder {
             if isBeforeLetter, tied[index].isASCIIDigit { tied[index] = "a" }
         }
         return tied
+    }
+
+    /// Whether digits and spaces, from left to right, are a telephone number or a number in groups of thousands.
+    private static func isGrouped(_ number: ArraySlice<Unicode.Scalar>, hasPlus: Bool) -> Bool {
+        let groups: [[Double?]] = number.split(separator: " ").map { $0.map(\.properties.numericValue) }
+        guard groups[0].first != 0 else { return groups[0].contains { $0 != 0 } }
+        return hasPlus
+            || groups[0].count <= thousandDigits && groups.dropFirst().allSatisfy { $0.count == thousandDigits }
     }
 
     /// Returns a word with opening brackets before its letters and digits, and closing brackets after them. Some PDFs
@@ -87,9 +102,11 @@ enum BidiOrder {
         return versions.first(where: isBalanced) ?? versions[0]
     }
 
-    /// The same for a bracket and its mirror image.
+    /// The same for a character and its mirror image, which right-to-left text draws instead.
     static func unmirrored(_ scalar: Unicode.Scalar) -> Unicode.Scalar {
-        brackets.first { $0.closing == scalar }?.opening ?? scalar
+        var image: FriBidiChar = scalar.value
+        fribidi_get_mirror_char(scalar.value, &image)
+        return Unicode.Scalar(min(image, scalar.value)) ?? scalar
     }
 
     private static func isBalanced(_ word: [Unicode.Scalar]) -> Bool {
