@@ -49,6 +49,26 @@ def document(mapped: str, font: str, matrix: str = "1 0 0 1", lines: list[str] =
     ])
 
 
+def type_3(drawing: str, unit: float, widths: dict[int, int]) -> bytes:
+    """With a Type 3 font as /T, whose em is `unit` units of text space. It draws Courier, and names no "m"."""
+    codes = sorted(widths.keys() - {ord("m")})
+    names = "".join(f"{code}/uni{code:04X} " for code in codes)
+    procedures = "".join(f"/uni{code:04X} {6 + index} 0 R" for index, code in enumerate(codes))
+    font = (f"<</Type/Font/Subtype/Type3/FontMatrix[{unit / 1000} 0 0 {unit / 1000} 0 0]/FontBBox[0 0 0 0]"
+            f"/FirstChar 1/LastChar 126/Widths[{' '.join(str(widths.get(code, 0)) for code in range(1, 127))}]"
+            f"/Encoding<</Differences[{names}]>>/CharProcs<<{procedures}>>"
+            f"/Resources<</Font<</C{FONT % 'Courier'}>>>>>>")
+    return assembled([
+        b"<</Type/Catalog/Pages 2 0 R>>",
+        b"<</Type/Pages/Kids[3 0 R]/Count 1>>",
+        b"<</Type/Page/Parent 2 0 R/MediaBox[0 0 380 90]/Contents 4 0 R"
+        + f"/Resources<</Font<</T 5 0 R/F{FONT % 'Times-Roman'}>>>>>>".encode(),
+        stream("", drawing.encode()),
+        font.encode(),
+        *(stream("", b"600 0 d0 BT /C 1000 Tf (%c) Tj ET" % code) for code in codes),
+    ])
+
+
 def typeset(lines: list[str], has_fallback: bool = False) -> bytes:
     """In DejaVu, or with only the characters beyond ASCII in it, as a program does that falls back on another font."""
     pdfmetrics.registerFont(TTFont("Sans", ImageFont.truetype("DejaVuSans.ttf").path))
@@ -158,25 +178,11 @@ class FontCheckTests(DocumentTest):
         # A hyphen comes from a fallback font, and kerning widens a word.
         hyphen = "/F 12 Tf (-) Tj /T {size} Tf"
         line = f"(Due 2021) Tj {hyphen} (03) Tj {hyphen} [(16 to all Kauf) {{kern}} (leute)] TJ"
-        codes = sorted(set(b"Due 2021 03 16 to all Kaufleute"))
         # poppler goes by the first glyph, or by a code that the base encoding names "m".
-        for first, unit, is_m in itertools.product([150, 280, 1400], [0.25, 0.4, 1, 3, 50], [False, True]):
-            widths = [first if code == (ord("m") if is_m else 1) else 600 * (code in codes) for code in range(1, 127)]
-            glyphs = [stream("", b"600 0 d0 BT /C 1000 Tf (%c) Tj ET" % code) for code in codes]
-            names = "".join(f"{code}/uni{code:04X} " for code in [1, *codes])
-            procedures = "".join(f"/uni{code:04X} {6 + index} 0 R" for index, code in enumerate(codes))
-            font = (f"<</Type/Font/Subtype/Type3/FontMatrix[{unit / 1000} 0 0 {unit / 1000} 0 0]/FontBBox[0 0 0 0]"
-                    f"/FirstChar 1/LastChar 126/Widths[{' '.join(map(str, widths))}]"
-                    f"/Encoding<</Differences[{names}]>>"
-                    f"/CharProcs<<{procedures}>>/Resources<</Font<</C{FONT % 'Courier'}>>>>>>")
+        for first, unit, code in itertools.product([150, 280, 1400], [0.25, 0.4, 1, 3, 50], [1, ord("m")]):
+            widths = dict.fromkeys(b"Due 2021 03 16 to all Kaufleute", 600) | {code: first}
             drawing = f"BT /T {{size}} Tf 20 40 Td {line} ET".format(size=12 / unit, kern=-90 * unit)
-            self.write(f"in/{first}-{unit}-{is_m}.pdf", assembled([
-                b"<</Type/Catalog/Pages 2 0 R>>",
-                b"<</Type/Pages/Kids[3 0 R]/Count 1>>",
-                b"<</Type/Page/Parent 2 0 R/MediaBox[0 0 380 90]/Contents 4 0 R"
-                + f"/Resources<</Font<</T 5 0 R/F{FONT % 'Times-Roman'}>>>>>>".encode(),
-                stream("", drawing.encode()), font.encode(), *glyphs,
-            ]))
+            self.write(f"in/{first}-{unit}-{code}.pdf", type_3(drawing, unit, widths))
         self.assertEqual([row["text"].strip() for row in self.rows("in")], ["Due 2021-03-16 to all Kaufleute"] * 30)
 
     def test_actual_text_adds_nothing_that_is_not_drawn(self) -> None:
@@ -245,3 +251,8 @@ class FontCheckTests(DocumentTest):
         [row] = self.rows(self.write("in.pdf", page))
         self.assertEqual(row["text"].strip(), "\u05d0\u05d1\u05d2 (\u05d3\u05d4\u05d5) > 65")
         self.assertNotIn("ActualText", row.get("remark") or "")
+
+    def test_a_type_3_font_of_few_glyphs_and_a_small_em_keeps_its_numbers_apart(self) -> None:
+        rows = "".join(f"[({row.replace(' ', ') -110 (')})] TJ T* " for row in ("1850 120 15", "1851 205 18"))
+        self.write("in.pdf", type_3(f"BT /T 34 Tf 14 TL 20 60 Td {rows} ET", 0.35, dict.fromkeys(b"01258", 600)))
+        self.assertEqual(self.rows("in.pdf")[0]["text"].splitlines(), ["1850 120 15", "1851 205 18"])

@@ -14,9 +14,7 @@ constexpr int matrix_digits = 12;
 // In ems: what poppler assumes of an "m" and of any other glyph.
 constexpr double m_width = 0.6, usual_width = 0.5;
 // In units of text space. Where the median width is within a range, that unit is the em, as in all other fonts.
-// A font of a few glyphs may have only narrow signs.
-constexpr double least_median = 0.35, least_median_of_few = 0.2, greatest_median = 1.1;
-constexpr size_t few_count = 8;
+constexpr double least_median = 0.35, greatest_median = 1.1;
 
 struct Glyph {
     std::string name;
@@ -65,8 +63,7 @@ double em_of(const Glyphs &glyphs) {
     if (widths.empty()) return 1;
     std::sort(widths.begin(), widths.end());
     const double median = widths[widths.size() / 2];
-    const double least = widths.size() <= few_count ? least_median_of_few : least_median;
-    return median >= least && median <= greatest_median ? 1 : median / usual_width;
+    return median >= least_median && median <= greatest_median ? 1 : median / usual_width;
 }
 
 } // namespace
