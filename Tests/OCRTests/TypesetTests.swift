@@ -302,7 +302,7 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         #expect(WordFragments.resolved(in: lines) { _ in [] }.flatMap(\.words).map(\.text) == expected)
     }
 
-    @Test func `a text layer has a space that pdftotext sees between overlapping words`() throws {
+    private func layer(of words: [PositionedWord]) throws -> String {
         let page = try DecodedPage(image: try #require(ocr_image_grey(200, 100, 300)), orientation: .upright)
         let job = PageJob(
             number: 1, language: "eng", directory: "", profile: Profile(outputs: [.pdf]), limits: RecognitionLimits(),
@@ -310,13 +310,22 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         let reading = PageReading()
         var request = ocr_request(page, number: 1, profile: job.profile)
         ocr_engine_analyse(nil, page.image, &request, &reading.page)
-        let words = [("made", 0), ("of", 70)].map { PositionedWord(text: $0, box: box($1, $0)) }
-        let line = PositionedLine(words: words, box: box(0, "madeof"), beginsBlock: true)
+        let line = PositionedLine(words: words, box: words[0].box.union(words[1].box), beginsBlock: true)
         try reading.replace([line], of: page, job, judgesInk: false, isLayerOnly: true)
-        let layer = String(cString: try #require(reading.page.layer))
+        return String(cString: try #require(reading.page.layer))
+    }
+
+    @Test func `a text layer has a space that pdftotext sees between overlapping words`() throws {
+        let layer = try layer(of: [("made", 0), ("of", 70)].map { PositionedWord(text: $0, box: box($1, $0)) })
         let space = try #require(layer.firstMatch(of: /(\S+) Tz<0020>/))
         // In percent of half the font's size, of which pdftotext -raw needs 0.15.
         #expect(try #require(Double(space.1)) > 30)
+    }
+
+    @Test func `a text layer squeezes neither of two words that stand one above the other`() throws {
+        let layer = try layer(of: [("made", 50), ("paid", 0)].map { PositionedWord(text: $0, box: box(0, $0, y: $1)) })
+        let scales = layer.matches(of: /(\S+) Tz<[0-9A-F]{16}>/).map { Double($0.1) }
+        #expect(scales.count == 2 && scales[0] == scales[1])
     }
 
     @Test func `a suspect word does not yield to the reading of a small part`() {

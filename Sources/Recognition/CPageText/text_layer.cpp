@@ -13,10 +13,15 @@ using ocr::written;
 
 namespace {
 
+// Of the font's size: the middle of a glyph above its baseline.
+constexpr double middle_rise = 0.3;
+
 // Words without a space between them, along their line.
 struct Run {
     std::u32string text;
     double begin = 0, end = 0;
+    // Of its first word.
+    Point middle;
 };
 
 struct Line {
@@ -77,14 +82,36 @@ void add_word(Line &line, const std::u32string &text, const ocr::Rectangle &box,
     const double at = (middle.x - line.origin.x) * line.along.x + (middle.y - line.origin.y) * line.along.y;
     const bool is_level = std::fabs(line.along.x) >= std::fabs(line.along.y);
     const double half = (is_level ? box.right - box.left : box.bottom - box.top) / 2.0;
-    if (follows_space || line.runs.empty()) return line.runs.push_back({text, at - half, at + half});
+    if (follows_space || line.runs.empty()) return line.runs.push_back({text, at - half, at + half, middle});
     Run &run = line.runs.back();
-    run = {run.text + text, std::min(run.begin, at - half), std::max(run.end, at + half)};
+    run = {run.text + text, std::min(run.begin, at - half), std::max(run.end, at + half), run.middle};
 }
 
-void write(Line &line, const ocr::Frame &frame, std::string &operators) {
+// With its words in order. Of two that lie one above the other, the first would be squeezed to nothing, so each of those
+// gets a line of its own.
+std::vector<Line> unstacked(Line line) {
+    std::vector<Run> runs = std::move(line.runs);
+    std::stable_sort(runs.begin(), runs.end(), [](const Run &a, const Run &b) { return a.begin < b.begin; });
+    const Point down = {-line.along.y, line.along.x};
+    const auto depth = [&](const Run &run) { return (run.middle.x - line.origin.x) * down.x + (run.middle.y - line.origin.y) * down.y; };
+    const auto is_under_next = [&](size_t index) {
+        return index + 1 < runs.size() && runs[index + 1].begin < runs[index].end
+               && 2 * std::fabs(depth(runs[index]) - depth(runs[index + 1])) > line.size;
+    };
+    std::vector<Line> lines = {{line.origin, line.along, line.size, {}}};
+    for (size_t index = 0; index < runs.size(); index++) {
+        if (is_under_next(index) || (index > 0 && is_under_next(index - 1))) {
+            const double drop = depth(runs[index]) + middle_rise * line.size;
+            lines.push_back({{line.origin.x + drop * down.x, line.origin.y + drop * down.y}, line.along, line.size, {runs[index]}});
+        } else {
+            lines[0].runs.push_back(runs[index]);
+        }
+    }
+    return lines;
+}
+
+void write(const Line &line, const ocr::Frame &frame, std::string &operators) {
     if (line.runs.empty()) return;
-    std::stable_sort(line.runs.begin(), line.runs.end(), [](const Run &a, const Run &b) { return a.begin < b.begin; });
     const double middle = (line.runs.front().begin + line.runs.back().end) / 2;
     const ocr_map map = frame.map_at({line.origin.x + middle * line.along.x, line.origin.y + middle * line.along.y});
     // The rows of an image count downward, and glyphs stand upward.
@@ -130,7 +157,7 @@ std::string ocr::layer(const PageText &page, const Frame &frame) {
             if (word.is_right_to_left) reverse_for_display(text);
             if (!text.empty()) add_word(line, text, word.box, word.spaces > 0);
         }
-        write(line, frame, operators);
+        for (const ::Line &part : unstacked(std::move(line))) write(part, frame, operators);
     });
     return operators.empty() ? operators : "BT 3 Tr " + operators + "ET";
 }

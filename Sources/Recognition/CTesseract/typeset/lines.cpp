@@ -87,15 +87,22 @@ void follow_slant(Line &line) {
     for (Point *end : {&line.from, &line.to}) end->y = middle_at(end->x) + height / 2 - line.descenders;
 }
 
-// A new line, or one of typeset words only, takes its measures from its words.
+int quarter_turns_of(const Line &line) { return line.is_vertical_script ? 1 : (360 - line.degrees) / 90 % 4; }
+
+bool has_only_typeset(const Line &line) {
+    return std::all_of(line.words.begin(), line.words.end(), [](const Word &word) { return word.is_typeset; });
+}
+
+// A line takes its measures from its words if it is new or turned anew, or if it has or had only typeset words.
 void fill(Line &line, const ocr_line &given, bool is_new) {
+    is_new = is_new || given.quarter_turns != quarter_turns_of(line) || (!line.words.empty() && has_only_typeset(line));
     std::vector<Word> words;
     for (const ocr_word *word = given.words; word != given.words + given.word_count; word++) {
         words.push_back({word->text, word->confidence, rectangle(word->box), word->spaces, word->is_right_to_left, false, word->is_typeset});
     }
     line.words = std::move(words);
     line.rank = given.rank;
-    const bool is_typeset = std::all_of(line.words.begin(), line.words.end(), [](const Word &word) { return word.is_typeset; });
+    const bool is_typeset = has_only_typeset(line);
     if (line.words.empty() || !(is_new || is_typeset)) return;
     const Rectangle box = box_around(line.words);
     line.degrees = (360 - 90 * given.quarter_turns) % 360;
@@ -145,8 +152,7 @@ std::vector<std::pair<Line, bool>> typeset_lines(const Block &block) {
     std::vector<std::pair<Line, bool>> lines;
     for (const Paragraph &paragraph : block.paragraphs) {
         for (const Line &line : paragraph.lines) {
-            const bool is_typeset = std::all_of(line.words.begin(), line.words.end(), [](const Word &word) { return word.is_typeset; });
-            if (block.kind != Block::Kind::text || !line.is_level() || !is_typeset) return {};
+            if (block.kind != Block::Kind::text || !line.is_level() || !has_only_typeset(line)) return {};
             lines.emplace_back(line, &line == &paragraph.lines[0]);
         }
     }
@@ -284,7 +290,7 @@ const ocr_line *ocr_page_lines(ocr_page *page, size_t *count) {
             for (const Word &word : line.words) {
                 words.push_back({word.text.c_str(), box_of(word.box), word.confidence, word.spaces, word.is_right_to_left, word.is_typeset});
             }
-            const int turns = line.is_vertical_script ? 1 : (360 - line.degrees) / 90 % 4;
+            const int turns = quarter_turns_of(line);
             const int table = block.kind == Block::Kind::table ? static_cast<int>(&block - layout.text.blocks.data()) + 1 : 0;
             layout.lines.push_back({box_of(line.box), turns, line.baseline_at(0), line.slope(), line.height, false, false, -1, table, words.data(), words.size(), 0, 0, 0});
         });

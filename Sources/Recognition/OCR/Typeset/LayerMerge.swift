@@ -85,6 +85,8 @@ struct LayerMerge {
     private mutating func correct(line index: Int, from layer: [TextAudit.Entry], _ labels: CoveringLabels) {
         let line: PositionedLine = lines[index]
         let near: [TextAudit.Entry] = layer.filter { $0.word.placed.box.intersection(line.box).area > 0 }
+        let opposite: Int = (line.quarterTurns + 2) % 4
+        var invertedCount: Int = 0
         lines[index].words = line.words.flatMap { read -> [PositionedWord] in
             let under: [TextAudit.Entry] = near.filter { Self.overlap(read, $0.word) > Rules.coveredShare }
             guard !read.isTypeset, !under.isEmpty, !under.contains(where: { $0.word.placed.text == read.text }),
@@ -100,6 +102,7 @@ struct LayerMerge {
                 return [read]
             }
             correctedCount += under.count
+            invertedCount += under.count { $0.word.quarterTurns == opposite }
             return own.words.enumerated().map { position, word in
                 var taken: PositionedWord = read
                 (taken.text, taken.spaces) = (word.text, position == 0 ? read.spaces : 1)
@@ -107,6 +110,10 @@ struct LayerMerge {
                 return taken
             }
         }
+        // A line that was read upside down has its words from the wrong end.
+        guard 2 * invertedCount > lines[index].words.count else { return }
+        lines[index].quarterTurns = opposite
+        lines[index].order(isPageRightToLeft: false)
     }
 
     /// The stronger the evidence for the layer's words, the more confidence a reading needs to stay.

@@ -1,0 +1,42 @@
+"""A line of an OCR layer stays whole and in order in the searchable PDF, however it is turned."""
+
+from __future__ import annotations
+
+import itertools
+
+from documents import DocumentTest, pdf, stream, tool
+
+PROSE = [
+    "The parish council met on Monday to discuss the bridge.",
+    "Several members spoke about the cost of the timber.",
+    "It was agreed that the work should begin in the spring.",
+    "The clerk was asked to write to the county surveyor.",
+]
+NOTE = "Received by the County Record Office"
+MATRICES = {"down": "0 -1 1 0 370 280", "up": "0 1 -1 0 380 40", "inverted": "-1 0 0 -1 300 30"}
+
+
+def layered(matrix: str, shown: list[str]) -> bytes:
+    """A scan of `shown` and of a turned note, with `PROSE` and that note as its layer."""
+    def drawing(lines: list[str]) -> str:
+        body = "".join(f"({line}) Tj T* " for line in 3 * lines)
+        return f"BT /F 12 Tf 18 TL 20 280 Td {body} {matrix} Tm ({NOTE}) Tj ET"
+
+    scan = tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(drawing(shown), size="396 306", font="Times-Roman"))
+    keys = "/Subtype/Image/Width 1100/Height 850/ColorSpace/DeviceRGB/BitsPerComponent 8/Filter/DCTDecode"
+    return pdf(f"q 396 0 0 306 0 0 cm /I Do Q 3 Tr {drawing(PROSE)}", stream(keys, scan),
+               resources="/XObject<</I 5 0 R>>", size="396 306", font="Times-Roman")
+
+
+class LayerTests(DocumentTest):
+    def test_a_turned_line_keeps_its_words_whether_the_layer_is_merged_or_kept(self) -> None:
+        # With its letters reversed, a scan has the strokes of the layer but no words, so that the layer is kept.
+        scans = {"merged": PROSE, "kept": [" ".join(word[::-1] for word in line.split()) for line in PROSE]}
+        names = []
+        for (turn, matrix), (kind, shown) in itertools.product(MATRICES.items(), scans.items()):
+            names.append(self.write(f"in/{turn}-{kind}.pdf", layered(matrix, shown)).name)
+        self.ocr("run", "in", "--to", "out", "--format", "text,pdf")
+        for name in names:
+            with self.subTest(name):
+                self.assertIn(NOTE, (self.folder / f"out/{name}.txt").read_text())
+                self.assertIn(NOTE, tool("pdftotext", self.folder / f"out/{name}.pdf", "-").decode())
