@@ -14,6 +14,8 @@ PROSE = [
 ]
 NOTE = "Received by the County Record Office"
 MATRICES = {"down": "0 -1 1 0 370 280", "up": "0 1 -1 0 380 40", "inverted": "-1 0 0 -1 300 30"}
+# So close to the prose that its lines are read as beginning with parts of the note.
+MARGIN = "0 -1 1 0 7 290"
 
 
 def layered(matrix: str, shown: list[str]) -> bytes:
@@ -40,3 +42,9 @@ class LayerTests(DocumentTest):
             with self.subTest(name):
                 self.assertIn(NOTE, (self.folder / f"out/{name}.txt").read_text())
                 self.assertIn(NOTE, tool("pdftotext", self.folder / f"out/{name}.pdf", "-").decode())
+
+    def test_a_note_across_several_lines_has_each_word_once(self) -> None:
+        self.ocr("run", self.write("in.pdf", layered(MARGIN, PROSE)), "--to", "out", "--format", "text,pdf")
+        searchable = tool("pdftotext", self.folder / "out/in.pdf.pdf", "-").decode()
+        for text in (self.folder / "out/in.pdf.txt").read_text(), searchable:
+            self.assertEqual([text.count(word) for word in ("Received", "County", "Record", "Office")], [1] * 4, text)

@@ -2,7 +2,7 @@
 //
 // Invariants:
 // - Unless the scan shows a word's strokes, the layer changes no digit and adds at most one letter, and none to a name.
-// - No word of the layer is added where a reading stays.
+// - No word of the layer is added where a reading stays, and no turned word twice.
 
 import PageLayout
 import SystemSupport
@@ -38,6 +38,8 @@ struct LayerMerge {
     private(set) var uncheckedCount: Int = 0
     /// Whether recognition failed on much of what the layer has, as on handwriting or a dark or rotated scan.
     private(set) var isLayerBetter: Bool = false
+    /// The boxes of the layer's words that have replaced a reading.
+    private var used: [PageBox] = []
     private let isReliable: Bool
     private let isInDictionary: (String) -> Bool
     private let isReadable: (Unicode.Scalar) -> Bool
@@ -98,10 +100,16 @@ struct LayerMerge {
                 $0.isShown && $0.isRotated && ($0.word.isSteep || $0.word.quarterTurns != line.quarterTurns)
                     && !labels.cover($0)
             }
+            // A word that runs across a line of text is no part of it, and is added whole afterwards.
+            let crosses: Bool =
+                isReliable && under.allSatisfy { ($0.word.quarterTurns + line.quarterTurns) % 2 == 1 }
+                && line.words.contains { $0.confidence >= Rules.confident }
+            if isRotated, crosses || under.allSatisfy({ used.contains($0.word.placed.box) }) { return [] }
             guard isRotated || prefers(own.words.map(\.text), to: read, areShown: under.allSatisfy(\.isShown)) else {
                 return [read]
             }
             correctedCount += under.count
+            used += under.map(\.word.placed.box)
             invertedCount += under.count { $0.word.quarterTurns == opposite }
             return own.words.enumerated().map { position, word in
                 var taken: PositionedWord = read
