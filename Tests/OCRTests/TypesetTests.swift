@@ -529,7 +529,7 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         ("dgba dgba PDF .3", "3. PDF abgd abgd"), ("dgba -3", "3- abgd"), ("(a)3 dgba", "abgd 3(a)"),
         ("dgba 650 1948 dgba", "abgd 1948 650 abgd"), ("87 95 100 dgba", "abgd 100 95 87"),
         ("+972 3 555 1234 dgba", "abgd +972 3 555 1234"), ("1234 555 3 972+ dgba", "abgd +972 3 555 1234"),
-        ("03 555 1234 dgba", "abgd 03 555 1234"), ("4.5%-3.5% dgba", "abgd 3.5%-4.5%"),
+        ("dgba -2-5", "2-5- abgd"), ("03 555 1234 dgba", "abgd 03 555 1234"), ("4.5%-3.5% dgba", "abgd 3.5%-4.5%"),
         ("SIGNED BY 12 ,gd ba MAY FOR THE HARBOUR", "SIGNED BY ab dg, 12 MAY FOR THE HARBOUR"),
     ])
     func `right-to-left text comes in reading order`(visual: String, logical: String) {

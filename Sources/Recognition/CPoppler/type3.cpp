@@ -14,7 +14,8 @@ constexpr int matrix_digits = 12;
 // In ems: what poppler assumes of an "m" and of any other glyph.
 constexpr double m_width = 0.6, usual_width = 0.5;
 // In units of text space. Where the median width is within a range, that unit is the em, as in all other fonts.
-constexpr double least_median = 0.35, greatest_median = 1.1;
+// Emoji are a quarter wider than their em.
+constexpr double least_median = 0.35, greatest_median = 1.3;
 
 struct Glyph {
     std::string name;

@@ -55,11 +55,12 @@ enum BidiOrder {
                 let last = word.lastIndex(where: \.isAlphanumeric)
             else { continue }
             if isDigit(last), word[(last + 1)...].first == "%" { tied[last + 1] = line[last] }
-            // A dash after the integer that begins a line numbers a list.
+            // A dash also ends the number of a list item or a section.
             if isDigit(first),
                 let sign = word[..<first].lastIndex(where: { $0.properties.generalCategory != .currencySymbol }),
                 "+\u{2212}".unicodeScalars.contains(line[sign])
-                    || line[sign] == "-" && !line.indices[(sign + 1)...].allSatisfy(isDigit)
+                    || line[sign] == "-" && !word[first...].contains("-")
+                        && !line.indices[(sign + 1)...].allSatisfy(isDigit)
             {
                 tied.replaceSubrange(sign..<first, with: repeatElement(line[first], count: first - sign))
             }
