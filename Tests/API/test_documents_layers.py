@@ -18,11 +18,11 @@ MATRICES = {"down": "0 -1 1 0 370 280", "up": "0 1 -1 0 380 40", "inverted": "-1
 MARGIN = "0 -1 1 0 7 290"
 
 
-def layered(matrix: str, shown: list[str]) -> bytes:
+def layered(matrix: str, shown: list[str], note: str = NOTE) -> bytes:
     """A scan of `shown` and of a turned note, with `PROSE` and that note as its layer."""
     def drawing(lines: list[str]) -> str:
         body = "".join(f"({line}) Tj T* " for line in 3 * lines)
-        return f"BT /F 12 Tf 18 TL 20 280 Td {body} {matrix} Tm ({NOTE}) Tj ET"
+        return f"BT /F 12 Tf 18 TL 20 280 Td {body} {matrix} Tm ({note}) Tj ET"
 
     scan = tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(drawing(shown), size="396 306", font="Times-Roman"))
     keys = "/Subtype/Image/Width 1100/Height 850/ColorSpace/DeviceRGB/BitsPerComponent 8/Filter/DCTDecode"
@@ -48,3 +48,16 @@ class LayerTests(DocumentTest):
         searchable = tool("pdftotext", self.folder / "out/in.pdf.pdf", "-").decode()
         for text in (self.folder / "out/in.pdf.txt").read_text(), searchable:
             self.assertEqual([text.count(word) for word in ("Received", "County", "Record", "Office")], [1] * 4, text)
+
+    def test_a_lone_sign_of_a_layer_is_read_or_counted_and_stays_in_the_pdf(self) -> None:
+        # The codes are those of a dagger and a pilcrow.
+        level = "1 0 0 1 20 20"
+        notes = {"<": (MARGIN, "<"), "&": (MARGIN, "&"), "†": (level, "\\262"), "¶": (level, "\\266")}
+        for sign, (matrix, code) in notes.items():
+            with self.subTest(sign):
+                page = self.write(f"{ord(sign)}.pdf", layered(matrix, PROSE, f"Smith {code} Sons and others"))
+                ran = self.ocr("run", page, "--to", "out", "--format", "text,pdf")
+                if sign not in (self.folder / f"out/{page.name}.txt").read_text():
+                    self.assertRegex(ran.stderr, "OCR layer that were (not recognised|read differently)")
+                if "read differently" not in ran.stderr:
+                    self.assertIn(sign, tool("pdftotext", self.folder / f"out/{page.name}.pdf", "-").decode())

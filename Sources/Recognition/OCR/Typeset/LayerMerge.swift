@@ -152,7 +152,7 @@ struct LayerMerge {
     private static func mayReplace(_ read: PositionedWord, with text: String, isShown: Bool) -> Bool {
         let (own, other): ([Unicode.Scalar], [Unicode.Scalar]) = (text.foldedLetters, read.text.foldedLetters)
         return max(text.count, read.text.count) <= Rules.lengthLimit
-            && withPlainSigns(text) != withPlainSigns(read.text)
+            && text.withPlainSigns != read.text.withPlainSigns
             && !omitsPart(text.filter { $0 != " " }, of: read)
             && (isShown || own == other && !text.contains(where: \.isMathSymbol)
                 || own.count <= max(other.count + (text.first?.isLowercase == true ? 1 : 0), 1)
@@ -180,7 +180,7 @@ struct LayerMerge {
             return words.allSatisfy(isKnown)
         }
         var (own, other): (String, String) = ("", "")
-        for change in Self.withPlainSigns(text).difference(from: Self.withPlainSigns(read)) {
+        for change in text.withPlainSigns.difference(from: read.withPlainSigns) {
             switch change {
             case .insert(_, let character, _): own.append(character)
             case .remove(_, let character, _): other.append(character)
@@ -200,7 +200,7 @@ struct LayerMerge {
 
     /// Whether a text is a reading without some of its letters, or a number without its sign, point or unit.
     private static func omitsPart(_ text: String, of read: PositionedWord) -> Bool {
-        let (own, other): (String, String) = (withPlainSigns(text), withPlainSigns(read.text))
+        let (own, other): (String, String) = (text.withPlainSigns, read.text.withPlainSigns)
         guard own.count < other.count, own.difference(from: other).insertions.isEmpty else { return false }
         // A speck behind a number does not change its value.
         if other == own + "." || other == own + "," { return false }
@@ -264,7 +264,7 @@ struct LayerMerge {
 
     /// Whether it is spelled as words and numbers are, unlike "c0n~ent" and "fiIl".
     private static func isWellFormed(_ text: String) -> Bool {
-        let (plain, core): (String, String) = (withPlainSigns(text), core(of: text))
+        let (plain, core): (String, String) = (text.withPlainSigns, core(of: text))
         return !core.isEmpty && plain.drop(while: "\"'([«„¿¡$£€".contains).starts(with: core)
             && plain.reversed().drop(while: "\"')]».,;:!?%-".contains).starts(with: core.reversed())
             && (core.allSatisfy { $0.isNumber || ".,:/-".contains($0) }
@@ -277,11 +277,13 @@ struct LayerMerge {
     /// Without the signs around it.
     private static func core(of text: String) -> String {
         func isSign(_ character: Character) -> Bool { !character.isLetter && !character.isNumber }
-        return String(withPlainSigns(text).drop(while: isSign).reversed().drop(while: isSign).reversed())
+        return String(text.withPlainSigns.drop(while: isSign).reversed().drop(while: isSign).reversed())
     }
+}
 
+extension String {
     /// Most layers have no typographic quotation marks and dashes.
-    private static func withPlainSigns(_ text: String) -> String {
-        String(text.map { "“”".contains($0) ? "\"" : "‘’".contains($0) ? "'" : "–—".contains($0) ? "-" : $0 })
+    var withPlainSigns: String {
+        String(map { "“”".contains($0) ? "\"" : "‘’".contains($0) ? "'" : "–—".contains($0) ? "-" : $0 })
     }
 }

@@ -55,6 +55,9 @@ struct TextAudit {
     let labels: CoveringLabels
     /// The words of an OCR layer whose plausible readings have other letters or digits, with the indices of those.
     private var reread: [(entry: Entry, near: [Int])] = []
+    /// The words of an OCR layer that are only signs, and that no reading has. Many are noise, so they are counted and
+    /// kept in the PDF, but list no page for review.
+    private var signs: [(entry: Entry, isReread: Bool)] = []
     private let entries: [Entry]
     private let readings: [PositionedWord]
 
@@ -67,7 +70,10 @@ struct TextAudit {
         var open: [(entry: Entry, key: [Unicode.Scalar], near: [Int])] = []
         for entry in entries {
             let (key, box) = (Self.key(entry.word.placed.text), entry.word.placed.box)
-            guard !key.isEmpty || entry.word.trust == .refuted else { continue }
+            guard !key.isEmpty || entry.word.trust == .refuted else {
+                if entry.source == .layer { note(sign: entry) }
+                continue
+            }
             if !key.isEmpty, let equal = byKey[key]?.filter({ boxes[$0].intersection(box).area > 0 }), !equal.isEmpty {
                 matched.formUnion(equal)
             } else {
@@ -94,6 +100,16 @@ struct TextAudit {
                 missing.append(entry)
             }
         }
+    }
+
+    private mutating func note(sign entry: Entry) {
+        let own: PositionedWord = entry.word.placed
+        let near: [PositionedWord] = readings.filter { $0.box.intersection(own.box).area > 0 }
+        guard !near.contains(where: { $0.text.withPlainSigns.contains(own.text.withPlainSigns) }) else { return }
+        let isReread: Bool = near.contains {
+            $0.confidence >= Self.plausibleConfidence && 2 * $0.box.intersection(own.box).area > own.box.area
+        }
+        signs.append((entry, isReread))
     }
 
     /// Whether the readings on a word only divide it, or join it to its neighbours.
@@ -138,10 +154,11 @@ struct TextAudit {
         let suspects: [PositionedWord] = readings.filter {
             $0.isTypeset && $0.confidence <= WordOverlay.suspectWordConfidence
         }
-        let rereadCount: Int = reread.count { !isRespaced($0.entry, as: $0.near) }
+        let rereadCount: Int = reread.count { !isRespaced($0.entry, as: $0.near) } + signs.count(where: \.isReread)
+        let unreadCount: Int = count(.layer) + signs.count { !$0.isReread }
         let counts: [(String, Int)] = [
             ("words that may be missing where the PDF's embedded text is unreliable", count(.visible)),
-            ("words of its OCR layer that were not recognised (see --existing-text)", count(.layer)),
+            ("words of its OCR layer that were not recognised (see --existing-text)", unreadCount),
             ("words of its OCR layer that were read differently (see --existing-text)", rereadCount),
             ("words taken unchecked from its OCR layer", uncheckedCount),
             ("words of its kept OCR layer that do not fit the scan, and may be redacted", suspectCount),
@@ -165,7 +182,9 @@ struct TextAudit {
     /// The lines of a text layer with the missing words of the old one, instead of the implausible readings there.
     /// Nil where no such word is missing.
     func restoringLayer(in given: [PositionedLine]) -> [PositionedLine]? {
-        let lost: [Entry] = missing.filter { $0.isRemoved && !labels.cover($0) }
+        let lost: [Entry] = (missing + signs.filter { !$0.isReread }.map(\.entry)).filter {
+            $0.isRemoved && !labels.cover($0)
+        }
         guard !lost.isEmpty else { return nil }
         let (words, foreign) = (lost.map(\.word), lost.filter(\.isForeign).map(\.word))
         var lines: [PositionedLine] = given
