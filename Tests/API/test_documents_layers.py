@@ -49,13 +49,13 @@ class LayerTests(DocumentTest):
         for text in (self.folder / "out/in.pdf.txt").read_text(), searchable:
             self.assertEqual([text.count(word) for word in ("Received", "County", "Record", "Office")], [1] * 4, text)
 
-    def test_a_lone_sign_of_a_layer_is_read_or_counted_and_stays_in_the_pdf(self) -> None:
-        # The codes are those of a dagger and a pilcrow.
+    def test_a_sign_of_a_layer_is_read_or_counted(self) -> None:
         level = "1 0 0 1 20 20"
-        notes = {"<": (MARGIN, "<"), "&": (MARGIN, "&"), "†": (level, "\\262"), "¶": (level, "\\266")}
-        for sign, (matrix, code) in notes.items():
+        notes = {"<": MARGIN, "&": MARGIN, "†": level, "¶": level, "†1843": level, "Jones‡": level, "a¶b": level}
+        codes = str.maketrans({"†": "\\262", "‡": "\\263", "¶": "\\266"})
+        for number, (sign, matrix) in enumerate(notes.items()):
             with self.subTest(sign):
-                page = self.write(f"{ord(sign)}.pdf", layered(matrix, PROSE, f"Smith {code} Sons and others"))
+                page = self.write(f"{number}.pdf", layered(matrix, PROSE, f"Smith {sign} and others".translate(codes)))
                 ran = self.ocr("run", page, "--to", "out", "--format", "text,pdf")
                 if sign not in (self.folder / f"out/{page.name}.txt").read_text():
                     self.assertRegex(ran.stderr, "OCR layer that were (not recognised|read differently)")

@@ -53,10 +53,10 @@ struct TextAudit {
     /// The words that nothing in the reading stands for.
     private(set) var missing: [Entry] = []
     let labels: CoveringLabels
-    /// The words of an OCR layer whose plausible readings have other letters or digits, with the indices of those.
-    private var reread: [(entry: Entry, near: [Int])] = []
-    /// The words of an OCR layer that are only signs, and that no reading has. Many are noise, so they are counted and
-    /// kept in the PDF, but list no page for review.
+    /// Of the words of an OCR layer whose plausible readings have other letters or digits.
+    private var rereadCount: Int = 0
+    /// The words of an OCR layer of which the reading lacks only signs. Many of those are noise, so they are counted but
+    /// list no page for review.
     private var signs: [(entry: Entry, isReread: Bool)] = []
     private let entries: [Entry]
     private let readings: [PositionedWord]
@@ -71,11 +71,12 @@ struct TextAudit {
         for entry in entries {
             let (key, box) = (Self.key(entry.word.placed.text), entry.word.placed.box)
             guard !key.isEmpty || entry.word.trust == .refuted else {
-                if entry.source == .layer { note(sign: entry) }
+                noteSigns(of: entry)
                 continue
             }
             if !key.isEmpty, let equal = byKey[key]?.filter({ boxes[$0].intersection(box).area > 0 }), !equal.isEmpty {
                 matched.formUnion(equal)
+                noteSigns(of: entry, readAs: equal)
             } else {
                 open.append((entry, key, boxes.indices.filter { boxes[$0].intersection(box).area > 0 }))
             }
@@ -90,26 +91,33 @@ struct TextAudit {
                 $0 + Double(readings[$1].text.unicodeScalars.count) * Self.share(of: boxes[$1], on: entry.word)
             }
             if letterCount >= Self.letterShare * Double(max(key.count, 1)) {
-                if entry.source == .layer { reread.append((entry, near)) }
+                guard entry.source == .layer else { continue }
+                if isRespaced(entry, as: near) { noteSigns(of: entry, readAs: near) } else { rereadCount += 1 }
                 continue
             }
             // An OCR layer may lie beside the words of its scan.
             if entry.source != .visible, let moved = byKey[key]?.first(where: { !matched.contains($0) }) {
                 matched.insert(moved)
+                noteSigns(of: entry, readAs: [moved])
             } else {
                 missing.append(entry)
             }
         }
     }
 
-    private mutating func note(sign entry: Entry) {
+    /// - Parameter equal: the readings that have its letters and digits, if it has any.
+    private mutating func noteSigns(of entry: Entry, readAs equal: [Int] = []) {
         let own: PositionedWord = entry.word.placed
+        guard entry.source == .layer, own.text.unicodeScalars.contains(where: \.isSign) else { return }
         let near: [PositionedWord] = readings.filter { $0.box.intersection(own.box).area > 0 }
-        guard !near.contains(where: { $0.text.withPlainSigns.contains(own.text.withPlainSigns) }) else { return }
-        let isReread: Bool = near.contains {
+        let read: [Unicode.Scalar] = (near + equal.map { readings[$0] }).flatMap(\.text.withPlainSigns.unicodeScalars)
+        guard own.text.withPlainSigns.unicodeScalars.contains(where: { $0.isSign && !read.contains($0) }) else {
+            return
+        }
+        let isCovered: Bool = near.contains {
             $0.confidence >= Self.plausibleConfidence && 2 * $0.box.intersection(own.box).area > own.box.area
         }
-        signs.append((entry, isReread))
+        signs.append((entry, isCovered || !equal.isEmpty))
     }
 
     /// Whether the readings on a word only divide it, or join it to its neighbours.
@@ -154,12 +162,12 @@ struct TextAudit {
         let suspects: [PositionedWord] = readings.filter {
             $0.isTypeset && $0.confidence <= WordOverlay.suspectWordConfidence
         }
-        let rereadCount: Int = reread.count { !isRespaced($0.entry, as: $0.near) } + signs.count(where: \.isReread)
+        let differingCount: Int = rereadCount + signs.count(where: \.isReread)
         let unreadCount: Int = count(.layer) + signs.count { !$0.isReread }
         let counts: [(String, Int)] = [
             ("words that may be missing where the PDF's embedded text is unreliable", count(.visible)),
             ("words of its OCR layer that were not recognised (see --existing-text)", unreadCount),
-            ("words of its OCR layer that were read differently (see --existing-text)", rereadCount),
+            ("words of its OCR layer that were read differently (see --existing-text)", differingCount),
             ("words taken unchecked from its OCR layer", uncheckedCount),
             ("words of its kept OCR layer that do not fit the scan, and may be redacted", suspectCount),
             ("readings replaced by a word of its OCR layer", merge?.correctedCount ?? 0),
