@@ -18,15 +18,15 @@ MATRICES = {"down": "0 -1 1 0 370 280", "up": "0 1 -1 0 380 40", "inverted": "-1
 MARGIN = "0 -1 1 0 7 290"
 
 
-def layered(matrix: str, shown: list[str], note: str = NOTE) -> bytes:
-    """A scan of `shown` and of a turned note, with `PROSE` and that note as its layer."""
-    def drawing(lines: list[str]) -> str:
-        body = "".join(f"({line}) Tj T* " for line in 3 * lines)
+def layered(matrix: str, shown: list[str], note: str = NOTE, lines: list[str] = PROSE) -> bytes:
+    """A scan of `shown` and of a turned note, with `lines` and that note as its layer."""
+    def drawing(prose: list[str]) -> str:
+        body = "".join(f"({line}) Tj T* " for line in 3 * prose)
         return f"BT /F 12 Tf 18 TL 20 280 Td {body} {matrix} Tm ({note}) Tj ET"
 
     scan = tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(drawing(shown), size="396 306", font="Times-Roman"))
     keys = "/Subtype/Image/Width 1100/Height 850/ColorSpace/DeviceRGB/BitsPerComponent 8/Filter/DCTDecode"
-    return pdf(f"q 396 0 0 306 0 0 cm /I Do Q 3 Tr {drawing(PROSE)}", stream(keys, scan),
+    return pdf(f"q 396 0 0 306 0 0 cm /I Do Q 3 Tr {drawing(lines)}", stream(keys, scan),
                resources="/XObject<</I 5 0 R>>", size="396 306", font="Times-Roman")
 
 
@@ -61,3 +61,11 @@ class LayerTests(DocumentTest):
                     self.assertRegex(ran.stderr, "OCR layer that were (not recognised|read differently)")
                 if "read differently" not in ran.stderr:
                     self.assertIn(sign, tool("pdftotext", self.folder / f"out/{page.name}.pdf", "-").decode())
+
+    def test_any_difference_in_signs_between_scan_and_layer_has_a_remark(self) -> None:
+        pairs = [("53", "53"), ("-17", "17"), ("17", "-17"), ("A+", "A++"), ("A++", "A+"), ("53,", ",53")]
+        for number, (shown, stated) in enumerate(pairs):
+            scan, layer = ([*PROSE[:3], f"The sum of the last year was {word}"] for word in (shown, stated))
+            self.write(f"in/{number}.pdf", layered("1 0 0 1 20 20", scan, lines=layer))
+        self.assertEqual(["OCR layer" in (row.get("remark") or "") for row in self.rows("in")],
+                         [shown != stated for shown, stated in pairs])

@@ -55,7 +55,7 @@ struct TextAudit {
     let labels: CoveringLabels
     /// Of the words of an OCR layer whose plausible readings have other letters or digits.
     private var rereadCount: Int = 0
-    /// The words of an OCR layer of which the reading lacks only signs. Many of those are noise, so they are counted but
+    /// The words of an OCR layer whose reading differs only in signs. Many of those are noise, so they are counted but
     /// list no page for review.
     private var signs: [(entry: Entry, isReread: Bool)] = []
     private let entries: [Entry]
@@ -92,7 +92,11 @@ struct TextAudit {
             }
             if letterCount >= Self.letterShare * Double(max(key.count, 1)) {
                 guard entry.source == .layer else { continue }
-                if isRespaced(entry, as: near) { noteSigns(of: entry, readAs: near) } else { rereadCount += 1 }
+                if isRespaced(entry, as: near, by: Self.key) {
+                    noteSigns(of: entry, readAs: near)
+                } else {
+                    rereadCount += 1
+                }
                 continue
             }
             // An OCR layer may lie beside the words of its scan.
@@ -108,27 +112,27 @@ struct TextAudit {
     /// - Parameter equal: the readings that have its letters and digits, if it has any.
     private mutating func noteSigns(of entry: Entry, readAs equal: [Int] = []) {
         let own: PositionedWord = entry.word.placed
-        guard entry.source == .layer, own.text.unicodeScalars.contains(where: \.isSign) else { return }
-        let near: [PositionedWord] = readings.filter { $0.box.intersection(own.box).area > 0 }
-        let read: [Unicode.Scalar] = (near + equal.map { readings[$0] }).flatMap(\.text.withPlainSigns.unicodeScalars)
-        guard own.text.withPlainSigns.unicodeScalars.contains(where: { $0.isSign && !read.contains($0) }) else {
-            return
-        }
-        let isCovered: Bool = near.contains {
-            $0.confidence >= Self.plausibleConfidence && 2 * $0.box.intersection(own.box).area > own.box.area
+        guard entry.source == .layer,
+            !equal.contains(where: { Self.spelling(readings[$0].text) == Self.spelling(own.text) })
+        else { return }
+        let near: [Int] = readings.indices.filter { readings[$0].box.intersection(own.box).area > 0 }
+        guard !isRespaced(entry, as: near, by: Self.spelling) else { return }
+        let isCovered: Bool = near.map { readings[$0] }.contains {
+            $0.text.contains(own.text)
+                || $0.confidence >= Self.plausibleConfidence && 2 * $0.box.intersection(own.box).area > own.box.area
         }
         signs.append((entry, isCovered || !equal.isEmpty))
     }
 
     /// Whether the readings on a word only divide it, or join it to its neighbours.
-    private func isRespaced(_ entry: Entry, as near: [Int]) -> Bool {
+    private func isRespaced(_ entry: Entry, as near: [Int], by key: (String) -> [Unicode.Scalar]) -> Bool {
         func touches(_ read: PositionedWord, _ own: Entry) -> Bool {
             read.box.intersection(own.word.placed.box).area > 0
                 && Self.share(of: read.box, on: own.word) > Self.touchingShare
         }
         let read: [PositionedWord] = near.map { readings[$0] }.filter { touches($0, entry) }
         let under: [String] = entries.filter { own in read.contains { touches($0, own) } }.map(\.word.placed.text)
-        return Self.key(read.map(\.text).joined()) == Self.key(under.joined())
+        return !read.isEmpty && key(read.map(\.text).joined()) == key(under.joined())
     }
 
     /// The lines of a text layer that also has the kept words, because the old layer is removed.
@@ -231,6 +235,12 @@ struct TextAudit {
         let own: PageBox = word.placed.box.levelled(quarterTurns: word.quarterTurns)
         let shared: PageBox = read.intersection(own)
         return shared.area > 0 && 2 * shared.height >= min(read.height, own.height) ? shared.width / read.width : 0
+    }
+
+    /// All characters, in no order if some are of a right-to-left script.
+    private static func spelling(_ text: String) -> [Unicode.Scalar] {
+        let own: [Unicode.Scalar] = text.withPlainSigns.unicodeScalars.filter { !$0.properties.isBidiControl }
+        return own.contains(where: BidiOrder.isRightToLeft) ? own.map(BidiOrder.unmirrored).sorted() : own
     }
 
     /// Letters, digits and the separators within a number. Beyond ASCII they are in no order, because the PDF has
