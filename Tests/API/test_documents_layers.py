@@ -63,7 +63,8 @@ class LayerTests(DocumentTest):
                     self.assertIn(sign, tool("pdftotext", self.folder / f"out/{page.name}.pdf", "-").decode())
 
     def test_any_difference_in_signs_between_scan_and_layer_has_a_remark(self) -> None:
-        pairs = [("53", "53"), ("-17", "17"), ("17", "-17"), ("A+", "A++"), ("A++", "A+"), ("53,", ",53")]
+        pairs = [("53", "53"), ("-17", "17"), ("17", "-17"), ("A+", "A++"), ("A++", "A+"), ("53,", ",53"),
+                 ("17   +", "17"), ("17 pounds", "17")]
         for number, (shown, stated) in enumerate(pairs):
             scan, layer = ([*PROSE[:3], f"The sum of the last year was {word}"] for word in (shown, stated))
             self.write(f"in/{number}.pdf", layered("1 0 0 1 20 20", scan, lines=layer))

@@ -55,6 +55,8 @@ struct TextAudit {
     let labels: CoveringLabels
     /// Of the words of an OCR layer whose plausible readings have other letters or digits.
     private var rereadCount: Int = 0
+    /// Of the readings that lie beside all words of a page with an OCR layer.
+    private var addedCount: Int = 0
     /// The words of an OCR layer whose reading differs only in signs. Many of those are noise, so they are counted but
     /// list no page for review.
     private var signs: [(entry: Entry, isReread: Bool)] = []
@@ -106,6 +108,11 @@ struct TextAudit {
             } else {
                 missing.append(entry)
             }
+        }
+        guard entries.contains(where: { $0.source == .layer }) else { return }
+        addedCount = readings.indices.count { index in
+            !readings[index].isTypeset && !matched.contains(index) && !readings[index].text.allSatisfy(\.isWhitespace)
+                && 2 * entries.reduce(0) { $0 + Self.share(of: boxes[index], on: $1.word) } < 1
         }
     }
 
@@ -172,6 +179,7 @@ struct TextAudit {
             ("words that may be missing where the PDF's embedded text is unreliable", count(.visible)),
             ("words of its OCR layer that were not recognised (see --existing-text)", unreadCount),
             ("words of its OCR layer that were read differently (see --existing-text)", differingCount),
+            ("readings that its OCR layer lacks", addedCount),
             ("words taken unchecked from its OCR layer", uncheckedCount),
             ("words of its kept OCR layer that do not fit the scan, and may be redacted", suspectCount),
             ("readings replaced by a word of its OCR layer", merge?.correctedCount ?? 0),
