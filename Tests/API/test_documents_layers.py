@@ -64,7 +64,7 @@ class LayerTests(DocumentTest):
 
     def test_any_difference_in_signs_between_scan_and_layer_has_a_remark(self) -> None:
         pairs = [("53", "53"), ("-17", "17"), ("17", "-17"), ("A+", "A++"), ("A++", "A+"), ("53,", ",53"),
-                 ("17   +", "17"), ("17 pounds", "17")]
+                 ("17   +", "17"), ("17 pounds", "17"), ("- 12000", "12000"), ("1 1", "1")]
         for number, (shown, stated) in enumerate(pairs):
             scan, layer = ([*PROSE[:3], f"The sum of the last year was {word}"] for word in (shown, stated))
             self.write(f"in/{number}.pdf", layered("1 0 0 1 20 20", scan, lines=layer))

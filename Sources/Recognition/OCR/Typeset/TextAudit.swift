@@ -55,8 +55,8 @@ struct TextAudit {
     let labels: CoveringLabels
     /// Of the words of an OCR layer whose plausible readings have other letters or digits.
     private var rereadCount: Int = 0
-    /// Of the readings that lie beside all words of a page with an OCR layer.
-    private var addedCount: Int = 0
+    /// The indices of the readings that equal a word of the PDF, or whose difference from one is counted.
+    private var explained: Set<Int> = []
     /// The words of an OCR layer whose reading differs only in signs. Many of those are noise, so they are counted but
     /// list no page for review.
     private var signs: [(entry: Entry, isReread: Bool)] = []
@@ -78,6 +78,7 @@ struct TextAudit {
             }
             if !key.isEmpty, let equal = byKey[key]?.filter({ boxes[$0].intersection(box).area > 0 }), !equal.isEmpty {
                 matched.formUnion(equal)
+                explained.formUnion(equal.filter { !explained.contains($0) }.prefix(1))
                 noteSigns(of: entry, readAs: equal)
             } else {
                 open.append((entry, key, boxes.indices.filter { boxes[$0].intersection(box).area > 0 }))
@@ -86,6 +87,7 @@ struct TextAudit {
         let foreign: [Float] = open.filter(\.entry.isForeign).flatMap(\.near).map { readings[$0].confidence }
         let readsForeign: Bool = foreign.reduce(0, +) >= Self.foreignConfidence * Float(foreign.count)
         for (entry, key, near) in open {
+            explained.formUnion(near.filter { Self.touches(readings[$0], entry) })
             let letterCount: Double = near.filter {
                 readings[$0].isTypeset
                     || readings[$0].confidence >= Self.plausibleConfidence && (readsForeign || !entry.isForeign)
@@ -104,15 +106,11 @@ struct TextAudit {
             // An OCR layer may lie beside the words of its scan.
             if entry.source != .visible, let moved = byKey[key]?.first(where: { !matched.contains($0) }) {
                 matched.insert(moved)
+                explained.insert(moved)
                 noteSigns(of: entry, readAs: [moved])
             } else {
                 missing.append(entry)
             }
-        }
-        guard entries.contains(where: { $0.source == .layer }) else { return }
-        addedCount = readings.indices.count { index in
-            !readings[index].isTypeset && !matched.contains(index) && !readings[index].text.allSatisfy(\.isWhitespace)
-                && 2 * entries.reduce(0) { $0 + Self.share(of: boxes[index], on: $1.word) } < 1
         }
     }
 
@@ -123,6 +121,7 @@ struct TextAudit {
             !equal.contains(where: { Self.spelling(readings[$0].text) == Self.spelling(own.text) })
         else { return }
         let near: [Int] = readings.indices.filter { readings[$0].box.intersection(own.box).area > 0 }
+        explained.formUnion(near.filter { Self.touches(readings[$0], entry) })
         guard !isRespaced(entry, as: near, by: Self.spelling) else { return }
         let isCovered: Bool = near.map { readings[$0] }.contains {
             $0.text.contains(own.text)
@@ -131,14 +130,14 @@ struct TextAudit {
         signs.append((entry, isCovered || !equal.isEmpty))
     }
 
+    private static func touches(_ read: PositionedWord, _ own: Entry) -> Bool {
+        read.box.intersection(own.word.placed.box).area > 0 && share(of: read.box, on: own.word) > touchingShare
+    }
+
     /// Whether the readings on a word only divide it, or join it to its neighbours.
     private func isRespaced(_ entry: Entry, as near: [Int], by key: (String) -> [Unicode.Scalar]) -> Bool {
-        func touches(_ read: PositionedWord, _ own: Entry) -> Bool {
-            read.box.intersection(own.word.placed.box).area > 0
-                && Self.share(of: read.box, on: own.word) > Self.touchingShare
-        }
-        let read: [PositionedWord] = near.map { readings[$0] }.filter { touches($0, entry) }
-        let under: [String] = entries.filter { own in read.contains { touches($0, own) } }.map(\.word.placed.text)
+        let read: [PositionedWord] = near.map { readings[$0] }.filter { Self.touches($0, entry) }
+        let under: [String] = entries.filter { own in read.contains { Self.touches($0, own) } }.map(\.word.placed.text)
         return !read.isEmpty && key(read.map(\.text).joined()) == key(under.joined())
     }
 
@@ -175,11 +174,14 @@ struct TextAudit {
         }
         let differingCount: Int = rereadCount + signs.count(where: \.isReread)
         let unreadCount: Int = count(.layer) + signs.count { !$0.isReread }
+        let addedCount: Int = readings.enumerated().count {
+            !explained.contains($0) && !$1.isTypeset && !$1.text.allSatisfy(\.isWhitespace)
+        }
         let counts: [(String, Int)] = [
             ("words that may be missing where the PDF's embedded text is unreliable", count(.visible)),
             ("words of its OCR layer that were not recognised (see --existing-text)", unreadCount),
             ("words of its OCR layer that were read differently (see --existing-text)", differingCount),
-            ("readings that its OCR layer lacks", addedCount),
+            ("readings that its OCR layer lacks", entries.contains { $0.source == .layer } ? addedCount : 0),
             ("words taken unchecked from its OCR layer", uncheckedCount),
             ("words of its kept OCR layer that do not fit the scan, and may be redacted", suspectCount),
             ("readings replaced by a word of its OCR layer", merge?.correctedCount ?? 0),
