@@ -34,6 +34,7 @@ class RecordTests(DocumentTest):
     def test_records_stay_together(self) -> None:
         families = ("register", "annals", "cards", "inverted")
         pages = {f"{family}{seed}": RecordPage(family, seed) for family in families for seed in SEEDS}
+        pages["staggered"] = RecordPage("cards", 6)
         for kind, content, options in ("png", RecordPage.scan, BETTER), ("pdf", RecordPage.document, ()):
             for name, page in pages.items():
                 self.write(f"{kind}/{name}.{kind}", content(page))

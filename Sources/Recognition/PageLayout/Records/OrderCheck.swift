@@ -113,7 +113,7 @@ package struct OrderCheck {
         return passes.indices.contains { second in
             (0..<second).contains {
                 boxes[$0].intersection(boxes[second]).height > 0
-                    && (mayBeFields(passes[$0], passes[second]) || Self.areStaggered(passes[$0], passes[second]))
+                    && (mayBeFields(passes[$0], passes[second]) || areStaggered(passes[$0], passes[second]))
             }
         }
     }
@@ -236,16 +236,18 @@ package struct OrderCheck {
             && !Self.areSeparate(pair)
     }
 
-    /// Whether several lines of two passes take turns, as do fields that stand at different heights in their rows.
-    private static func areStaggered(_ first: [Phrase], _ second: [Phrase]) -> Bool {
+    /// Whether several lines of two passes take turns, as do fields that stand at different heights in their rows. As in
+    /// `mayBeFields`, the lines of neighbouring cards are no such fields.
+    private func areStaggered(_ first: [Phrase], _ second: [Phrase]) -> Bool {
         let merged: [(line: Phrase, isFirst: Bool)] = (first.map { ($0, true) } + second.map { ($0, false) })
             .sorted { $0.line.baseline < $1.line.baseline }
         let turnCount: Int = merged.neighbours.count {
             $0.isFirst != $1.isFirst && $0.line.box.intersection($1.line.box).height < $0.line.height / 2
+                && !(isOneCard([$0.line]) && isOneCard([$1.line]))
         }
         let pair: [PhraseColumn] = [first, second].map(PhraseColumn.init)
         return turnCount >= 2 * max(min(first.count, second.count) - 1, Rules.leastRows - 1)
-            && pair.allSatisfy(\.isSubstantial) && !areSeparate(pair)
+            && pair.allSatisfy(\.isSubstantial) && !Self.areSeparate(pair)
     }
 
     /// From the first to the last that has a line of the other pass at its height.
