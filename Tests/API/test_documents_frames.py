@@ -238,3 +238,38 @@ class FrameTests(DocumentTest):
         self.write("in/rows.pdf", pdf(drawing, size="480 400"))
         [row] = self.rows("in")
         self.assertIn("ambiguous layout", row.get("remark") or "")
+
+    def test_rows_of_similar_cells_are_read_across_or_flagged_if_some_blocks_are_single_lines(self) -> None:
+        cases = list(itertools.product(["heading", "lone", "closing"], [(14, 0), (20, 10), (24, 12)], [False, True]))
+        for number, (single, (pitch, offset), is_ruled) in enumerate(cases):
+            drawing = ""
+            for column, (role, heading) in enumerate([("Groom", "Husband"), ("Bride", "Wife")]):
+                x, top = 40 + 240 * column, 760 - offset * column
+                drawing += text(heading, x, top) if single == "heading" else ""
+                drawing += text(heading, x, top - 28 * pitch) if single == "closing" else ""
+                for row in range(5):
+                    name, y = NAMES[(row * 5 + 3 * column) % 6], top - pitch * (3 + 5 * row)
+                    lines = [f"{role}: Kim {name}, number {row}{column}", f"born {row + 3} May 185{row} in Leeds",
+                             f"child of Paul {name} of {PARISHES[row]}"]
+                    own = lines[:1] if (single, row, column) == ("lone", 2, 1) else lines
+                    drawing += "".join(text(line, x, y - pitch * index) for index, line in enumerate(own))
+                    drawing += f"30 {y + 1.5 * pitch} m 500 {y + 1.5 * pitch} l S " * (is_ruled and not column)
+            self.write(f"in/{number:02}.pdf", pdf(drawing, size="520 800"))
+        for case, page in zip(cases, self.rows("in"), strict=True):
+            with self.subTest(case):
+                order = re.findall(r"number (\d\d)", page["text"])
+                self.assertEqual(len(order), 10)
+                self.assertIn("ambiguous layout", page.get("remark", ""))
+                if case[0] != "closing":
+                    self.assertEqual(order, sorted(order))
+
+    def test_a_line_on_a_dark_bar_is_not_read_backwards_silently(self) -> None:
+        phrases = {40: "Witness name:", 130: "Robert Johnson", 240: "gave evidence today."}
+        above = text("The committee met on Monday to discuss the annual report.", 40, 370)
+        above += text("All members were present and the minutes were approved.", 40, 355)
+        for shade in 0, 0.1, 0.3:
+            line = "".join(text(words, x, 300) for x, words in phrases.items()).replace("/F 10", "/F 11")
+            self.write(f"in/{shade}.pdf", pdf(f"{above} {shade} g 30 290 400 30 re f 1 g {line}", size="480 400"))
+        for page in self.rows("in"):
+            is_in_order = " ".join(phrases.values()) in " ".join(page["text"].split())
+            self.assertTrue(is_in_order or "ambiguous layout" in page.get("remark", ""), page["text"])

@@ -23,6 +23,8 @@ struct Cards {
     let blocks: [[Phrase]]
     /// Whether their wording shows them to be cards, and not only the space around them.
     let areCertain: Bool
+    /// Whether they are read across despite single lines, which may head separate lists.
+    let mayBeLists: Bool
 
     /// Nil unless each of the columns consists of cards.
     init?(_ columns: [PhraseColumn]) {
@@ -43,10 +45,8 @@ struct Cards {
                 cards.joined().count(where: { $0.count > Rules.lineCounts.lowerBound }) > 1
                     || needsWording && below.count > 1
             else { continue }
-            // A single line may belong to the card above it or below it, and stays with both only in a column.
-            let isGrid: Bool =
-                all.joined().count == cards.joined().count
-                && beside.allSatisfy { abs($0[0].baseline - $1[0].baseline) < 2 * columns[0].pitch }
+            let areInRows: Bool = Self.areInRows(all, pitch: columns[0].pitch)
+            let isGrid: Bool = areInRows && all.joined().count == cards.joined().count
             // The headings of a table share words too, but unlike labels they do not begin the same lines.
             let mayBeTable: Bool =
                 columns.contains { 2 * $0.phrases.count > 3 * $0.lines.count }
@@ -61,10 +61,10 @@ struct Cards {
             else {
                 continue
             }
-            let runAcross: Bool = isGrid && !SortedLists.areOne(cards.map { $0.map { $0[0] } })
+            let runAcross: Bool = areInRows && !SortedLists.areOne(cards.map { $0.map { $0[0] } })
             let numbered: [(offset: Int, element: [Phrase])] = all.flatMap { $0.enumerated() }
             blocks = (runAcross ? numbered.sorted { $0.offset < $1.offset } : numbered).map(\.element)
-            areCertain = needsWording
+            (areCertain, mayBeLists) = (needsWording, runAcross && !isGrid)
             return
         }
         return nil
@@ -106,6 +106,18 @@ struct Cards {
             let isReversed: Bool = rows.neighbours.share { $1[0].positions[0] < $0[0].positions[0] } > 0.5
             return isCard || isReversed ? (rows.joined().flatMap(\.positions), isCard) : nil
         }
+    }
+
+    /// Whether the blocks of the columns stand in rows, of which each has a card. The first may have headings instead. Any
+    /// other single line may belong to the card above it or below it, and stays with both only in a column.
+    private static func areInRows(_ columns: [[[Phrase]]], pitch: Double) -> Bool {
+        let rows: [[[Phrase]]] = (0..<(columns.map(\.count).max() ?? 0)).map { row in
+            columns.compactMap { $0.dropFirst(row).first }
+        }
+        let hasHeadings: Bool = rows.count > 2 && rows[0].allSatisfy { $0.count == 1 }
+        return rows.joined().allSatisfy { $0.count <= Rules.lineCounts.upperBound }
+            && rows.dropFirst(hasHeadings ? 1 : 0).allSatisfy { $0.contains { Rules.lineCounts.contains($0.count) } }
+            && columns.neighbours.flatMap(zip).allSatisfy { abs($0[0].baseline - $1[0].baseline) < 2 * pitch }
     }
 
     /// Whether pairs of blocks were filled in on one form.

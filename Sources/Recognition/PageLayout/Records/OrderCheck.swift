@@ -45,10 +45,16 @@ package struct OrderCheck {
             || mayMisfileLines || hasLateLine || mayHaveJoinedHeading
     }
 
-    /// Whether a line of a PDF's own words is read after the one just below it, which no layout calls for.
+    /// Whether a line of a PDF's own words is read after the one just below it, or straight after the one that follows it
+    /// on its row. No layout calls for either.
     private var hasLateLine: Bool {
-        let own: [PageBox] = rows.joined().filter { $0.words.allSatisfy { $0.confidence == 100 } }.map(\.box)
+        let phrases: [Phrase] = rows.joined().filter { $0.words.allSatisfy { $0.confidence == 100 } }
+        let own: [PageBox] = phrases.map(\.box)
         guard own.count <= RecordLayout.phraseLimit else { return false }
+        let isReadBackwards: Bool = phrases.neighbours.contains { early, late in
+            late.positions[0] == early.positions[0] + 1 && late.isLevel(with: early) && late.box.right <= early.box.left
+        }
+        if isReadBackwards { return true }
         return own.indices.contains { index in
             let late: PageBox = own[index]
             return own[..<index].contains { below in
@@ -237,17 +243,19 @@ package struct OrderCheck {
     }
 
     /// Whether several lines of two passes take turns, as do fields that stand at different heights in their rows. As in
-    /// `mayBeFields`, the lines of neighbouring cards are no such fields.
+    /// `mayBeFields`, two single cards are no such fields, but two columns of cards may be.
     private func areStaggered(_ first: [Phrase], _ second: [Phrase]) -> Bool {
         let merged: [(line: Phrase, isFirst: Bool)] = (first.map { ($0, true) } + second.map { ($0, false) })
             .sorted { $0.line.baseline < $1.line.baseline }
         let turnCount: Int = merged.neighbours.count {
             $0.isFirst != $1.isFirst && $0.line.box.intersection($1.line.box).height < $0.line.height / 2
-                && !(isOneCard([$0.line]) && isOneCard([$1.line]))
+        }
+        let sides: [[Phrase]] = [(first, second.box), (second, first.box)].map { own, other in
+            own.filter { $0.box.intersection(other).height > 0 }
         }
         let pair: [PhraseColumn] = [first, second].map(PhraseColumn.init)
         return turnCount >= 2 * max(min(first.count, second.count) - 1, Rules.leastRows - 1)
-            && pair.allSatisfy(\.isSubstantial) && !Self.areSeparate(pair)
+            && pair.allSatisfy(\.isSubstantial) && !sides.allSatisfy(isOneCard) && !Self.areSeparate(pair)
     }
 
     /// From the first to the last that has a line of the other pass at its height.

@@ -393,7 +393,9 @@ package struct RecordLayout {
             guard let cards = Cards(division.columns), !Self.haveKeys(columns) else { continue }
             let whole: [PhraseColumn] = Cards.completing(
                 division.columns, from: phrases.filter { !isJoined($0) && line(at: $0.positions[0]).table == nil })
-            if !add(Cards(whole) ?? cards, among: phrases), !add(cards, among: phrases),
+            let completed: Cards = Cards(whole) ?? cards
+            if cards.mayBeLists || completed.mayBeLists { isAmbiguous = true }
+            if !add(completed, among: phrases), !add(cards, among: phrases),
                 !cards.blocks.allSatisfy({ Self.areConsecutive($0.flatMap(\.positions)) })
             {
                 isAmbiguous = true
