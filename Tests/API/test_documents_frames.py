@@ -240,13 +240,14 @@ class FrameTests(DocumentTest):
         self.assertIn("ambiguous layout", row.get("remark") or "")
 
     def test_rows_of_similar_cells_are_read_across_or_flagged_if_some_blocks_are_single_lines(self) -> None:
-        cases = list(itertools.product(["heading", "lone", "closing"], [(14, 0), (20, 10), (24, 12)], [False, True]))
+        singles, spacings = ["heading", "close heading", "lone", "closing"], [(14, 0), (20, 10), (24, 12)]
+        cases = list(itertools.product(singles, spacings, [False, True]))
         for number, (single, (pitch, offset), is_ruled) in enumerate(cases):
             drawing = ""
             for column, (role, heading) in enumerate([("Groom", "Husband"), ("Bride", "Wife")]):
                 x, top = 40 + 240 * column, 760 - offset * column
-                drawing += text(heading, x, top) if single == "heading" else ""
-                drawing += text(heading, x, top - 28 * pitch) if single == "closing" else ""
+                depth = {"heading": 0, "close heading": 1.2, "closing": 28}.get(single)
+                drawing += "" if depth is None else text(heading, x, top - depth * pitch)
                 for row in range(5):
                     name, y = NAMES[(row * 5 + 3 * column) % 6], top - pitch * (3 + 5 * row)
                     lines = [f"{role}: Kim {name}, number {row}{column}", f"born {row + 3} May 185{row} in Leeds",
@@ -262,6 +263,33 @@ class FrameTests(DocumentTest):
                 self.assertIn("ambiguous layout", page.get("remark", ""))
                 if case[0] != "closing":
                     self.assertEqual(order, sorted(order))
+                    self.assertNotIn("Wife", page["text"].partition("Groom")[2])
+
+    def test_cells_that_stand_far_below_their_neighbours_are_not_separated_silently(self) -> None:
+        for offset, blank in itertools.product([27, 30, 40], [None, 2]):
+            cells = [(column, row) for column in (0, 1) for row in range(6) if (column, row) != (1, blank)]
+            drawing = ""
+            for column, row in cells:
+                x, y = 40 + 250 * column, 560 - 76 * row - offset * column
+                name = NAMES[(row * 5 + 3 * column) % 6]
+                drawing += text(f"Kim {name}, weaver of {PARISHES[row]}", x, y)
+                drawing += text(f"born {row + 3} May 18{row}{column} in {PARISHES[5 - row]}", x, y - 13)
+            self.write(f"in/{offset}-{blank}.pdf", pdf(drawing, size="560 600"))
+        for page in self.rows("in"):
+            years = re.findall(r"18\d\d", page["text"])
+            self.assertTrue(years == sorted(years) or "ambiguous layout" in page.get("remark", ""), page["text"])
+
+    def test_a_sorted_directory_is_read_down_although_it_is_drawn_across(self) -> None:
+        names = [*NAMES, "Green", "Hill", "Irwin", "Jones", "King", "Lane"]
+        for columns in 2, 3:
+            count, drawing = len(names) // columns, ""
+            for row, column in itertools.product(range(count), range(columns)):
+                index = column * count + row
+                lines = [f"{names[index]}, Edith", f"{97 - 7 * index} Mill Street", f"{PARISHES[row]}, NY 2596{row}"]
+                drawing += "".join(text(line, 30 + 170 * column, 380 - 62 * row - 13 * number)
+                                   for number, line in enumerate(lines))
+            self.write(f"in/{columns}.pdf", pdf(drawing, size="540 400"))
+        self.assertEqual([re.findall(r"(\w+), Edith", page["text"]) for page in self.rows("in")], [names] * 2)
 
     def test_a_line_on_a_dark_bar_is_not_read_backwards_silently(self) -> None:
         phrases = {40: "Witness name:", 130: "Robert Johnson", 240: "gave evidence today."}

@@ -23,8 +23,8 @@ struct Cards {
     let blocks: [[Phrase]]
     /// Whether their wording shows them to be cards, and not only the space around them.
     let areCertain: Bool
-    /// Whether they are read across despite single lines, which may head separate lists.
-    let mayBeLists: Bool
+    /// Whether they may be either lists or the cells of rows. Only a regular grid or a sorted list settles that.
+    let hasUncertainOrder: Bool
 
     /// Nil unless each of the columns consists of cards.
     init?(_ columns: [PhraseColumn]) {
@@ -32,7 +32,7 @@ struct Cards {
         let areWide: Bool = columns.contains(where: \.isWide)
         let areVaried: Bool = columns.allSatisfy { $0.uniformity <= Rules.uniformShare }
         for (gap, needsWording) in [(Rules.wideGap, true), (Rules.narrowGap, true), (Rules.wideGap, false)] {
-            let all: [[[Phrase]]] = columns.map { $0.blocks(gap: gap) }
+            let all: [[[Phrase]]] = Self.blocks(of: columns, gap: gap)
             let cards: [[[Phrase]]] = all.map { $0.filter { Rules.lineCounts.contains($0.count) } }
             guard
                 zip(cards, columns).allSatisfy({
@@ -61,10 +61,11 @@ struct Cards {
             else {
                 continue
             }
-            let runAcross: Bool = areInRows && !SortedLists.areOne(cards.map { $0.map { $0[0] } })
+            let areSorted: Bool = SortedLists.areOne(cards.map { $0.map { $0[0] } })
+            let runAcross: Bool = areInRows && !areSorted
             let numbered: [(offset: Int, element: [Phrase])] = all.flatMap { $0.enumerated() }
             blocks = (runAcross ? numbered.sorted { $0.offset < $1.offset } : numbered).map(\.element)
-            (areCertain, mayBeLists) = (needsWording, runAcross && !isGrid)
+            (areCertain, hasUncertainOrder) = (needsWording, !isGrid && !areSorted && !below.isEmpty)
             return
         }
         return nil
@@ -106,6 +107,15 @@ struct Cards {
             let isReversed: Bool = rows.neighbours.share { $1[0].positions[0] < $0[0].positions[0] } > 0.5
             return isCard || isReversed ? (rows.joined().flatMap(\.positions), isCard) : nil
         }
+    }
+
+    /// The blocks of each column. A row of headings may be closer to the first cards than those are to the next.
+    private static func blocks(of columns: [PhraseColumn], gap: Double) -> [[[Phrase]]] {
+        let (all, narrow) = (columns.map { $0.blocks(gap: gap) }, columns.map { $0.blocks(gap: Rules.narrowGap) })
+        let haveHeadings: Bool = zip(all, narrow).allSatisfy {
+            $0.count > 1 && $1.count == $0.count + 1 && $0[0].count > 1 && $1[0].count == 1
+        }
+        return haveHeadings ? narrow : all
     }
 
     /// Whether the blocks of the columns stand in rows, of which each has a card. The first may have headings instead. Any

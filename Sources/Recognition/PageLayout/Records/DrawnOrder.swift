@@ -67,6 +67,10 @@ package struct DrawnOrder {
         let rows: [DrawnRow] = Self.tableRows(among: table.filter { $0.cells.count > 1 })
         var separated: [Int] = rows.indices.filter { isSeparated(rows[$0]) }
         guard !separated.isEmpty else { return }
+        if Self.areOneList(rows) {
+            isAmbiguous = true
+            return
+        }
         let lists: [Int] = separated.filter { rows[$0].mayBeLists }
         separated.removeAll(where: lists.contains)
         if lists.contains(where: { $0 > 0 }), rows.contains(where: \.returnsUpward) { isAmbiguous = true }
@@ -104,6 +108,14 @@ package struct DrawnOrder {
             // The first row is no record, but a header.
             if !isMerged, index > 0, isCertain { isAmbiguous = true }
         }
+    }
+
+    /// Whether the cells are the entries of a sorted directory, which a table of its columns has merely laid out.
+    private static func areOneList(_ rows: [DrawnRow]) -> Bool {
+        let width: Int = rows.map(\.cells.count).max() ?? 0
+        let full: [DrawnRow] = rows.filter { $0.cells.count == width }
+        return full.count >= Rules.leastRows.table && full.share { $0.cells.allSatisfy { $0.count > 1 } } > 0.5
+            && SortedLists.areOne((0..<width).map { column in full.map { $0.cells[column][0] } })
     }
 
     /// Whether one row has only values of one kind and others have none, so that the records are the columns.

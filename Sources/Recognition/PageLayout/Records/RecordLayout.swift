@@ -394,7 +394,7 @@ package struct RecordLayout {
             let whole: [PhraseColumn] = Cards.completing(
                 division.columns, from: phrases.filter { !isJoined($0) && line(at: $0.positions[0]).table == nil })
             let completed: Cards = Cards(whole) ?? cards
-            if cards.mayBeLists || completed.mayBeLists { isAmbiguous = true }
+            if cards.hasUncertainOrder || completed.hasUncertainOrder { isAmbiguous = true }
             if !add(completed, among: phrases), !add(cards, among: phrases),
                 !cards.blocks.allSatisfy({ Self.areConsecutive($0.flatMap(\.positions)) })
             {
