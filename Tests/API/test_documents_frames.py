@@ -239,8 +239,8 @@ class FrameTests(DocumentTest):
         [row] = self.rows("in")
         self.assertIn("ambiguous layout", row.get("remark") or "")
 
-    def test_rows_of_similar_cells_are_read_across_or_flagged_if_some_blocks_are_single_lines(self) -> None:
-        singles, spacings = ["heading", "close heading", "lone", "closing"], [(14, 0), (20, 10), (24, 12)]
+    def test_rows_of_similar_cells_are_read_across_or_flagged_if_some_are_single_lines_or_empty(self) -> None:
+        singles, spacings = ["heading", "close heading", "lone", "empty", "closing"], [(14, 0), (20, 10), (24, 12)]
         cases = list(itertools.product(singles, spacings, [False, True]))
         for number, (single, (pitch, offset), is_ruled) in enumerate(cases):
             drawing = ""
@@ -252,14 +252,14 @@ class FrameTests(DocumentTest):
                     name, y = NAMES[(row * 5 + 3 * column) % 6], top - pitch * (3 + 5 * row)
                     lines = [f"{role}: Kim {name}, number {row}{column}", f"born {row + 3} May 185{row} in Leeds",
                              f"child of Paul {name} of {PARISHES[row]}"]
-                    own = lines[:1] if (single, row, column) == ("lone", 2, 1) else lines
+                    own = lines[:{"lone": 1, "empty": 0}.get(single)] if (row, column) == (2, 1) else lines
                     drawing += "".join(text(line, x, y - pitch * index) for index, line in enumerate(own))
                     drawing += f"30 {y + 1.5 * pitch} m 500 {y + 1.5 * pitch} l S " * (is_ruled and not column)
             self.write(f"in/{number:02}.pdf", pdf(drawing, size="520 800"))
         for case, page in zip(cases, self.rows("in"), strict=True):
             with self.subTest(case):
                 order = re.findall(r"number (\d\d)", page["text"])
-                self.assertEqual(len(order), 10)
+                self.assertEqual(len(order), 10 - (case[0] == "empty"))
                 self.assertIn("ambiguous layout", page.get("remark", ""))
                 if case[0] != "closing":
                     self.assertEqual(order, sorted(order))

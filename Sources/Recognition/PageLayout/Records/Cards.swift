@@ -45,8 +45,9 @@ struct Cards {
                 cards.joined().count(where: { $0.count > Rules.lineCounts.lowerBound }) > 1
                     || needsWording && below.count > 1
             else { continue }
-            let areInRows: Bool = Self.areInRows(all, pitch: columns[0].pitch)
-            let isGrid: Bool = areInRows && all.joined().count == cards.joined().count
+            let isGrid: Bool =
+                all.joined().count == cards.joined().count
+                && beside.allSatisfy { abs($0[0].baseline - $1[0].baseline) < 2 * columns[0].pitch }
             // The headings of a table share words too, but unlike labels they do not begin the same lines.
             let mayBeTable: Bool =
                 columns.contains { 2 * $0.phrases.count > 3 * $0.lines.count }
@@ -62,9 +63,10 @@ struct Cards {
                 continue
             }
             let areSorted: Bool = SortedLists.areOne(cards.map { $0.map { $0[0] } })
-            let runAcross: Bool = areInRows && !areSorted
-            let numbered: [(offset: Int, element: [Phrase])] = all.flatMap { $0.enumerated() }
-            blocks = (runAcross ? numbered.sorted { $0.offset < $1.offset } : numbered).map(\.element)
+            let across: [[Phrase]]? =
+                isGrid
+                ? all.flatMap { $0.enumerated() }.sorted { $0.offset < $1.offset }.map(\.element) : Self.across(all)
+            blocks = (areSorted ? nil : across) ?? Array(all.joined())
             (areCertain, hasUncertainOrder) = (needsWording, !isGrid && !areSorted && !below.isEmpty)
             return
         }
@@ -118,16 +120,21 @@ struct Cards {
         return haveHeadings ? narrow : all
     }
 
-    /// Whether the blocks of the columns stand in rows, of which each has a card. The first may have headings instead. Any
-    /// other single line may belong to the card above it or below it, and stays with both only in a column.
-    private static func areInRows(_ columns: [[[Phrase]]], pitch: Double) -> Bool {
-        let rows: [[[Phrase]]] = (0..<(columns.map(\.count).max() ?? 0)).map { row in
-            columns.compactMap { $0.dropFirst(row).first }
+    /// The blocks of the columns row by row, if they stand in rows of which each has a card. The first may have headings
+    /// instead. Any other single line may belong to the card above it or below it, and stays with both only in a column.
+    private static func across(_ columns: [[[Phrase]]]) -> [[Phrase]]? {
+        typealias Cell = (column: Int, lines: [Phrase])
+        let cells: [Cell] = columns.enumerated().flatMap { column, own in own.map { (column, $0) } }
+        let rows: [[Cell]] = cells.sorted { $0.lines[0].baseline < $1.lines[0].baseline }.runs { row, next in
+            row.contains { next.lines[0].box.top < $0.lines.box.bottom + next.lines[0].height }
         }
-        let hasHeadings: Bool = rows.count > 2 && rows[0].allSatisfy { $0.count == 1 }
-        return rows.joined().allSatisfy { $0.count <= Rules.lineCounts.upperBound }
-            && rows.dropFirst(hasHeadings ? 1 : 0).allSatisfy { $0.contains { Rules.lineCounts.contains($0.count) } }
-            && columns.neighbours.flatMap(zip).allSatisfy { abs($0[0].baseline - $1[0].baseline) < 2 * pitch }
+        let hasHeadings: Bool = rows.count > 2 && rows[0].allSatisfy { $0.lines.count == 1 }
+        let areRows: Bool =
+            rows.allSatisfy { Set($0.map(\.column)).count == $0.count } && rows.share { $0.count > 1 } > 0.5
+            && rows.dropFirst(hasHeadings ? 1 : 0).allSatisfy {
+                $0.contains { Rules.lineCounts.contains($0.lines.count) }
+            }
+        return areRows ? rows.flatMap { $0.sorted { $0.column < $1.column }.map(\.lines) } : nil
     }
 
     /// Whether pairs of blocks were filled in on one form.
