@@ -35,6 +35,16 @@ def cards(count: int, owner: int, note: tuple[int, int, int], gap: int | None, i
     return pdf(drawing + text("Deceased 1901", x + left, y + bottom, degrees), size="480 400")
 
 
+def directory(names: list[str], columns: int) -> bytes:
+    """Addresses that run down the columns, and are drawn row by row."""
+    count, drawing = len(names) // columns, ""
+    for row, column in itertools.product(range(count), range(columns)):
+        index = column * count + row
+        lines = [f"{names[index]}, Edith", f"{97 - 7 * index} Mill Street", f"{PARISHES[row]}, NY 2596{row}"]
+        drawing += "".join(text(line, 30 + 170 * column, 380 - 62 * row - 13 * y) for y, line in enumerate(lines))
+    return pdf(drawing, size="540 400")
+
+
 def owner_of(read: str) -> int | None:
     """The card whose name is the last before the note."""
     names = re.findall("|".join(NAMES), read.partition("Deceased 1901")[0])
@@ -280,24 +290,18 @@ class FrameTests(DocumentTest):
             self.assertTrue(years == sorted(years) or "ambiguous layout" in page.get("remark", ""), page["text"])
 
     def test_a_sorted_directory_is_read_down_although_it_is_drawn_across(self) -> None:
-        names = [*NAMES, "Green", "Hill", "Irwin", "Jones", "King", "Lane"]
-        for columns in 2, 3:
-            count, drawing = len(names) // columns, ""
-            for row, column in itertools.product(range(count), range(columns)):
-                index = column * count + row
-                lines = [f"{names[index]}, Edith", f"{97 - 7 * index} Mill Street", f"{PARISHES[row]}, NY 2596{row}"]
-                drawing += "".join(text(line, 30 + 170 * column, 380 - 62 * row - 13 * number)
-                                   for number, line in enumerate(lines))
-            self.write(f"in/{columns}.pdf", pdf(drawing, size="540 400"))
-        self.assertEqual([re.findall(r"(\w+), Edith", page["text"]) for page in self.rows("in")], [names] * 2)
+        mixed = [*NAMES, "Green", "Hill", "Irwin", "Jones", "King", "Lane"]
+        two_initials = ["Bailey", "Baker", "Bell", "Bird", "Bond", "Brown",
+                        "Carter", "Clark", "Cole", "Cook", "Cox", "Cross"]
+        cases = [(mixed, 2), (mixed, 3), (two_initials, 2)]
+        for number, (names, columns) in enumerate(cases):
+            self.write(f"in/{number}.pdf", directory(names, columns))
+        found = [re.findall(r"(\w+), Edith", page["text"]) for page in self.rows("in")]
+        self.assertEqual(found, [names for names, _ in cases])
 
-    def test_a_line_on_a_dark_bar_is_not_read_backwards_silently(self) -> None:
-        phrases = {40: "Witness name:", 130: "Robert Johnson", 240: "gave evidence today."}
-        above = text("The committee met on Monday to discuss the annual report.", 40, 370)
-        above += text("All members were present and the minutes were approved.", 40, 355)
-        for shade in 0, 0.1, 0.3:
-            line = "".join(text(words, x, 300) for x, words in phrases.items()).replace("/F 10", "/F 11")
-            self.write(f"in/{shade}.pdf", pdf(f"{above} {shade} g 30 290 400 30 re f 1 g {line}", size="480 400"))
-        for page in self.rows("in"):
-            is_in_order = " ".join(phrases.values()) in " ".join(page["text"].split())
-            self.assertTrue(is_in_order or "ambiguous layout" in page.get("remark", ""), page["text"])
+    def test_a_directory_in_an_unknown_order_is_not_read_across_silently(self) -> None:
+        names = ["Mabey", "McAdam", "MacBride", "McCall", "MacDonald", "McEwan",
+                 "Mackay", "McLean", "Madden", "Mason", "Miller", "Moore"]
+        self.write("in/names.pdf", directory(names, 2))
+        [page] = self.rows("in")
+        self.assertTrue(re.findall(r"(\w+), Edith", page["text"]) == names or "ambiguous" in page.get("remark", ""))

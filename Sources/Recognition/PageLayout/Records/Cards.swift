@@ -17,13 +17,15 @@ struct Cards {
         static let leastKinds: (row: Int, grid: Int) = (3, 2)
         /// More lines of a table's column have one pattern.
         static let uniformShare: Double = 0.75
+        /// More rows may be a directory that is sorted by rules of its own, such as "Mc" with "Mac".
+        static let gridRows: Int = 3
     }
 
     /// The lines of each, in reading order.
     let blocks: [[Phrase]]
     /// Whether their wording shows them to be cards, and not only the space around them.
     let areCertain: Bool
-    /// Whether they may be either lists or the cells of rows. Only a regular grid or a sorted list settles that.
+    /// Whether they may be either lists or the cells of rows. Only a sorted list or a small regular grid settles that.
     let hasUncertainOrder: Bool
 
     /// Nil unless each of the columns consists of cards.
@@ -67,7 +69,8 @@ struct Cards {
                 isGrid
                 ? all.flatMap { $0.enumerated() }.sorted { $0.offset < $1.offset }.map(\.element) : Self.across(all)
             blocks = (areSorted ? nil : across) ?? Array(all.joined())
-            (areCertain, hasUncertainOrder) = (needsWording, !isGrid && !areSorted && !below.isEmpty)
+            let isSmallGrid: Bool = isGrid && cards.allSatisfy { $0.count <= Rules.gridRows }
+            (areCertain, hasUncertainOrder) = (needsWording, !isSmallGrid && !areSorted && !below.isEmpty)
             return
         }
         return nil

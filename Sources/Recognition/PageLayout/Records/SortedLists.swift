@@ -45,6 +45,12 @@ enum SortedLists {
         {
             return numbers.flatMap(\.neighbours).contains { next - last <= $1 - $0 }
         }
+        // So many single words do not ascend by chance, wherever a new initial begins.
+        let areNames: Bool = [left, right].allSatisfy { keys in
+            Set(keys.map(\.text)).count >= shortList - 1
+                && keys.allSatisfy { $0.text.allSatisfy { !$0.isNumber && !$0.isWhitespace } }
+        }
+        if areNames { return true }
         func shared(_ one: Key, _ other: Key) -> Int { Array(zip(one.text, other.text).prefix { $0 == $1 }).count }
         let across: Int = left.suffix(2).flatMap { last in right.prefix(2).map { shared(last, $0) } }.max() ?? 0
         return [left, right].allSatisfy { keys in
