@@ -299,9 +299,14 @@ class FrameTests(DocumentTest):
         found = [re.findall(r"(\w+), Edith", page["text"]) for page in self.rows("in")]
         self.assertEqual(found, [names for names, _ in cases])
 
-    def test_a_directory_in_an_unknown_order_is_not_read_across_silently(self) -> None:
+    def test_a_short_directory_or_one_in_an_unknown_order_is_not_read_across_silently(self) -> None:
         names = ["Mabey", "McAdam", "MacBride", "McCall", "MacDonald", "McEwan",
                  "Mackay", "McLean", "Madden", "Mason", "Miller", "Moore"]
-        self.write("in/names.pdf", directory(names, 2))
-        [page] = self.rows("in")
-        self.assertTrue(re.findall(r"(\w+), Edith", page["text"]) == names or "ambiguous" in page.get("remark", ""))
+        short = ["Abbott", "Adams", "Archer", "Baker", "Barnes", "Bell"]
+        cases = [(names, 2), (short, 2), (short, 3), (short[1:5], 2), (short[:2] + short[1:5], 2)]
+        for number, (own, columns) in enumerate(cases):
+            self.write(f"in/{number}.pdf", directory(own, columns))
+        for (own, _), page in zip(cases, self.rows("in"), strict=True):
+            with self.subTest(own):
+                is_in_order = re.findall(r"(\w+), Edith", page["text"]) == own
+                self.assertTrue(is_in_order or "ambiguous" in page.get("remark", ""))

@@ -69,7 +69,9 @@ struct Cards {
                 isGrid
                 ? all.flatMap { $0.enumerated() }.sorted { $0.offset < $1.offset }.map(\.element) : Self.across(all)
             blocks = (areSorted ? nil : across) ?? Array(all.joined())
-            let isSmallGrid: Bool = isGrid && cards.allSatisfy { $0.count <= Rules.gridRows }
+            let isSmallGrid: Bool =
+                isGrid && cards.allSatisfy { $0.count <= Rules.gridRows && $0.count >= cards[0].count - 1 }
+                && !SortedLists.mayBeOne(cards.joined().map { $0[0] })
             (areCertain, hasUncertainOrder) = (needsWording, !isSmallGrid && !areSorted && !below.isEmpty)
             return
         }

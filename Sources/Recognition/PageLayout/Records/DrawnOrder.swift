@@ -69,7 +69,8 @@ package struct DrawnOrder {
         guard !separated.isEmpty else { return }
         if Self.areOneList(rows) {
             isAmbiguous = true
-            return
+            // Fewer rows ascend by chance too often to separate them.
+            if rows.count >= Rules.leastRows.review { return }
         }
         let lists: [Int] = separated.filter { rows[$0].mayBeLists }
         separated.removeAll(where: lists.contains)
@@ -114,7 +115,7 @@ package struct DrawnOrder {
     private static func areOneList(_ rows: [DrawnRow]) -> Bool {
         let width: Int = rows.map(\.cells.count).max() ?? 0
         let full: [DrawnRow] = rows.filter { $0.cells.count == width }
-        return full.count >= Rules.leastRows.table && full.share { $0.cells.allSatisfy { $0.count > 1 } } > 0.5
+        return full.count > 1 && full.share { $0.cells.allSatisfy { $0.count > 1 } } > 0.5
             && SortedLists.areOne((0..<width).map { column in full.map { $0.cells[column][0] } })
     }
 

@@ -25,8 +25,19 @@ enum SortedLists {
         return areOne(sortedBy: byFirst) || areSurnames && areOne(sortedBy: byLast)
     }
 
+    /// Whether lines ascend without exception, by all their words or by the last. A few may do so by chance.
+    static func mayBeOne(_ lines: [Phrase]) -> Bool {
+        let words: [[String]] = lines.map { $0.words.map(\.text) }
+        let wholes: [Key] = words.map { key(of: $0.joined(separator: " ")) }
+        let firsts: [Key] = words.map { key(of: $0[0]) }
+        let lasts: [Key] = words.map { key(of: $0[$0.count - 1]) }
+        return [wholes, firsts, lasts].contains { $0.neighbours.allSatisfy(<=) && $0.neighbours.contains(where: <) }
+    }
+
+    private static func key(of text: String) -> Key { (Int(text.prefix(while: \.isNumber)) ?? 0, text.lowercased()) }
+
     private static func areOne(sortedBy words: [[String]]) -> Bool {
-        let keys: [[Key]] = words.map { $0.map { (Int($0.prefix(while: \.isNumber)) ?? 0, $0.lowercased()) } }
+        let keys: [[Key]] = words.map { $0.map(key) }
         return keys.allSatisfy(ascends) && keys.neighbours.allSatisfy(continues)
     }
 
