@@ -289,6 +289,23 @@ class FrameTests(DocumentTest):
             years = re.findall(r"18\d\d", page["text"])
             self.assertTrue(years == sorted(years) or "ambiguous layout" in page.get("remark", ""), page["text"])
 
+    def test_a_short_column_of_entries_is_not_taken_for_one_card(self) -> None:
+        surnames = ["Bright", "Cole", "Ellis", "Foster", "Gould", "Grant", "Irving", "Lunt", "Mason", "Parker"]
+        forenames = ["Henry", "Louis", "Mary", "John", "Anne", "Emma", "Peter", "Henry", "Emma", "Louis"]
+        trades = ["baker", "miller", "clerk", "smith", "miller", "smith", "farmer", "farmer", "farmer", "clerk"]
+        cases = list(itertools.product([3, 4, 5], [26, 32, 40]))
+        for rows, step in cases:
+            drawing = ""
+            for column, row in itertools.product(range(2), range(rows)):
+                index, x, y = 2 * row + column, 40 + 170 * column, 260 - step * row
+                drawing += text(f"{surnames[index]}, {forenames[index]}", x, y)
+                drawing += text(f"{trades[index]}, aged {49 - index}", x, y - 13)
+            self.write(f"in/{rows}-{step}.pdf", pdf(drawing, size="400 300"))
+        for case, page in zip(cases, self.rows("in"), strict=True):
+            with self.subTest(case):
+                found = re.findall("|".join(surnames), page["text"])
+                self.assertTrue(found == sorted(found) or "ambiguous" in page.get("remark", ""), page["text"])
+
     def test_a_sorted_directory_is_read_down_although_it_is_drawn_across(self) -> None:
         mixed = [*NAMES, "Green", "Hill", "Irwin", "Jones", "King", "Lane"]
         two_initials = ["Bailey", "Baker", "Bell", "Bird", "Bond", "Brown",

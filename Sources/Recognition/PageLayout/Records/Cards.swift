@@ -19,6 +19,7 @@ struct Cards {
         static let uniformShare: Double = 0.75
         /// More rows may be a directory that is sorted by rules of its own, such as "Mc" with "Mac".
         static let gridRows: Int = 3
+        static let entryLines: ClosedRange<Int> = 2...4
     }
 
     /// The lines of each, in reading order.
@@ -41,6 +42,7 @@ struct Cards {
                     Double($0.joined().count) >= Rules.coveredShare * Double($1.lines.count)
                 })
             else { continue }
+            guard cards.joined().share(where: Self.hasSeveralEntries) <= 0.5 else { continue }
             let (below, beside) = (cards.flatMap(\.neighbours), cards.neighbours.flatMap(zip))
             // A pair of short blocks is too little evidence.
             guard
@@ -140,6 +142,16 @@ struct Cards {
                 $0.contains { Rules.lineCounts.contains($0.lines.count) }
             }
         return areRows ? rows.flatMap { $0.sorted { $0.column < $1.column }.map(\.lines) } : nil
+    }
+
+    /// Whether a block repeats a sequence of different lines, perhaps below a heading, as a column of entries does.
+    private static func hasSeveralEntries(_ block: [Phrase]) -> Bool {
+        let kinds: [String] = block.dropFirst().map { "\($0.pattern.prefix(1))\($0.hasDigit)" }
+        return Set(kinds).count > 1
+            && Rules.entryLines.contains { period in
+                kinds.count > 2 * period
+                    && Array(zip(kinds, kinds.dropFirst(period))).share { $0 == $1 } > Rules.uniformShare
+            }
     }
 
     /// Whether pairs of blocks were filled in on one form.
