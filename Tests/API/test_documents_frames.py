@@ -293,14 +293,15 @@ class FrameTests(DocumentTest):
         surnames = ["Bright", "Cole", "Ellis", "Foster", "Gould", "Grant", "Irving", "Lunt", "Mason", "Parker"]
         forenames = ["Henry", "Louis", "Mary", "John", "Anne", "Emma", "Peter", "Henry", "Emma", "Louis"]
         trades = ["baker", "miller", "clerk", "smith", "miller", "smith", "farmer", "farmer", "farmer", "clerk"]
-        cases = list(itertools.product([3, 4, 5], [26, 32, 40]))
-        for rows, step in cases:
+        cases = list(itertools.product([3, 4, 5], [26, 32, 40], [0, 13]))
+        for rows, step, note in cases:
             drawing = ""
             for column, row in itertools.product(range(2), range(rows)):
-                index, x, y = 2 * row + column, 40 + 170 * column, 260 - step * row
+                index, x, y = 2 * row + column, 40 + 170 * column, 260 - step * row - note * (row > 1)
                 drawing += text(f"{surnames[index]}, {forenames[index]}", x, y)
                 drawing += text(f"{trades[index]}, aged {49 - index}", x, y - 13)
-            self.write(f"in/{rows}-{step}.pdf", pdf(drawing, size="400 300"))
+                drawing += text("Widowed", x, y - 26) if note and row == 1 else ""
+            self.write(f"in/{rows}-{step}-{note}.pdf", pdf(drawing, size="400 300"))
         for case, page in zip(cases, self.rows("in"), strict=True):
             with self.subTest(case):
                 found = re.findall("|".join(surnames), page["text"])

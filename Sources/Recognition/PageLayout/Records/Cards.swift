@@ -20,6 +20,8 @@ struct Cards {
         /// More rows may be a directory that is sorted by rules of its own, such as "Mc" with "Mac".
         static let gridRows: Int = 3
         static let entryLines: ClosedRange<Int> = 2...4
+        /// A block with more lines may be three entries, whatever their wording.
+        static let longestEntry: Int = 5
     }
 
     /// The lines of each, in reading order.
@@ -74,7 +76,9 @@ struct Cards {
             let isSmallGrid: Bool =
                 isGrid && cards.allSatisfy { $0.count <= Rules.gridRows && $0.count >= cards[0].count - 1 }
                 && !SortedLists.mayBeOne(cards.joined().map { $0[0] })
-            (areCertain, hasUncertainOrder) = (needsWording, !isSmallGrid && !areSorted && !below.isEmpty)
+            let areLong: Bool = cards.joined().contains { $0.count > Rules.longestEntry }
+            areCertain = needsWording
+            hasUncertainOrder = below.isEmpty ? areLong : !areSorted && (areLong || !isSmallGrid)
             return
         }
         return nil
