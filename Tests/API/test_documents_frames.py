@@ -307,6 +307,26 @@ class FrameTests(DocumentTest):
                 found = re.findall("|".join(surnames), page["text"])
                 self.assertTrue(found == sorted(found) or "ambiguous" in page.get("remark", ""), page["text"])
 
+    def test_rows_below_a_heading_for_each_year_are_not_separated_silently(self) -> None:
+        roles = {"Grooms": ["John", "George", "Samuel", "Peter"], "Brides": ["Helen", "Alice", "Susan", "Clara"]}
+        cases = list(itertools.product([1, 2, 3], [3, 4]))
+        for years, rows in cases:
+            drawing = ""
+            for (column, role), year in itertools.product(enumerate(roles), range(years)):
+                lines = [f"{role} married in 185{year}"]
+                for row in range(rows):
+                    index = (5 * row + year + 3 * column) % 6
+                    trade = ["weaver", "smith", "mason", "clerk"][(row + year) % 4]
+                    lines.append(f"{roles[role][row]} {NAMES[index]}, {trade}, of {PARISHES[index]}")
+                drawing += "".join(text(line, 40 + 240 * column, 360 - 110 * year - 13 * y)
+                                   for y, line in enumerate(lines))
+            self.write(f"in/{years}-{rows}.pdf", pdf(drawing, size="500 400"))
+        couples = [name for couple in zip(*roles.values(), strict=True) for name in couple]
+        for (years, rows), page in zip(cases, self.rows("in"), strict=True):
+            with self.subTest(years=years, rows=rows):
+                are_paired = re.findall("|".join(couples), page["text"]) == couples[:2 * rows] * years
+                self.assertTrue(are_paired or "ambiguous" in page.get("remark", ""), page["text"])
+
     def test_a_sorted_directory_is_read_down_although_it_is_drawn_across(self) -> None:
         mixed = [*NAMES, "Green", "Hill", "Irwin", "Jones", "King", "Lane"]
         two_initials = ["Bailey", "Baker", "Bell", "Bird", "Bond", "Brown",

@@ -76,9 +76,12 @@ struct Cards {
             let isSmallGrid: Bool =
                 isGrid && cards.allSatisfy { $0.count <= Rules.gridRows && $0.count >= cards[0].count - 1 }
                 && !SortedLists.mayBeOne(cards.joined().map { $0[0] })
-            let areLong: Bool = cards.joined().contains { $0.count > Rules.longestEntry }
+            // Two lines of one kind may be two entries.
+            let mayBeEntries: Bool = cards.joined().contains {
+                $0.count > Rules.longestEntry || Set($0.map(\.pattern)).count < $0.count
+            }
             areCertain = needsWording
-            hasUncertainOrder = below.isEmpty ? areLong : !areSorted && (areLong || !isSmallGrid)
+            hasUncertainOrder = below.isEmpty ? mayBeEntries : !areSorted && (mayBeEntries || !isSmallGrid)
             return
         }
         return nil
