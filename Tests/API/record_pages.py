@@ -193,6 +193,7 @@ class RecordPage:
                 self.put(x, y + row * self.leading, line)
             if is_framed:
                 self.drawing.append(f"0.06 w {x - 1:.2f} {1.6 - y:.2f} {width - 1:.2f} {1 - height:.2f} re S")
+                self.width, self.height = max(self.width, x + width - 2), max(self.height, y + height - 2)
 
     def grid(self, cards: list[list[tuple[str, str]]], indent: float) -> None:
         """One to three rows of two or three cards. Each line has a text at the margin, and one that is indented."""

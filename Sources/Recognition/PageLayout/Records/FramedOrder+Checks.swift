@@ -1,9 +1,7 @@
-// Finds the frames and cards whose text is read apart.
+// Finds the frames whose text is read apart.
 
 extension FramedOrder {
     private enum Rules {
-        /// In heights of a word, from a card without a frame to a stamp or a note that may be its own.
-        static let reach: (beside: Double, below: Double) = (12, 20)
         /// Of a word's box, the part within its frame. A watermark lies across the rules.
         static let enclosedShare: Double = 0.9
     }
@@ -28,20 +26,6 @@ extension FramedOrder {
 
     var outlineReadings: [Reading] {
         readings { line, word in frames.outlines.filter { $0.contains(middleOf: lines[line].words[word].box) } }
-    }
-
-    /// With each word at the nearest card that it may belong to.
-    func readings(near cards: [PageBox]) -> [Reading] {
-        readings { line, index in
-            let word: PageBox = lines[line].words[index].box
-            let near: [(card: PageBox, distance: Double)] = cards.compactMap { card in
-                let gap: PageBox = card.intersection(word)
-                let (beside, below) = (max(-gap.width, 0) / height, max(-gap.height, 0) / height)
-                return word.bottom > card.top && beside < Rules.reach.beside && below < Rules.reach.below
-                    ? (card, beside + below) : nil
-            }
-            return near.sorted { $0.distance < $1.distance }.prefix(1).map(\.card)
-        }
     }
 
     /// Whether a frame begins amid the text of another that it does not overlap. The columns of a table alternate more often.

@@ -12,7 +12,7 @@ package struct FramedOrder {
 
     /// In reading order.
     package private(set) var parts: [LinePart]
-    /// Whether the text of a frame or card is still read apart.
+    /// Whether the text of a frame is still read apart, or a card has no frame.
     package private(set) var isAmbiguous: Bool = false
 
     let lines: [LayoutLine]
@@ -27,7 +27,7 @@ package struct FramedOrder {
 
     /// - Parameters:
     ///   - parts: of `lines`, in the order so far.
-    ///   - cards: around the lines of each. Without a frame, a card is too uncertain to move a line.
+    ///   - cards: around the lines of each. Only a frame proves that they are not the fields of several rows.
     package init(
         _ parts: [LinePart], of lines: [LayoutLine], isRightToLeft: Bool, rules: PageRules,
         cards: [PageBox]
@@ -44,14 +44,13 @@ package struct FramedOrder {
         for paragraph in staggeredRows { makeParagraph(of: paragraph) }
         let entries: (paragraphs: [[Int]], areUncertain: Bool) = ruledEntries(isRightToLeft: isRightToLeft)
         for paragraph in entries.paragraphs { makeParagraph(of: paragraph) }
-        let unframed: [PageBox] = cards.filter { card in
+        let hasUnframedCard: Bool = cards.contains { card in
             !frames.outlines.contains { $0.contains(middleOf: card) && cards.count(where: $0.contains) == 1 }
         }
         isAmbiguous =
             hasDividedCell || entries.areUncertain || joinsTurnedLabels
             || hasDriftingCells(isRightToLeft: isRightToLeft)
-            || [outlineReadings, readings(of: frames.rows), readings(near: unframed)].contains(
-                where: Self.isInterrupted)
+            || hasUnframedCard || [outlineReadings, readings(of: frames.rows)].contains(where: Self.isInterrupted)
     }
 
     func words(of part: LinePart) -> [LayoutLine.Word] { Array(lines[part.line].words[part.words]) }
