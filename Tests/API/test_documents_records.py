@@ -41,7 +41,7 @@ class RecordTests(DocumentTest):
                 self.write(f"{kind}/{name}.{kind}", content(page))
             said = self.ocr("run", kind, "--to", f"{kind}-text", *options).stderr
             # The staggered frames of the last page are not always found.
-            self.assertEqual(set(re.findall(r"(\w+)\.\w+ page 1$", said, re.M)) - {"cards6"}, unframed, said)
+            self.assertEqual(set(re.findall(r"(\w+)\.\w+ page 1$", said, re.MULTILINE)) - {"cards6"}, unframed, said)
             for name, page in pages.items():
                 with self.subTest(name=name, kind=kind):
                     text = (self.folder / f"{kind}-text/{name}.{kind}.txt").read_text()
