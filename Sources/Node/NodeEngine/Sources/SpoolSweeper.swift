@@ -22,10 +22,10 @@ package struct SpoolSweeper: Service {
     package func run() async {
         let queue = BlockingQueue("spool-sweep")
         await runUntilShutdown {
-            var repairedFor: [NodeID] = []
+            var repairedFor: Set<NodeID> = []
             var (isRegular, nextSweep): (Bool, ContinuousClock.Instant) = (true, .now)
             while !Task.isCancelled {
-                let members: [NodeID] = uploads.loop.snapshot?.placement.alive.sorted() ?? []
+                let members: Set<NodeID> = uploads.loop.snapshot?.placement.alive ?? []
                 uploads.resolver.kept.removeExpired()
                 do {
                     // A draining node may hand over further files after an early repair, so that one is repeated.
@@ -44,10 +44,9 @@ package struct SpoolSweeper: Service {
                     logger.warning("the spool could not be scanned: \(error)")
                 }
                 if isRegular { nextSweep = .now + Self.interval }
-                repeat {
-                    guard (try? await Task.sleep(for: Self.shortestPause)) != nil else { return }
-                    isRegular = .now >= nextSweep
-                } while !isRegular && uploads.loop.snapshot?.placement.alive.sorted() ?? [] == members
+                await uploads.loop.waiters.wait(atMost: max(.zero, nextSweep - .now)) { $0.placement.alive != members }
+                guard (try? await Task.sleep(for: Self.shortestPause)) != nil else { return }
+                isRegular = .now >= nextSweep
             }
         }
     }

@@ -14,7 +14,9 @@ import Wire
 
 /// The adapted models of the cluster, as one node fetches and serves them.
 package final class ClusterModels: ClusterUser {
-    /// Between two checks of the catalogue.
+    private typealias Retries = [AdaptedModel: (due: Instant, pause: Duration)]
+
+    /// Between two checks of the catalogue. While no model is wanted, only a changed batch or a waiting job causes one.
     private static let interval: Duration = .seconds(1)
     /// The longest pause before a model that nobody had is asked for again.
     private static let retryLimit: Duration = .seconds(30)
@@ -41,26 +43,39 @@ package final class ClusterModels: ClusterUser {
     /// Fetches the models that batches name or jobs wait for, until its group stops it.
     package func run(_ logger: Logger) async {
         await runUntilShutdown { [self] in
-            var retries: [AdaptedModel: (due: Instant, pause: Duration)] = [:]
-            repeat {
-                guard var wanted = try? await Set(catalogue().needed) else { continue }
-                for case .language(let language, .fast) in loop.snapshot?.waits.map(\.need) ?? [] {
-                    wanted.formUnion(AdaptedModel.all(in: language))
-                }
-                if !wanted.isEmpty { await disk.run { self.store.refresh() } }
-                wanted.subtract(store.held)
-                retries = retries.filter { wanted.contains($0.key) }
-                for model in wanted where retries[model].map({ $0.due <= loop.now }) ?? true {
-                    do {
-                        _ = try await file(model)
-                        logger.info("fetched the model \(model)")
-                    } catch {
-                        if retries[model] == nil { logger.warning("\(error)") }
-                        let pause = min(Self.retryLimit, retries[model].map { $0.pause * 2 } ?? Self.interval)
-                        retries[model] = (loop.now + pause, pause)
-                    }
-                }
-            } while (try? await Task.sleep(for: Self.interval)) != nil
+            var retries: Retries = [:]
+            while !Task.isCancelled {
+                let seen: UInt64? = loop.snapshot?.inventoryDigest
+                let wanted: Set<AdaptedModel>? = try? await wantedModels()
+                if let wanted { await fetchMissing(wanted, &retries, logger) }
+                do { try await Task.sleep(for: Self.interval) } catch { return }
+                guard wanted == [] else { continue }
+                await loop.waiters.wait { $0.inventoryDigest != seen || !$0.waits.isEmpty }
+            }
+        }
+    }
+
+    private func wantedModels() async throws -> Set<AdaptedModel> {
+        var wanted = try await Set(catalogue().needed)
+        for case .language(let language, .fast) in loop.snapshot?.waits.map(\.need) ?? [] {
+            wanted.formUnion(AdaptedModel.all(in: language))
+        }
+        return wanted
+    }
+
+    private func fetchMissing(_ wanted: Set<AdaptedModel>, _ retries: inout Retries, _ logger: Logger) async {
+        if !wanted.isEmpty { await disk.run { self.store.refresh() } }
+        let missing = wanted.subtracting(store.held)
+        retries = retries.filter { missing.contains($0.key) }
+        for model in missing where retries[model].map({ $0.due <= loop.now }) ?? true {
+            do {
+                _ = try await file(model)
+                logger.info("fetched the model \(model)")
+            } catch {
+                if retries[model] == nil { logger.warning("\(error)") }
+                let pause = min(Self.retryLimit, retries[model].map { $0.pause * 2 } ?? Self.interval)
+                retries[model] = (loop.now + pause, pause)
+            }
         }
     }
 
