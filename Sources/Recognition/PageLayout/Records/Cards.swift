@@ -73,15 +73,8 @@ struct Cards {
                 isGrid
                 ? all.flatMap { $0.enumerated() }.sorted { $0.offset < $1.offset }.map(\.element) : Self.across(all)
             blocks = (areSorted ? nil : across) ?? Array(all.joined())
-            let isSmallGrid: Bool =
-                isGrid && cards.allSatisfy { $0.count <= Rules.gridRows && $0.count >= cards[0].count - 1 }
-                && !SortedLists.mayBeOne(cards.joined().map { $0[0] })
-            // Two lines of one kind may be two entries.
-            let mayBeEntries: Bool = cards.joined().contains {
-                $0.count > Rules.longestEntry || Set($0.map(\.pattern)).count < $0.count
-            }
             areCertain = needsWording
-            hasUncertainOrder = below.isEmpty ? mayBeEntries : !areSorted && (mayBeEntries || !isSmallGrid)
+            hasUncertainOrder = Self.isOrderUncertain(of: cards, isGrid: isGrid, areSorted: areSorted)
             return
         }
         return nil
@@ -123,6 +116,19 @@ struct Cards {
             let isReversed: Bool = rows.neighbours.share { $1[0].positions[0] < $0[0].positions[0] } > 0.5
             return isCard || isReversed ? (rows.joined().flatMap(\.positions), isCard) : nil
         }
+    }
+
+    /// - Parameter cards: those of each column.
+    private static func isOrderUncertain(of cards: [[[Phrase]]], isGrid: Bool, areSorted: Bool) -> Bool {
+        // Two lines of one kind may be two entries.
+        let mayBeEntries = cards.joined().contains {
+            $0.count > Rules.longestEntry || Set($0.map(\.pattern)).count < $0.count
+        }
+        guard cards.contains(where: { $0.count > 1 }) else { return mayBeEntries }
+        let isSmallGrid =
+            isGrid && cards.allSatisfy { $0.count <= Rules.gridRows && $0.count >= cards[0].count - 1 }
+            && !SortedLists.mayBeOne(cards.joined().map { $0[0] })
+        return !areSorted && (mayBeEntries || !isSmallGrid)
     }
 
     /// The blocks of each column. A row of headings may be closer to the first cards than those are to the next.

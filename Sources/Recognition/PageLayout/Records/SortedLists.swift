@@ -25,7 +25,7 @@ enum SortedLists {
         return areOne(sortedBy: byFirst) || areSurnames && areOne(sortedBy: byLast)
     }
 
-    /// Whether lines ascend without exception, by all their words or by the last. A few may do so by chance.
+    /// Whether lines ascend without exception, by all their words, the first or the last. A few may do so by chance.
     static func mayBeOne(_ lines: [Phrase]) -> Bool {
         let words: [[String]] = lines.map { $0.words.map(\.text) }
         let wholes: [Key] = words.map { key(of: $0.joined(separator: " ")) }
