@@ -88,6 +88,25 @@ struct ReaderTests {
         #expect(sum == all && shards.count > 50)
     }
 
+    @Test("knows the keys of exactly its committed jobs")
+    func knownKeys() throws {
+        let ledger = try filled()
+        let reader = try LedgerReader(directory: directory.path)
+        func keys() throws -> [JobKey] {
+            try Workload.batchIDs.flatMap { id in
+                try ledger.records(batch: id, outcome: nil, afterSequence: 0, limit: 10_000).map(\.record.key)
+            }
+        }
+        let committed = try keys()
+        let unknown = JobKey(Bits128(high: 0, low: 0))
+        try ledger.begin()
+        defer { ledger.rollback() }
+        for number in 0..<20 { try Workload(seed: 99).transaction(number).forEach { _ = try $0.apply(to: ledger) } }
+        let uncommitted = Set(try keys()).subtracting(committed)
+        #expect(committed.count > 20 && !uncommitted.isEmpty)
+        #expect(try reader.known([unknown] + committed + uncommitted) == committed)
+    }
+
     @Test("delivers every job of a batch once, in source order, while the ledger goes on and its log is emptied")
     func export() throws {
         let ledger = try filled()

@@ -143,6 +143,18 @@ package final class LedgerReader: Sendable {
         }
     }
 
+    /// Those of the keys whose jobs are here. Decodes no record and no result.
+    package func known(_ keys: [JobKey]) throws(LedgerError) -> [JobKey] {
+        try read { snapshot, _ in
+            let query = try snapshot.prepare("SELECT 1 FROM records WHERE key = ?")
+            return try keys.filter { key in
+                defer { query.reset() }
+                query.bind(1, key.bits)
+                return try query.step()
+            }
+        }
+    }
+
     /// Jobs with their results, in the order of their keys here; those that are not here are left out.
     package func records(_ keys: [JobKey]) throws(LedgerError) -> [ReadRecord] {
         try read { snapshot, names in

@@ -53,6 +53,8 @@ package struct Adoption: Sendable {
     /// The newest state that the sink has of one job.
     private struct Known {
         let copy: RecordCopy
+        /// The result of `copy`, decoded.
+        let summary: JobResult?
         let isJournalled: Bool
         /// Whether the sink has the job's text but not yet its PDF.
         let isPDFPending: Bool
@@ -77,11 +79,11 @@ package struct Adoption: Sendable {
                 line.record.specification.pages == job.record.specification.pages && job.record.outcome == .pending
                     && line.stub.map { EarlierResult(line.record, $0).isDisplaced(by: job.record) } == true
             }
+            let (copy, summary) = Self.restored(job, for: submitted, createdSeconds, formats)
             return Known(
-                copy: Self.restored(job, for: submitted, createdSeconds, formats),
-                isJournalled: job.kind == .journalled,
+                copy: copy, summary: summary, isJournalled: job.kind == .journalled,
                 isPDFPending: job.kind == .pdfPending,
-                earlier: line.map { Self.restored($0, for: submitted, createdSeconds, formats) })
+                earlier: line.map { Self.restored($0, for: submitted, createdSeconds, formats).copy })
         }
         func isCurrent(_ job: Known) -> Bool {
             // A rejected input restarts when it is submitted in a form that can run.
@@ -95,8 +97,7 @@ package struct Adoption: Sendable {
         if let head, isCurrent(head) {
             first = submission(submitted, epoch: 0, head, like: entry)
             isAdopted = !head.isJournalled
-            let result = head.copy.result.flatMap(formats.decodeSummary)
-            let ranges = PageSplit.furtherParts(pageCount: result?.filePageCount ?? 0)
+            let ranges = PageSplit.furtherParts(pageCount: head.summary?.filePageCount ?? 0)
             let byPages = Dictionary(further.map { ($0.record.specification.pages, $0) }) { one, _ in one }
             parts = ranges.map { part($0, of: head.record, byPages[$0], like: entry) }
             let expected = Set(ranges)
@@ -119,7 +120,7 @@ package struct Adoption: Sendable {
             if !runs { specification.fingerprint = nil }
             parts.append(submission(specification, epoch: 0, job, like: entry))
         }
-        unread = known.filter(isCurrent).map(\.copy).compactMap { Self.unread($0, formats: formats) }
+        unread = known.filter(isCurrent).compactMap { Self.unread($0.record, $0.summary, formats) }
     }
 
     /// What stands for a source that nobody has submitted to this cluster, as the sink knows it. Nil if it does not.
@@ -175,8 +176,9 @@ package struct Adoption: Sendable {
     /// The record of a sink as one of this cluster: under its key, and with the node through which the source is read now.
     private static func restored(
         _ job: SinkEntry, for submitted: JobSpecification, _ created: Int64, _ formats: SinkFormats
-    ) -> RecordCopy {
+    ) -> (copy: RecordCopy, summary: JobResult?) {
         let old = job.record
+        let summary: JobResult? = job.stub.flatMap(formats.decodeSummary)
         var specification = submitted
         specification.pages = old.specification.pages
         specification.language = old.specification.language
@@ -188,12 +190,12 @@ package struct Adoption: Sendable {
             specification: specification, epoch: old.epoch, outcome: old.outcome, attempts: old.attempts,
             failures: old.failures, lastFailure: old.lastFailure, resultDigest: old.resultDigest)
         if job.kind == .unversioned, let stub = job.stub {
-            let result = formats.decodeSummary(stub)
-            record.end(with: stub, damage: result?.recordedDamage(firstPage: specification.pages.firstPage))
+            record.end(with: stub, damage: summary?.recordedDamage(firstPage: specification.pages.firstPage))
         }
-        return RecordCopy(
-            sequence: 0, record: record,
-            result: job.kind == .pdfPending ? job.stub : job.stub.map { formats.stub($0) ?? $0 })
+        if job.kind != .pdfPending, summary?.isWhole == true, let stub = job.stub.flatMap(formats.stub) {
+            return (RecordCopy(sequence: 0, record: record, result: stub), formats.decodeSummary(stub))
+        }
+        return (RecordCopy(sequence: 0, record: record, result: job.stub), summary)
     }
 
     /// The version of a source that an earlier release recognised: the present one if that is older than the batch, else one
@@ -205,10 +207,13 @@ package struct Adoption: Sendable {
 
     /// The job of a second pass for a result with low-confidence pages that no fallback engine has read.
     package static func unread(_ copy: RecordCopy, formats: SinkFormats) -> JobSpecification? {
-        guard let result = copy.result.flatMap(formats.decodeSummary), formats.needsFallback(result),
-            result.pages.allSatisfy({ $0.notes.readings.isEmpty })
+        unread(copy.record, copy.result.flatMap(formats.decodeSummary), formats)
+    }
+
+    private static func unread(_ record: Record, _ result: JobResult?, _ formats: SinkFormats) -> JobSpecification? {
+        guard let result, formats.needsFallback(result), result.pages.allSatisfy({ $0.notes.readings.isEmpty })
         else { return nil }
-        var specification = copy.record.specification
+        var specification = record.specification
         if specification.pages == .all {
             specification.pages = PageSplit.firstPart(pageCount: result.filePageCount ?? 0)
         }

@@ -13,6 +13,7 @@ import NodeEngine
 import NodeSupport
 import Reports
 import Synchronization
+import SystemSupport
 import Transport
 import Wire
 
@@ -105,8 +106,30 @@ extension ClusterQuestions {
     func details(
         of keys: [JobKey], withResult: Bool = false
     ) async throws -> (found: [JobKey: Ocr_V1_JobDetail], missing: ShardSet) {
+        var (details, ownKeys, missing) = await askPeers(for: keys, withResult: withResult)
+        for wanted in ownKeys { details += try await own.lookupHere(wanted, withResult: withResult) }
+        var found: [JobKey: Ocr_V1_JobDetail] = [:]
+        for detail in details { if let key = detail.key { found[key] = detail } }
+        return (found, missing)
+    }
+
+    /// Which of the keys are jobs, and the shards whose primary did not answer.
+    func known(_ keys: [JobKey]) async throws -> (found: Set<JobKey>, missing: ShardSet) {
+        let (details, ownKeys, missing) = await askPeers(for: keys, withResult: false)
+        var found: Set<JobKey> = Set(details.compactMap(\.key))
+        let ledger: LedgerReader = own.reader
+        for wanted in ownKeys { found.formUnion(try await own.reads.run { try ledger.known(wanted) }) }
+        return (found, missing)
+    }
+
+    /// Looks up the jobs for which other nodes answer.
+    ///
+    /// - Returns: also the keys for which this node answers, in groups of at most `Limits.lookupCount`.
+    private func askPeers(for keys: [JobKey], withResult: Bool) async -> (
+        details: [Ocr_V1_JobDetail], ownKeys: [[JobKey]], missing: ShardSet
+    ) {
         var missing = ShardSet(layout: facts.layout)
-        guard let placement = loop.snapshot?.placement else { return ([:], missing) }
+        guard let placement = loop.snapshot?.placement else { return ([], [], missing) }
         let others = await otherNodes()
         let silent = loop.snapshot?.links.silent ?? []
         var byNode: [NodeID: [JobKey]] = [:]
@@ -119,27 +142,24 @@ extension ClusterQuestions {
             let reachable = placement.replicas(of: shard).first { placement.alive.contains($0) && !silent.contains($0) }
             byNode[reachable ?? primary, default: []].append(key)
         }
-        var found: [JobKey: Ocr_V1_JobDetail] = [:]
+        var (details, ownKeys): ([Ocr_V1_JobDetail], [[JobKey]]) = ([], [])
         let requests: [(NodeID, [JobKey])] = byNode.sorted { $0.key < $1.key }.flatMap { id, own in
             stride(from: 0, to: own.count, by: Limits.lookupCount).map {
                 (id, Array(own[$0...].prefix(Limits.lookupCount)))
             }
         }
         for (id, wanted) in requests {
-            let details: [Ocr_V1_JobDetail]
             if id == facts.id {
-                details = try await own.lookupHere(wanted, withResult: withResult)
+                ownKeys.append(wanted)
             } else if let other = others.first(where: { $0.member.identity.id == id }),
                 let answer = try? await other.lookup(wanted, withResult: withResult)
             {
-                details = answer
+                details += answer
             } else {
                 for key in wanted { missing.insert(facts.layout.shard(of: key)) }
-                continue
             }
-            for detail in details { if let key = Bits128(hex: detail.line.job) { found[JobKey(key)] = detail } }
         }
-        return (found, missing)
+        return (details, ownKeys, missing)
     }
 
     /// The error that a partial answer ends with.
@@ -181,16 +201,8 @@ extension ClusterQuestions {
         return having.flatMap { batch, whole in [whole] + (partsByBatch[batch] ?? []).map(\.key) }
             + wholes.map(\.key).filter { !havingKeys.contains($0) }
     }
+}
 
-    /// Which of the keys are jobs, asked for in bounded numbers; and the shards for which nobody answers.
-    private func known(_ keys: [JobKey]) async throws -> (found: Set<JobKey>, missing: ShardSet) {
-        var found: Set<JobKey> = []
-        var missing = ShardSet(layout: facts.layout)
-        for start in stride(from: 0, to: keys.count, by: Limits.lookupCount) {
-            let answer = try await details(of: Array(keys[start..<min(keys.count, start + Limits.lookupCount)]))
-            found.formUnion(answer.found.keys)
-            for shard in answer.missing.shards { missing.insert(shard) }
-        }
-        return (found, missing)
-    }
+extension Ocr_V1_JobDetail {
+    fileprivate var key: JobKey? { Bits128(hex: line.job).map(JobKey.init) }
 }

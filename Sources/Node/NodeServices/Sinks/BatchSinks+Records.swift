@@ -226,10 +226,10 @@ extension Record {
 extension ClusterQuestions {
     /// Those of the keys that have no job. Throws if a shard does not answer.
     func absent(_ keys: [JobKey]) async throws -> Set<JobKey> {
-        let (found, missing) = try await details(of: keys)
+        let (found, missing) = try await known(keys)
         guard missing.isEmpty else {
             throw OperationError("\(missing.count) shards did not answer", code: "incomplete")
         }
-        return Set(keys).subtracting(found.keys)
+        return Set(keys).subtracting(found)
     }
 }
