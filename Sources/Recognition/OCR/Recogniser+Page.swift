@@ -17,6 +17,8 @@ struct PageJob {
     let deadline: ProcessorClock.Instant
     /// Set where the layer is kept although the user did not ask for that.
     var preferredLayer: PreferredLayer?
+    /// The page's painted text, where an earlier reading has checked it already.
+    var checkedText: ExistingText?
     /// Set where the images that cover the page have too few upright words to tell how it lies.
     var hasBackground: Bool = false
 
@@ -116,6 +118,8 @@ extension Recogniser {
         {
             var keeping: PageJob = given
             (keeping.profile.existingText, keeping.preferredLayer) = (.keep, preferred)
+            // Without words, the check may have failed, and no layer may then be added.
+            keeping.checkedText = existing?.words.isEmpty == false ? existing : nil
             var kept: ReadPage = try self.read(file, keeping, keepsPicture: keepsPicture, used: used)
             kept.result.notes.add(
                 remark: "page \(job.number): its OCR layer was kept unchecked, because \(preferred.reason)")

@@ -1,19 +1,21 @@
 // The rectangle in which layout is described.
 
 /// An upright rectangle in pixels.
-package struct PageBox: Hashable, Sendable {
-    package var left: Double
-    package var top: Double
-    package var right: Double
-    package var bottom: Double
+///
+/// Other modules compare the words of a page in pairs, so the operations that they need for it are inlinable.
+@usableFromInline package struct PageBox: Hashable, Sendable {
+    @usableFromInline package var left: Double
+    @usableFromInline package var top: Double
+    @usableFromInline package var right: Double
+    @usableFromInline package var bottom: Double
 
-    package init(left: Double, top: Double, right: Double, bottom: Double) {
+    @inlinable package init(left: Double, top: Double, right: Double, bottom: Double) {
         (self.left, self.top, self.right, self.bottom) = (left, top, right, bottom)
     }
 
-    package var middle: (x: Double, y: Double) { ((left + right) / 2, (top + bottom) / 2) }
-    package var width: Double { right - left }
-    package var height: Double { bottom - top }
+    @inlinable package var middle: (x: Double, y: Double) { ((left + right) / 2, (top + bottom) / 2) }
+    @inlinable package var width: Double { right - left }
+    @inlinable package var height: Double { bottom - top }
 
     package func union(_ other: PageBox) -> PageBox {
         PageBox(
@@ -21,10 +23,10 @@ package struct PageBox: Hashable, Sendable {
             bottom: max(bottom, other.bottom))
     }
 
-    package var area: Double { max(width, 0) * max(height, 0) }
+    @inlinable package var area: Double { max(width, 0) * max(height, 0) }
 
     /// Without area where the two are apart.
-    package func intersection(_ other: PageBox) -> PageBox {
+    @inlinable package func intersection(_ other: PageBox) -> PageBox {
         PageBox(
             left: max(left, other.left), top: max(top, other.top), right: min(right, other.right),
             bottom: min(bottom, other.bottom))
@@ -41,7 +43,7 @@ package struct PageBox: Hashable, Sendable {
     }
 
     /// The box of text that is turned clockwise, turned back around the origin.
-    package func levelled(quarterTurns: Int) -> PageBox {
+    @inlinable package func levelled(quarterTurns: Int) -> PageBox {
         switch quarterTurns & 3 {
         case 0: self
         case 1: PageBox(left: top, top: -right, right: bottom, bottom: -left)

@@ -203,9 +203,11 @@ extension Recogniser {
             let rendering = try? document.rendering(ofPage: number, pageInfo, limits: job.limits)
         else { return nil }
         var text = ExistingText(rendering: rendering, rest: WordOverlay.Rest(imageShare: pageInfo.image_share))
-        (text.hasBackground, text.graphics) = (job.hasBackground, pageInfo.has_graphics ? nil : [])
+        text.graphics = pageInfo.has_graphics ? nil : []
+        if let checked = job.checkedText { text = checked }
+        text.hasBackground = job.hasBackground
         do throws(Failure) {
-            if !kinds.isDisjoint(with: .painted) {
+            if job.checkedText == nil, !kinds.isDisjoint(with: .painted) {
                 try check(&text, ofPage: number, in: document, page, job, used: used)
             }
             if keeps { try keepLayer(in: &text, ofPage: number, in: document, job) }

@@ -54,18 +54,21 @@ struct UnseenText {
         guard !found.isEmpty else { return }
         let sheet: PageBox = text.rendering.sheet
         let scale: Double = min(Self.groundSide / max(sheet.width, sheet.height), 1)
-        let region = pdf_region(
-            dpi: scale * text.rendering.unitResolution, left: 0, top: 0, width: Int32(scale * sheet.width) + 1,
-            height: Int32(scale * sheet.height) + 1)
-        let pixels: [UInt32] = try document.withExcerpt(ofPage: number, without: [.painted, .icon], limits: limits) {
-            copy throws(Failure) in
-            try copy.colours(region, ofPage: 1)
+        func renderGround() throws(Failure) -> ScanGreys {
+            let region = pdf_region(
+                dpi: scale * text.rendering.unitResolution, left: 0, top: 0, width: Int32(scale * sheet.width) + 1,
+                height: Int32(scale * sheet.height) + 1)
+            let pixels = try document.withExcerpt(ofPage: number, without: [.painted, .icon], limits: limits) {
+                copy throws(Failure) in
+                try copy.colours(region, ofPage: 1)
+            }
+            return ScanGreys(
+                pixels, width: Int(region.width), words: found.map { $0.word.pageBox.mapped(.scale(scale, scale)) })
         }
         let visible: [TypesetWord] = text.words.filter { $0.trust == .sound || $0.trust == .flawed }
         let visibleBoxes: [PageBox] = visible.map(\.pageBox)
         let patches: [PageBox] = document.areas(PDF_AREA_PATCH, ofPage: number, text.rendering)
-        let greys = ScanGreys(
-            pixels, width: Int(region.width), words: found.map { $0.word.pageBox.mapped(.scale(scale, scale)) })
+        var rendered: ScanGreys?
         var fits: [Int: WordPicture.Fit] = [:]
         for (word, isPainted) in found {
             let box: PageBox = word.pageBox
@@ -77,6 +80,8 @@ struct UnseenText {
                 .map { visible[$0] }.filter { !isPainted || $0.scalars.contains(where: \.isAlphanumeric) }
             // A watermark is much larger than the words that it crosses.
             if above.contains(where: { $0.size < 2 * word.size }) { continue }
+            let greys: ScanGreys = if let rendered { rendered } else { try renderGround() }
+            rendered = greys
             let picture: WordPicture? = WordPicture(of: word, in: greys, scale: scale)
             let (ground, fit) = picture?.measured() ?? (.blank, nil)
             fits[words.count] = fit
@@ -253,7 +258,13 @@ private struct WordPicture {
     }
 
     /// Those in the word's box, the darkest first.
-    private var levels: [Int] { rows[Rules.margin..<(Rules.margin + Rules.height)].flatMap { $0[columns] }.sorted() }
+    private var levels: [Int] {
+        var counts = [Int](repeating: 0, count: 0x100)
+        for row in rows[Rules.margin..<(Rules.margin + Rules.height)] {
+            for level in row[columns] { counts[level] += 1 }
+        }
+        return counts.indices.flatMap { repeatElement($0, count: counts[$0]) }
+    }
 
     /// Only marks have a fit.
     func measured() -> (ground: UnseenText.Ground, fit: Fit?) {
