@@ -1,4 +1,4 @@
-"""The earlier release that BENCH_RELEASE names, which `tables`, `documents` and `fleet` compare this build with."""
+"""The earlier release that BENCH_RELEASE names, with which some benchmarks compare this build."""
 
 from __future__ import annotations
 

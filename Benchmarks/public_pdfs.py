@@ -18,11 +18,13 @@ import resource
 import sys
 import unicodedata
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from itertools import pairwise
 from pathlib import Path
 
-from harness import Failed, Settings, Unavailable, exit_on_signals, results_folder, run, system_tool
+from earlier_release import earlier_release
+from harness import Failed, Scratch, Settings, Unavailable, exit_on_signals, results_folder, run, system_tool
 from images import tessdata_folder
 from node_process import Node
 
@@ -96,15 +98,28 @@ def pages_of(folder: Path, cache: Path) -> list[Page]:
     return pages
 
 
-def read_pages(pages: list[Page], output: Path, options: list[str]) -> float:
+def read_pages(pages: list[Page], output: Path, options: list[str], binary: str | None = None) -> float:
     """Writes the outputs of a node with one worker, and returns its CPU seconds."""
-    with Node(Settings.from_environment(), 1, tessdata_folder()) as node:
+    node = Node(Settings.from_environment(), 1, tessdata_folder())
+    node.binary = binary or node.binary
+    with node:
         before = node.times()
         files = [str(page.file) for page in pages]
         node.command("run", *files, "--to", str(output), "--overwrite", *options, limit_seconds=LIMIT_SECONDS,
                      accept=(0, 1))
         after = node.times()
     return after.own + after.children - before.own - before.children
+
+
+def compare_with_release(pages: list[Page]) -> None:
+    """Prints the CPU time for plain text against BENCH_RELEASE. Both run at once, so other load affects them alike."""
+    with Scratch() as scratch, ThreadPoolExecutor(2) as pool:
+        if (earlier := earlier_release(scratch)) is None:
+            raise Unavailable("--release needs BENCH_RELEASE, the binary of an earlier version")
+        ours = pool.submit(read_pages, pages, scratch / "ours", [])
+        theirs = pool.submit(read_pages, pages, scratch / "theirs", [], earlier.binary)
+        print(f"{len(pages)} pages: {ours.result():.1f} CPU seconds, "
+              f"{ours.result() / theirs.result():.2f} times those of {earlier.version}")
 
 
 def reference_seconds(pages: list[Page]) -> float:
@@ -189,10 +204,14 @@ def main() -> int:
     parser.add_argument("--searchable", action="store_true", help="also check the text of searchable PDFs")
     parser.add_argument("--order", action="store_true", help="also list the neighbouring words that we separate")
     parser.add_argument("--cpu", action="store_true", help="also time --existing-text ignore, and pdftotext")
+    parser.add_argument("--release", action="store_true", help="only compare the CPU time with BENCH_RELEASE")
     arguments = parser.parse_args()
     output = arguments.output.absolute()
     pages = [page for page in pages_of(arguments.folder, results_folder() / "public-pdfs/pages")
              if any(part in f"{page.repository}/{page.path} {page.file.name}" for part in arguments.only)]
+    if arguments.release:
+        compare_with_release(pages)
+        return 0
     if not arguments.no_run:
         ours = read_pages(pages, output, ["--format", FORMATS + (",pdf" if arguments.searchable else "")])
         print(f"CPU per page: {1_000 * ours / len(pages):.0f} ms")

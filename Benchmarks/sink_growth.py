@@ -1,5 +1,5 @@
 """How the CPU time of two uses of a sink grows for ten times the jobs: fetching one document from a node that has just
-started, and resuming the batch on a new node."""
+started, and resuming the batch on a new node. The latter is also compared with BENCH_RELEASE."""
 
 from __future__ import annotations
 
@@ -8,13 +8,18 @@ import os
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
+from earlier_release import earlier_release
 from harness import Failed, Ran, Report, Row, Scratch, Settings, Unavailable, environment_number, median, say
 from node_process import Node
 
 FACTOR = 10
 FETCH_TARGET, RESUME_TARGET = 2.0, 11.0
+AGAINST_RELEASE = ("resuming on a new node: CPU against the earlier release", "≤", 1.1)
+# Each round repeats both resumes, so their batch is limited.
+RELEASE_JOB_LIMIT = 20_000
 FETCH_COUNT = 5
 # Longer than the pause of a node's background indexes; and the CPU time below which a node was idle for that long.
 SETTLE_SECONDS, IDLE_CPU_SECONDS = 6.0, 0.2
@@ -102,6 +107,31 @@ def measure(settings: Settings, count: int) -> Costs:
             return Costs(fetch, resume, median(cold_fetch(node, scan) for scan in samples))
 
 
+def release_row(settings: Settings, count: int) -> Row:
+    """Each version resumes a sink that it has written, in turns."""
+    what, bound, target = AGAINST_RELEASE
+    with Scratch() as ours, Scratch() as theirs:
+        if (earlier := earlier_release(theirs)) is None:
+            return Row(what, "–", "–", None, bound, target, "needs BENCH_RELEASE", is_comparison=False)
+
+        def new_node(scratch: Path) -> Node:
+            node = Node(settings, settings.cores)
+            node.binary = earlier.binary if scratch == theirs else node.binary
+            return node
+
+        seconds: dict[Path, list[float]] = {ours: [], theirs: []}
+        for scratch in seconds:
+            (scratch / "sink").mkdir()
+            make_scans(scratch / "scans", count)
+            with new_node(scratch) as node:
+                complete_batch(node, scratch)
+        for scratch in [ours, theirs] * settings.rounds:
+            with new_node(scratch) as node:
+                seconds[scratch].append(cpu_seconds(node, partial(resume_batch, node, scratch)))
+    own, other = map(median, seconds.values())
+    return Row(what, f"{own:.2f} s", f"{earlier.version}: {other:.2f} s", own / other, bound, target, f"{count:,} jobs")
+
+
 def add_rows(settings: Settings, report: Report) -> None:
     few = max(1, int(environment_number("BENCH_SINK_JOBS", 5_000 if settings.quick else 100_000)) // FACTOR)
     try:
@@ -114,3 +144,8 @@ def add_rows(settings: Settings, report: Report) -> None:
     for what, target, cost in ROWS:
         report.rows.append(Row(f"{what}: CPU with {few * FACTOR:,} and {few:,} jobs", f"{cost(large):.3f} s",
                                f"{cost(small):.3f} s", cost(large) / cost(small), "≤", target))
+    try:
+        report.rows.append(release_row(settings, min(few * FACTOR, RELEASE_JOB_LIMIT)))
+    except (Unavailable, Failed, OSError) as error:
+        say(str(error))
+        report.unmeasured(*AGAINST_RELEASE, str(error))
