@@ -1,4 +1,4 @@
-// The replicated record of one `submit`: which sources it named, and whether it finished.
+// The replicated record of one request, such as a `submit`: what it asked for, and whether it finished.
 
 /// One submission to a batch. Copies merge to the one with the highest (run, state, step).
 package struct SubmissionRecord: Hashable, Sendable {
@@ -63,6 +63,12 @@ package struct SubmissionRecord: Hashable, Sendable {
     }
 
     package var isUnfinished: Bool { state == .open || state == .interrupted }
+
+    /// The `cancel`, `relabel` or `redo` that it stands for, as JSON; nil for other requests. It is stored as the cursor,
+    /// because release 0.4 drops unknown fields and rejects unknown kinds. No other cursor of these kinds begins with a brace.
+    package var order: String? {
+        kind != .repair && cursor.first == UInt8(ascii: "{") ? String(decoding: cursor, as: UTF8.self) : nil
+    }
 
     /// Whether it is still being worked on.
     ///
