@@ -2037,6 +2037,12 @@ package nonisolated struct Ocr_V1_SubmitHeader: @unchecked Sendable {
     set {_uniqueStorage()._exactOptions = newValue}
   }
 
+  /// Identifies the machine that uploads the files.
+  package var sender: String {
+    get {_storage._sender}
+    set {_uniqueStorage()._sender = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3961,40 +3967,46 @@ package nonisolated struct Ocr_V1_ExportAfter: Sendable {
   package init() {}
 }
 
-package nonisolated struct Ocr_V1_ExportMessage: Sendable {
+package nonisolated struct Ocr_V1_ExportMessage: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var kind: Ocr_V1_ExportMessage.OneOf_Kind? = nil
+  package var kind: OneOf_Kind? {
+    get {return _storage._kind}
+    set {_uniqueStorage()._kind = newValue}
+  }
 
   package var header: Ocr_V1_ExportHeader {
     get {
-      if case .header(let v)? = kind {return v}
+      if case .header(let v)? = _storage._kind {return v}
       return Ocr_V1_ExportHeader()
     }
-    set {kind = .header(newValue)}
+    set {_uniqueStorage()._kind = .header(newValue)}
   }
 
   package var row: Ocr_V1_ExportRow {
     get {
-      if case .row(let v)? = kind {return v}
+      if case .row(let v)? = _storage._kind {return v}
       return Ocr_V1_ExportRow()
     }
-    set {kind = .row(newValue)}
+    set {_uniqueStorage()._kind = .row(newValue)}
   }
 
   package var summary: Ocr_V1_ExportSummary {
     get {
-      if case .summary(let v)? = kind {return v}
+      if case .summary(let v)? = _storage._kind {return v}
       return Ocr_V1_ExportSummary()
     }
-    set {kind = .summary(newValue)}
+    set {_uniqueStorage()._kind = .summary(newValue)}
   }
 
   /// Between nodes, instead of kind: small rows together. What waits unread holds a buffer of 32 KiB and more for each
   /// message, however short.
-  package var rows: [Ocr_V1_ExportRow] = []
+  package var rows: [Ocr_V1_ExportRow] {
+    get {_storage._rows}
+    set {_uniqueStorage()._rows = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -4006,6 +4018,8 @@ package nonisolated struct Ocr_V1_ExportMessage: Sendable {
   }
 
   package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Ocr_V1_ExportHeader: Sendable {
@@ -4053,6 +4067,16 @@ package nonisolated struct Ocr_V1_ExportHeader: Sendable {
   /// What the sink held when it was proved, in the format of inventory.json. The client must find at least that.
   package var sinkInventory: Data = Data()
 
+  /// The sum of the jobs' epochs, which rises with every result that is replaced. Left out by release 0.4.
+  package var epochs: UInt64 {
+    get {_epochs ?? 0}
+    set {_epochs = newValue}
+  }
+  /// Returns true if `epochs` has been explicitly set.
+  package var hasEpochs: Bool {self._epochs != nil}
+  /// Clears the value of `epochs`. Subsequent reads from it will return its default value.
+  package mutating func clearEpochs() {self._epochs = nil}
+
   /// See ExportRequest.records.
   package var backup: Ocr_V1_BackupBatch {
     get {_backup ?? Ocr_V1_BackupBatch()}
@@ -4069,6 +4093,7 @@ package nonisolated struct Ocr_V1_ExportHeader: Sendable {
 
   fileprivate var _counts: Ocr_V1_BatchStatus? = nil
   fileprivate var _sink: String? = nil
+  fileprivate var _epochs: UInt64? = nil
   fileprivate var _backup: Ocr_V1_BackupBatch? = nil
 }
 
@@ -7483,7 +7508,7 @@ nonisolated extension Ocr_V1_RepairCursor: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_SubmitHeader: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitHeader"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}language\0\u{3}rule_languages\0\u{1}profile\0\u{1}priority\0\u{3}dry_run\0\u{1}sink\0\u{1}sources\0\u{2}\u{16}recipe\0\u{4}\u{f}exact_options\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}language\0\u{3}rule_languages\0\u{1}profile\0\u{1}priority\0\u{3}dry_run\0\u{1}sink\0\u{1}sources\0\u{2}\u{16}recipe\0\u{4}\u{f}exact_options\0\u{1}sender\0")
 
   fileprivate class _StorageClass {
     var _batch: String = String()
@@ -7496,6 +7521,7 @@ nonisolated extension Ocr_V1_SubmitHeader: SwiftProtobuf.Message, SwiftProtobuf.
     var _sources: [Data] = []
     var _recipe: Ocr_V1_SubmitRecipe? = nil
     var _exactOptions: Bool = false
+    var _sender: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -7516,6 +7542,7 @@ nonisolated extension Ocr_V1_SubmitHeader: SwiftProtobuf.Message, SwiftProtobuf.
       _sources = source._sources
       _recipe = source._recipe
       _exactOptions = source._exactOptions
+      _sender = source._sender
     }
   }
 
@@ -7544,6 +7571,7 @@ nonisolated extension Ocr_V1_SubmitHeader: SwiftProtobuf.Message, SwiftProtobuf.
         case 8: try { try decoder.decodeRepeatedBytesField(value: &_storage._sources) }()
         case 30: try { try decoder.decodeSingularMessageField(value: &_storage._recipe) }()
         case 45: try { try decoder.decodeSingularBoolField(value: &_storage._exactOptions) }()
+        case 46: try { try decoder.decodeSingularStringField(value: &_storage._sender) }()
         default: break
         }
       }
@@ -7586,6 +7614,9 @@ nonisolated extension Ocr_V1_SubmitHeader: SwiftProtobuf.Message, SwiftProtobuf.
       if _storage._exactOptions != false {
         try visitor.visitSingularBoolField(value: _storage._exactOptions, fieldNumber: 45)
       }
+      if !_storage._sender.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._sender, fieldNumber: 46)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -7605,6 +7636,7 @@ nonisolated extension Ocr_V1_SubmitHeader: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._sources != rhs_storage._sources {return false}
         if _storage._recipe != rhs_storage._recipe {return false}
         if _storage._exactOptions != rhs_storage._exactOptions {return false}
+        if _storage._sender != rhs_storage._sender {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -10352,86 +10384,124 @@ nonisolated extension Ocr_V1_ExportMessage: SwiftProtobuf.Message, SwiftProtobuf
   package static let protoMessageName: String = _protobuf_package + ".ExportMessage"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}row\0\u{1}summary\0\u{1}rows\0")
 
+  fileprivate class _StorageClass {
+    var _kind: Ocr_V1_ExportMessage.OneOf_Kind?
+    var _rows: [Ocr_V1_ExportRow] = []
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _kind = source._kind
+      _rows = source._rows
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try {
-        var v: Ocr_V1_ExportHeader?
-        var hadOneofValue = false
-        if let current = self.kind {
-          hadOneofValue = true
-          if case .header(let m) = current {v = m}
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try {
+          var v: Ocr_V1_ExportHeader?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .header(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .header(v)
+          }
+        }()
+        case 2: try {
+          var v: Ocr_V1_ExportRow?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .row(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .row(v)
+          }
+        }()
+        case 3: try {
+          var v: Ocr_V1_ExportSummary?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .summary(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .summary(v)
+          }
+        }()
+        case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._rows) }()
+        default: break
         }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.kind = .header(v)
-        }
-      }()
-      case 2: try {
-        var v: Ocr_V1_ExportRow?
-        var hadOneofValue = false
-        if let current = self.kind {
-          hadOneofValue = true
-          if case .row(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.kind = .row(v)
-        }
-      }()
-      case 3: try {
-        var v: Ocr_V1_ExportSummary?
-        var hadOneofValue = false
-        if let current = self.kind {
-          hadOneofValue = true
-          if case .summary(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.kind = .summary(v)
-        }
-      }()
-      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.rows) }()
-      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    switch self.kind {
-    case .header?: try {
-      guard case .header(let v)? = self.kind else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    }()
-    case .row?: try {
-      guard case .row(let v)? = self.kind else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    }()
-    case .summary?: try {
-      guard case .summary(let v)? = self.kind else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    }()
-    case nil: break
-    }
-    if !self.rows.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.rows, fieldNumber: 4)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      switch _storage._kind {
+      case .header?: try {
+        guard case .header(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      }()
+      case .row?: try {
+        guard case .row(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      }()
+      case .summary?: try {
+        guard case .summary(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      }()
+      case nil: break
+      }
+      if !_storage._rows.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._rows, fieldNumber: 4)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_ExportMessage, rhs: Ocr_V1_ExportMessage) -> Bool {
-    if lhs.kind != rhs.kind {return false}
-    if lhs.rows != rhs.rows {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._kind != rhs_storage._kind {return false}
+        if _storage._rows != rhs_storage._rows {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10439,7 +10509,7 @@ nonisolated extension Ocr_V1_ExportMessage: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ExportHeader"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}counts\0\u{3}unknown_shards\0\u{1}generation\0\u{3}created_seconds\0\u{1}outputs\0\u{2}\u{f}sink\0\u{1}unsunk\0\u{3}sink_loss\0\u{3}sink_inventory\0\u{2}U\u{4}backup\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}counts\0\u{3}unknown_shards\0\u{1}generation\0\u{3}created_seconds\0\u{1}outputs\0\u{2}\u{f}sink\0\u{1}unsunk\0\u{3}sink_loss\0\u{3}sink_inventory\0\u{1}epochs\0\u{2}T\u{4}backup\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10456,6 +10526,7 @@ nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf.
       case 21: try { try decoder.decodeSingularUInt64Field(value: &self.unsunk) }()
       case 22: try { try decoder.decodeSingularStringField(value: &self.sinkLoss) }()
       case 23: try { try decoder.decodeSingularBytesField(value: &self.sinkInventory) }()
+      case 24: try { try decoder.decodeSingularUInt64Field(value: &self._epochs) }()
       case 300: try { try decoder.decodeSingularMessageField(value: &self._backup) }()
       default: break
       }
@@ -10494,6 +10565,9 @@ nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.sinkInventory.isEmpty {
       try visitor.visitSingularBytesField(value: self.sinkInventory, fieldNumber: 23)
     }
+    try { if let v = self._epochs {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 24)
+    } }()
     try { if let v = self._backup {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 300)
     } }()
@@ -10510,6 +10584,7 @@ nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.unsunk != rhs.unsunk {return false}
     if lhs.sinkLoss != rhs.sinkLoss {return false}
     if lhs.sinkInventory != rhs.sinkInventory {return false}
+    if lhs._epochs != rhs._epochs {return false}
     if lhs._backup != rhs._backup {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
