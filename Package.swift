@@ -263,8 +263,8 @@ let package = Package(
             uses: "CCompression CShims ClusterModel Crypto SystemPackage SystemSupport Wire", settings: hot),
         library(
             "Sources/Data/ResultDatabases",
-            uses: "CCompression ClusterModel Results SQLite SearchWords SystemPackage SystemSupport Wire", settings: hot
-        ),
+            uses: "CCompression ClusterModel Ledger Results SQLite SearchWords SystemPackage SystemSupport Wire",
+            settings: hot),
         library("Sources/Data/Reports", uses: "ClusterModel Results"),
         library("Sources/Data/AdminCodec", uses: "ClusterModel Reports Results Submission Wire"),
 
@@ -329,8 +329,8 @@ let package = Package(
             "Sources/Interfaces/Operations",
             uses:
                 """
-                Adaptation CloudMetadata ClusterConfiguration ClusterModel Dashboard ImageSources NodeCluster NodeEngine
-                NodeServices NodeSupport OCR OCRClient ObjectStorage Readers Reports ResultDatabases Results
+                Adaptation CloudMetadata ClusterConfiguration ClusterModel Dashboard ImageSources Ledger NodeCluster
+                NodeEngine NodeServices NodeSupport OCR OCRClient ObjectStorage Readers Reports ResultDatabases Results
                 Submission SystemPackage SystemSupport Transport Wire WorkerPool
                 """),
         library(

@@ -23,6 +23,7 @@ import Testing
             "Sources/Recognition/Readers/ResponseCache.swift", "Date(timeIntervalSinceNow",
             "compared with the times of files"
         ),
+        ("Sources/Data/ResultDatabases/TextIndex.swift", "Task.sleep", "a wait for a file lock cannot be cancelled"),
         ("Sources/Platform/SystemSupport/SpawnedProcess.swift", "Task.sleep", "polls for the end of a child"),
         ("Sources/Interfaces/node/Commands/StatusCommand.swift", "Task.sleep", "rate of the refreshed screen"),
         ("Sources/Node/NodeCluster/AddressWatch.swift", "Task.sleep", "rate of polls of the network interfaces"),
