@@ -4779,38 +4779,58 @@ package nonisolated struct Ocr_V1_DrainRequest: Sendable {
   /// Id of the node that asks in order to decide `exit_when_idle` for all; otherwise empty.
   package var idleChecker: String = String()
 
+  /// With the dry run of `whole_cluster`: the node refuses new work for so long. 0 ends the refusal of the same checker.
+  package var refuseWorkMs: Int64 {
+    get {_refuseWorkMs ?? 0}
+    set {_refuseWorkMs = newValue}
+  }
+  /// Returns true if `refuseWorkMs` has been explicitly set.
+  package var hasRefuseWorkMs: Bool {self._refuseWorkMs != nil}
+  /// Clears the value of `refuseWorkMs`. Subsequent reads from it will return its default value.
+  package mutating func clearRefuseWorkMs() {self._refuseWorkMs = nil}
+
+  /// With `idle` and `whole_cluster`: the work is unfinished for `reason`, and its sinks can resume it.
+  package var stalled: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _node: String? = nil
   fileprivate var _deadlineMs: Int64? = nil
+  fileprivate var _refuseWorkMs: Int64? = nil
 }
 
-package nonisolated struct Ocr_V1_DrainGroupRequest: Sendable {
+package nonisolated struct Ocr_V1_DrainGroupRequest: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// Either names or ids of nodes, or the whole cluster.
-  package var nodes: [String] = []
+  package var nodes: [String] {
+    get {_storage._nodes}
+    set {_uniqueStorage()._nodes = newValue}
+  }
 
-  package var cluster: Bool = false
+  package var cluster: Bool {
+    get {_storage._cluster}
+    set {_uniqueStorage()._cluster = newValue}
+  }
 
   package var order: Ocr_V1_DrainRequest {
-    get {_order ?? Ocr_V1_DrainRequest()}
-    set {_order = newValue}
+    get {_storage._order ?? Ocr_V1_DrainRequest()}
+    set {_uniqueStorage()._order = newValue}
   }
   /// Returns true if `order` has been explicitly set.
-  package var hasOrder: Bool {self._order != nil}
+  package var hasOrder: Bool {_storage._order != nil}
   /// Clears the value of `order`. Subsequent reads from it will return its default value.
-  package mutating func clearOrder() {self._order = nil}
+  package mutating func clearOrder() {_uniqueStorage()._order = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _order: Ocr_V1_DrainRequest? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// Records on one node's disk that no sink has.
@@ -4954,7 +4974,7 @@ package nonisolated struct Ocr_V1_DrainProgress: @unchecked Sendable {
   package mutating func clearWaitForWorkMs() {_uniqueStorage()._waitForWorkMs = nil}
 
   /// Also answers `whole_cluster`: the requests of clients that the node is serving, and the PDFs that it has delivered
-  /// since its start. Left out before version 0.4.
+  /// since its start.
   package var requests: UInt64 {
     get {_storage._requests ?? 0}
     set {_uniqueStorage()._requests = newValue}
@@ -4972,6 +4992,15 @@ package nonisolated struct Ocr_V1_DrainProgress: @unchecked Sendable {
   package var hasDeliveredPdfs: Bool {_storage._deliveredPdfs != nil}
   /// Clears the value of `deliveredPdfs`. Subsequent reads from it will return its default value.
   package mutating func clearDeliveredPdfs() {_uniqueStorage()._deliveredPdfs = nil}
+
+  package var exitWhenStalledMs: Int64 {
+    get {_storage._exitWhenStalledMs ?? 0}
+    set {_uniqueStorage()._exitWhenStalledMs = newValue}
+  }
+  /// Returns true if `exitWhenStalledMs` has been explicitly set.
+  package var hasExitWhenStalledMs: Bool {_storage._exitWhenStalledMs != nil}
+  /// Clears the value of `exitWhenStalledMs`. Subsequent reads from it will return its default value.
+  package mutating func clearExitWhenStalledMs() {_uniqueStorage()._exitWhenStalledMs = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -11494,7 +11523,7 @@ nonisolated extension Ocr_V1_VerifySummary: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_DrainRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DrainRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{3}deadline_ms\0\u{1}restart\0\u{1}force\0\u{3}dry_run\0\u{1}cancel\0\u{1}reason\0\u{1}detach\0\u{1}monitor\0\u{3}allow_fewer_replicas\0\u{3}whole_cluster\0\u{1}idle\0\u{3}idle_checker\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{3}deadline_ms\0\u{1}restart\0\u{1}force\0\u{3}dry_run\0\u{1}cancel\0\u{1}reason\0\u{1}detach\0\u{1}monitor\0\u{3}allow_fewer_replicas\0\u{3}whole_cluster\0\u{1}idle\0\u{3}idle_checker\0\u{3}refuse_work_ms\0\u{1}stalled\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11515,6 +11544,8 @@ nonisolated extension Ocr_V1_DrainRequest: SwiftProtobuf.Message, SwiftProtobuf.
       case 11: try { try decoder.decodeSingularBoolField(value: &self.wholeCluster) }()
       case 12: try { try decoder.decodeSingularBoolField(value: &self.idle) }()
       case 13: try { try decoder.decodeSingularStringField(value: &self.idleChecker) }()
+      case 14: try { try decoder.decodeSingularInt64Field(value: &self._refuseWorkMs) }()
+      case 15: try { try decoder.decodeSingularBoolField(value: &self.stalled) }()
       default: break
       }
     }
@@ -11564,6 +11595,12 @@ nonisolated extension Ocr_V1_DrainRequest: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.idleChecker.isEmpty {
       try visitor.visitSingularStringField(value: self.idleChecker, fieldNumber: 13)
     }
+    try { if let v = self._refuseWorkMs {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 14)
+    } }()
+    if self.stalled != false {
+      try visitor.visitSingularBoolField(value: self.stalled, fieldNumber: 15)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -11581,6 +11618,8 @@ nonisolated extension Ocr_V1_DrainRequest: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.wholeCluster != rhs.wholeCluster {return false}
     if lhs.idle != rhs.idle {return false}
     if lhs.idleChecker != rhs.idleChecker {return false}
+    if lhs._refuseWorkMs != rhs._refuseWorkMs {return false}
+    if lhs.stalled != rhs.stalled {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -11590,41 +11629,81 @@ nonisolated extension Ocr_V1_DrainGroupRequest: SwiftProtobuf.Message, SwiftProt
   package static let protoMessageName: String = _protobuf_package + ".DrainGroupRequest"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}nodes\0\u{1}cluster\0\u{1}order\0")
 
+  fileprivate class _StorageClass {
+    var _nodes: [String] = []
+    var _cluster: Bool = false
+    var _order: Ocr_V1_DrainRequest? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _nodes = source._nodes
+      _cluster = source._cluster
+      _order = source._order
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeRepeatedStringField(value: &self.nodes) }()
-      case 2: try { try decoder.decodeSingularBoolField(value: &self.cluster) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._order) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeRepeatedStringField(value: &_storage._nodes) }()
+        case 2: try { try decoder.decodeSingularBoolField(value: &_storage._cluster) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._order) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.nodes.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.nodes, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._nodes.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._nodes, fieldNumber: 1)
+      }
+      if _storage._cluster != false {
+        try visitor.visitSingularBoolField(value: _storage._cluster, fieldNumber: 2)
+      }
+      try { if let v = _storage._order {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
     }
-    if self.cluster != false {
-      try visitor.visitSingularBoolField(value: self.cluster, fieldNumber: 2)
-    }
-    try { if let v = self._order {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_DrainGroupRequest, rhs: Ocr_V1_DrainGroupRequest) -> Bool {
-    if lhs.nodes != rhs.nodes {return false}
-    if lhs.cluster != rhs.cluster {return false}
-    if lhs._order != rhs._order {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._nodes != rhs_storage._nodes {return false}
+        if _storage._cluster != rhs_storage._cluster {return false}
+        if _storage._order != rhs_storage._order {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -11672,7 +11751,7 @@ nonisolated extension Ocr_V1_DiskHoldings: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_DrainProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DrainProgress"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}phase\0\u{1}running\0\u{3}jobs_left\0\u{3}results_left\0\u{3}outbox_left\0\u{3}remaining_seconds\0\u{1}finished\0\u{1}safe\0\u{1}message\0\u{3}exit_code\0\u{3}files_left\0\u{1}files\0\u{3}remaining_nodes\0\u{1}node\0\u{1}refused\0\u{1}holdings\0\u{3}exit_when_idle_ms\0\u{3}wait_for_work_ms\0\u{1}requests\0\u{3}delivered_pdfs\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}phase\0\u{1}running\0\u{3}jobs_left\0\u{3}results_left\0\u{3}outbox_left\0\u{3}remaining_seconds\0\u{1}finished\0\u{1}safe\0\u{1}message\0\u{3}exit_code\0\u{3}files_left\0\u{1}files\0\u{3}remaining_nodes\0\u{1}node\0\u{1}refused\0\u{1}holdings\0\u{3}exit_when_idle_ms\0\u{3}wait_for_work_ms\0\u{1}requests\0\u{3}delivered_pdfs\0\u{3}exit_when_stalled_ms\0")
 
   fileprivate class _StorageClass {
     var _phase: String = String()
@@ -11695,6 +11774,7 @@ nonisolated extension Ocr_V1_DrainProgress: SwiftProtobuf.Message, SwiftProtobuf
     var _waitForWorkMs: Int64? = nil
     var _requests: UInt64? = nil
     var _deliveredPdfs: UInt64? = nil
+    var _exitWhenStalledMs: Int64? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -11725,6 +11805,7 @@ nonisolated extension Ocr_V1_DrainProgress: SwiftProtobuf.Message, SwiftProtobuf
       _waitForWorkMs = source._waitForWorkMs
       _requests = source._requests
       _deliveredPdfs = source._deliveredPdfs
+      _exitWhenStalledMs = source._exitWhenStalledMs
     }
   }
 
@@ -11763,6 +11844,7 @@ nonisolated extension Ocr_V1_DrainProgress: SwiftProtobuf.Message, SwiftProtobuf
         case 18: try { try decoder.decodeSingularInt64Field(value: &_storage._waitForWorkMs) }()
         case 19: try { try decoder.decodeSingularUInt64Field(value: &_storage._requests) }()
         case 20: try { try decoder.decodeSingularUInt64Field(value: &_storage._deliveredPdfs) }()
+        case 21: try { try decoder.decodeSingularInt64Field(value: &_storage._exitWhenStalledMs) }()
         default: break
         }
       }
@@ -11835,6 +11917,9 @@ nonisolated extension Ocr_V1_DrainProgress: SwiftProtobuf.Message, SwiftProtobuf
       try { if let v = _storage._deliveredPdfs {
         try visitor.visitSingularUInt64Field(value: v, fieldNumber: 20)
       } }()
+      try { if let v = _storage._exitWhenStalledMs {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 21)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -11864,6 +11949,7 @@ nonisolated extension Ocr_V1_DrainProgress: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._waitForWorkMs != rhs_storage._waitForWorkMs {return false}
         if _storage._requests != rhs_storage._requests {return false}
         if _storage._deliveredPdfs != rhs_storage._deliveredPdfs {return false}
+        if _storage._exitWhenStalledMs != rhs_storage._exitWhenStalledMs {return false}
         return true
       }
       if !storagesAreEqual {return false}
