@@ -2599,6 +2599,11 @@ package nonisolated struct Ocr_V1_WatchProgress: Sendable {
   /// Clears the value of `rescanning`. Subsequent reads from it will return its default value.
   package mutating func clearRescanning() {self._rescanning = nil}
 
+  /// The scans that were requested, and those of the requests that a scan has served. A node of 0.4 leaves them out.
+  package var requestedScans: UInt64 = 0
+
+  package var servedScans: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -8371,7 +8376,7 @@ nonisolated extension Ocr_V1_WatchDetail: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_WatchProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".WatchProgress"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}looks\0\u{3}last_look_seconds_ago\0\u{3}new_count\0\u{3}changed_count\0\u{3}known_count\0\u{3}skipped_count\0\u{3}skipped_reason\0\u{1}unsettled\0\u{1}error\0\u{1}note\0\u{3}message_count\0\u{1}rescanning\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}looks\0\u{3}last_look_seconds_ago\0\u{3}new_count\0\u{3}changed_count\0\u{3}known_count\0\u{3}skipped_count\0\u{3}skipped_reason\0\u{1}unsettled\0\u{1}error\0\u{1}note\0\u{3}message_count\0\u{1}rescanning\0\u{3}requested_scans\0\u{3}served_scans\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8392,6 +8397,8 @@ nonisolated extension Ocr_V1_WatchProgress: SwiftProtobuf.Message, SwiftProtobuf
       case 11: try { try decoder.decodeSingularStringField(value: &self.note) }()
       case 12: try { try decoder.decodeSingularUInt64Field(value: &self.messageCount) }()
       case 13: try { try decoder.decodeSingularBoolField(value: &self._rescanning) }()
+      case 14: try { try decoder.decodeSingularUInt64Field(value: &self.requestedScans) }()
+      case 15: try { try decoder.decodeSingularUInt64Field(value: &self.servedScans) }()
       default: break
       }
     }
@@ -8441,6 +8448,12 @@ nonisolated extension Ocr_V1_WatchProgress: SwiftProtobuf.Message, SwiftProtobuf
     try { if let v = self._rescanning {
       try visitor.visitSingularBoolField(value: v, fieldNumber: 13)
     } }()
+    if self.requestedScans != 0 {
+      try visitor.visitSingularUInt64Field(value: self.requestedScans, fieldNumber: 14)
+    }
+    if self.servedScans != 0 {
+      try visitor.visitSingularUInt64Field(value: self.servedScans, fieldNumber: 15)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -8458,6 +8471,8 @@ nonisolated extension Ocr_V1_WatchProgress: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.note != rhs.note {return false}
     if lhs.messageCount != rhs.messageCount {return false}
     if lhs._rescanning != rhs._rescanning {return false}
+    if lhs.requestedScans != rhs.requestedScans {return false}
+    if lhs.servedScans != rhs.servedScans {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
