@@ -35,7 +35,7 @@ import Testing
         ("existing_text", "keep"), ("pdfa", "true"), ("coordinates", "source"), ("variables", "a=1"),
         ("user_words", "a"), ("user_patterns", "a"), ("quality", "best"), ("outputs", "text,pdf-layer"),
     ])
-    func `each option that release 0.1 cannot express is a later pair`(name: String, value: String) throws {
+    func `each option without a term of its own in digests is a later pair`(name: String, value: String) throws {
         #expect(try Profile.standard.applying([name: value]).laterPairs == [OptionPair(name, value)])
     }
 

@@ -67,22 +67,6 @@ import Testing
         #expect(try weights(cluster) == [1, 1])
     }
 
-    @Test func `jobs of an earlier release become the baseline, and such a member is sent nothing new`() throws {
-        let cluster = try MiniCluster(3)
-        let old = cluster.members[2]
-        let view = cluster.members.map { ClusterMember(id: $0.id, boot: Boot(1), keepsInventories: $0 !== old) }
-        old.isUp = false
-        for member in cluster.members { try cluster.step(member, [.members(view)]) }
-        cluster.sent = []
-        try cluster.open(at: cluster.members[0])
-        let number = cluster.number(withPrimary: cluster.members[0])
-        try cluster.submit([number], at: cluster.members[0])
-        try cluster.advance(.seconds(30))
-        #expect(try cluster.record(number, at: cluster.members[0])?.cohorts == .any)
-        #expect(try weights(cluster) == [1, 1, 0])
-        #expect(!cluster.sent.contains { if case .inventory = $0.message { $0.to == old.id } else { false } })
-    }
-
     @Test func `a rejected input is a failed job until it is submitted without the rejection`() throws {
         let cluster = try MiniCluster(3)
         let asked = cluster.members[0]

@@ -44,6 +44,7 @@ import Testing
         case .shards: #expect(mismatch.description == "the shard counts differ: 1024 here, 64 there")
         case .protocolVersions:
             #expect(mismatch.description == "no common protocol version: 1 here, 2 to 3 there")
+        case .release: Issue.record("the releases are equal")
         }
     }
 
@@ -74,6 +75,41 @@ import Testing
             return
         }
         #expect(driver.core.presentCount == 1)
+    }
+
+    @Test(arguments: ["0.1.0", "0.2.0+86d35b0", "0.3.0+f784278"])
+    func `a node of an older release is refused, reported once, and gets no answers`(version: String) throws {
+        var old = Make.state(from: 2, members: [Make.update(3, .alive)])
+        old.sender.facts?.version = version
+        var driver = Driver(Make.core(1))
+        driver.give(.exchangeRequested(StreamID(5), old))
+        let refusal = MembershipEffect.replyToExchange(StreamID(5), .refused(.mismatch(.release(version))))
+        #expect(driver.effects == [.event(.rejected(Make.id(2), Make.endpoint(2), .release(version))), refusal])
+        #expect(ClusterMismatch.release(version).description.contains("upgrade every node to 0.4.0 first"))
+        driver.give(.exchangeRequested(StreamID(5), old))
+        #expect(driver.effects == [refusal])
+        driver.give(.datagram(Make.packet(from: 2, .ping(sequence: 1, target: Make.id(1))), from: Make.endpoint(2)))
+        #expect(driver.effects.isEmpty && driver.core.presentCount == 1)
+    }
+
+    @Test func `a seed of an older release is not joined`() throws {
+        var old = Make.state(from: 2)
+        old.sender.facts?.version = "0.3.0"
+        var driver = Driver(Make.core(1))
+        driver.give(.join([Make.endpoint(2)]))
+        driver.give(.exchanged(try #require(exchanges(driver).first?.stream), .answered(.state(old))))
+        #expect(driver.events.contains { if case .joinRefused(_, .mismatch(.release), _) = $0 { true } else { false } })
+        #expect(driver.core.presentCount == 1)
+    }
+
+    @Test func `of the members that a peer reports, only running ones of an older release are left out`() {
+        var members = [Make.update(3, .alive), Make.update(4, .dead), Make.update(5, .alive), Make.update(6, .alive)]
+        for (index, version) in ["0.3.0", "0.3.0", "0.4.0+7a83412", "0.10.0"].enumerated() {
+            members[index].facts?.version = version
+        }
+        var driver = Driver(Make.core(1))
+        driver.give(.exchangeRequested(StreamID(5), Make.state(from: 2, members: members)))
+        #expect((2...6).filter { driver.core.view(of: Make.id($0)) != nil } == [2, 4, 5, 6])
     }
 
     @Test func `overlapping ranges of the protocol are no mismatch`() {

@@ -67,7 +67,7 @@ struct FileListTests {
         #expect(try await list("state=pending").files == [])
     }
 
-    @Test func `the jobs of a node that ignores the query are filtered by the one that asked`() {
+    @Test func `a page has the first files after its position that contain the text`() {
         var query = Ocr_V1_FileQuery()
         query.contains = "MÜLLER"
         query.after = Data(FileFilter.position(source: "/müller/1".utf8, batch: "b"))
@@ -76,7 +76,7 @@ struct FileListTests {
         for source in ["/müller/4", "/müller/1", "/müller/3", "/müller/3", "/n", "/müller/2", "/müller/5"] {
             var line = Ocr_V1_JobLine()
             (line.source, line.batch) = (Data(source.utf8), "b")
-            if filter.admits(line) { first.add(line) }
+            if line.source.withUnsafeBytes({ filter.admits($0, batch: "b") }) { first.add(line) }
         }
         #expect(first.files.map { String(decoding: $0.line.source, as: UTF8.self) } == ["/müller/2", "/müller/3"])
     }

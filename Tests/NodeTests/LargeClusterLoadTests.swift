@@ -32,7 +32,7 @@ import Testing
                 identity: MemberIdentity(id: NodeID(Bits128(high: 1, low: UInt64(index))), boot: Boot(1), session: 1),
                 incarnation: 0, status: index == dead ? .dead : .alive,
                 facts: MemberFacts(
-                    name: "n\(index)", endpoint: Endpoint(ipv4: 0x7F00_0001, port: 7_400), zone: "", version: "0.2.0"),
+                    name: "n\(index)", endpoint: Endpoint(ipv4: 0x7F00_0001, port: 7_400), zone: "", version: "0.4.0"),
                 since: .origin, load: nil, loadReceived: nil, hasDatagrams: true, isSelf: index == 0)
         }
     }

@@ -42,7 +42,7 @@ import Testing
         private func view(of index: Int) -> MemberView {
             let verdict = cores[index].verdict
             var facts = MemberFacts(
-                name: "n\(index)", endpoint: Endpoint(ipv4: 0x7F00_0001, port: 1), zone: "", version: "0.2.0",
+                name: "n\(index)", endpoint: Endpoint(ipv4: 0x7F00_0001, port: 1), zone: "", version: "0.4.0",
                 serviceState: verdict.isPassedOver ? .failing : .serving)
             facts.health = verdict.health
             return MemberView(

@@ -63,14 +63,6 @@ import Wire
         }
     }
 
-    @Test func `a released node gets only calls`() async throws {
-        try await withPair { pair in
-            pair.handler.work.withLock { $0.acceptsStream = false }
-            for _ in 1...20 { #expect(await pair.deliver() == nil) }
-            #expect(pair.handler.callCount == 20 && !pair.isOpen)
-        }
-    }
-
     @Test func `when the peer ends the stream, the next delivery is a call`() async throws {
         try await withPair { pair in
             try await pair.open()

@@ -18,8 +18,6 @@ struct Work: Sendable {
     /// Whether calls with a stream do not end by themselves after what they have to say.
     var isSilentAtEnd = false
 
-    var acceptsStream = true
-
     var streamed: [Ocr_V1_DeliverRequest] = []
     var openStreamCount = 0
     var sentCount = 0
@@ -110,7 +108,6 @@ extension EchoHandler {
         }
         await pass()
         var response = Ocr_V1_DeliverResponse()
-        response.acceptsStream = work.withLock { $0.acceptsStream }
         return response
     }
 

@@ -240,16 +240,6 @@ import WireDecoders
 
     @Test func `each field of a batch keeps to its limit`() {
         let changes: [(String, (inout Ocr_V1_BatchMessage) -> Void)] = [
-            ("page segmentation mode", { $0.pageSegmentationMode = 0 }),
-            ("page segmentation mode", { $0.pageSegmentationMode = 2 }),
-            ("page segmentation mode", { $0.pageSegmentationMode = 14 }),
-            ("dpi", { $0.dpi = 69 }),
-            ("dpi", { $0.dpi = .max }),
-            ("output", { $0.outputs = ["hologram"] }),
-            (
-                "number of outputs",
-                { $0.outputs = Array(repeating: "text", count: CoordinationCodec.outputCount + 1) }
-            ),
             ("language", { $0.language = "deu++eng" }),
             ("version of a batch", { $0.version = CoordinationCodec.versionLimit + 1 }),
             ("options", { $0.options = [Ocr_V1_OptionMessage()] }),
@@ -257,11 +247,7 @@ import WireDecoders
             ("name of a batch", { $0.name = "" }),
         ]
         for (part, change) in changes {
-            let refused = refusal(of: copies(.pending)) { message in
-                // As release 0.1 sends it.
-                message.copies.batches[0].options = []
-                change(&message.copies.batches[0])
-            }
+            let refused = refusal(of: copies(.pending)) { change(&$0.copies.batches[0]) }
             #expect(refused == .malformed(part), "\(part)")
         }
     }

@@ -8,7 +8,7 @@ import Wire
 
 @Suite(.computes) struct HealthCodecTests {
     @Test(arguments: MemberSymptom.allCases) func `a health report survives encoding`(symptom: MemberSymptom) throws {
-        var facts = MemberFacts(name: "a", endpoint: Endpoint(ipv4: 0x7F00_0001, port: 1), zone: "", version: "0.2.0")
+        var facts = MemberFacts(name: "a", endpoint: Endpoint(ipv4: 0x7F00_0001, port: 1), zone: "", version: "0.4.0")
         facts.health = MemberHealth(
             symptom: symptom, silentPeers: [NodeID(Bits128(high: 1, low: 2))], silentCount: 300, reach: .inboundOnly)
         let decoded: MemberFacts = try GossipCodec.decode(GossipCodec.encode(facts))

@@ -52,9 +52,7 @@ package struct Batch: Hashable, Sendable {
         if left == right { return left }
         let creations = BatchCreation.merge(left.allCreations, right.allCreations)
         let isRemoved = creations.allSatisfy { $0.removal != nil }
-        let isLater =
-            (left.version, left.writer, left.profile.laterOptionCount)
-            >= (right.version, right.writer, right.profile.laterOptionCount)
+        let isLater = (left.version, left.writer) >= (right.version, right.writer)
         let takesLeft = left.isRemoved == right.isRemoved ? isLater : left.isRemoved == isRemoved
         var merged = takesLeft ? left : right
         merged.isRemoved = isRemoved

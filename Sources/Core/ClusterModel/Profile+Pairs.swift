@@ -27,7 +27,7 @@ package struct OptionPair: Hashable, Sendable {
 }
 
 extension Profile {
-    /// The options that release 0.1 has fields, digest terms and checksum terms for. This list never grows.
+    /// The options that have terms of their own in stored digests and checksums. This list never grows.
     private static let firstNames: Set<String> = [
         "psm", "dpi", "outputs", "models", "rotate_pages", "deskew", "quality", "shrink", "reader",
     ]
@@ -38,7 +38,7 @@ extension Profile {
     /// The options that differ from their defaults, by name.
     package var pairs: [OptionPair] { self == .standard ? [] : pairs(of: Self.options) }
 
-    /// Those of `pairs` that release 0.1 cannot express.
+    /// Those of `pairs` that have no such terms. A node that does not know one of them leaves the job to others.
     package var laterPairs: [OptionPair] {
         let laterValues: [String] =
             (outputs.contains(.pdfLayer) ? ["outputs"] : []) + (quality == .best ? ["quality"] : [])
@@ -92,7 +92,4 @@ extension Profile {
         }
         return profile
     }
-
-    /// How many options are set that the first release does not know: a copy that came by it has lost them.
-    var laterOptionCount: Int { (quality == .plain ? 0 : 1) + (shrinks ? 1 : 0) + (reader == nil ? 0 : 1) }
 }

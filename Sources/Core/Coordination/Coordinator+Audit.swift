@@ -34,10 +34,9 @@ extension Coordinator {
     /// Keys that are read in one step to prove cells restored.
     private static let auditKeyCount: Int = 50_000
 
-    /// The cohorts of a job that this node admits now. A member of an earlier release would strip them, and every record
-    /// would be compared and sent a second time, so there are none while such a member is alive.
+    /// The cohorts of a job that this node admits now.
     func cohorts(in cell: InventoryCell, by choice: inout CohortChoice) -> CohortRange {
-        guard !members.hasLegacyPeers, !isBroken(by: .admitWithoutCohorts) else { return .any }
+        guard !isBroken(by: .admitWithoutCohorts) else { return .any }
         return choice.cohorts(in: cell, tenure: inventories.tenure(of: cell.shard, process: processIdentity))
     }
 

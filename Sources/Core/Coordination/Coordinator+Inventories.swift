@@ -12,7 +12,7 @@ extension Coordinator {
     /// The number of members to which a draining node sends the inventories that only it may have.
     private static let successorCount: Int = 3
 
-    /// Covers everything that is replicated to all nodes and that earlier releases do not compare.
+    /// Covers everything that is replicated to all nodes and that the digest of the catalogue leaves out.
     private var inventoryDigest: UInt64 { inventories.digest ^ catalogue.pausesDigest }
 
     mutating func readInventories(ledger: some Ledger) throws(LedgerError) {
@@ -68,7 +68,6 @@ extension Coordinator {
     // MARK: Comparing
 
     mutating func compareInventories(with peer: NodeID, in step: inout Step<some Ledger>) {
-        guard members.keepsInventories(peer) else { return }
         send(.inventory(.digest(inventoryDigest)), to: peer, in: &step)
     }
 
@@ -155,7 +154,7 @@ extension Coordinator {
     }
 
     private var writablePeers: [NodeID] {
-        members.alivePeers.filter { members.keepsInventories($0) && members[$0]?.serviceState != .failing }
+        members.alivePeers.filter { members[$0]?.serviceState != .failing }
     }
 
     private func unspreadMarks(of id: BatchID, ledger: some Ledger) throws(LedgerError) -> Inventory {

@@ -9,10 +9,10 @@ extension Coordinator {
 
     // MARK: Watching links
 
-    /// Releases before 0.2 do not answer probes, and a node that does not serve holds up nobody.
+    /// A node that does not serve holds up nobody.
     private func isWatched(_ peer: NodeID) -> Bool {
         guard !configuration.isReadOnly, let member = members[peer] else { return false }
-        return member.isAlive && member.serviceState == .serving && member.keepsInventories
+        return member.isAlive && member.serviceState == .serving
     }
 
     mutating func watchLink(sending message: CoordinationMessage, to peer: NodeID, at now: Instant) {

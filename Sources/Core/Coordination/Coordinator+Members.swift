@@ -9,8 +9,7 @@ extension Coordinator {
         for member in list {
             let before = members[member.id]
             var known = KnownMember(
-                boot: member.boot, isAlive: member.isAlive, serviceState: member.serviceState, zone: member.zone,
-                keepsInventories: member.keepsInventories)
+                boot: member.boot, isAlive: member.isAlive, serviceState: member.serviceState, zone: member.zone)
             if !member.isAlive {
                 // Away since before this node has started, perhaps.
                 let absence = isBroken(by: .forgetAbsence) ? .zero : member.absence

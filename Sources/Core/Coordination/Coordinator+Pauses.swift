@@ -51,21 +51,11 @@ extension Coordinator {
     }
 
     /// Takes the lineage and pauses of a peer's catalogue. Call before the rest of it is merged.
-    mutating func mergePauses(of incoming: Catalogue, from peer: NodeID, ledger: some Ledger) throws(LedgerError) {
+    mutating func mergePauses(of incoming: Catalogue, ledger: some Ledger) throws(LedgerError) {
         try merge(pauses: incoming.pauses, ledger: ledger)
         if catalogue.lineage == 0, incoming.lineage != 0 {
             catalogue.lineage = incoming.lineage
             try storeLineage(ledger: ledger)
-        }
-        // An earlier release has only the one setting, so a newer value of it applies to all lineages.
-        guard !members.keepsInventories(peer),
-            let incomingSetting = incoming.settings.first(where: { $0.name == .paused })
-        else {
-            return
-        }
-        let known = catalogue.settings[.paused]
-        if known.map({ ClusterSetting.merge($0, incomingSetting) }) != known || known == nil {
-            try applyToKnownLineages(incomingSetting, ledger: ledger)
         }
     }
 

@@ -175,7 +175,7 @@ extension Coordinator {
                 back.append(HeldJob(unstarted: record))
                 continue
             }
-            // An older node does not hear what this one lacks.
+            // A request names only the needs that this node has met so far.
             if let need = lack(of: record, batch.jobProfile) {
                 thief.lacked.insert(need)
                 back.append(HeldJob(unstarted: record))

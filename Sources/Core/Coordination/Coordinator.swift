@@ -260,7 +260,7 @@ package struct Coordinator: Sendable {
             try handleCatalogueDigest(digest, of: sender, in: &step)
         case .catalogueConfirmation(let digest): handleCatalogueConfirmation(digest, by: sender)
         case .catalogue(let incoming, let wantsAnswer):
-            try mergePauses(of: incoming, from: sender, ledger: step.ledger)
+            try mergePauses(of: incoming, ledger: step.ledger)
             try merge(incoming, in: &step)
             if wantsAnswer {
                 // The end of all that the sender has.

@@ -50,17 +50,14 @@ package struct ClusterMember: Hashable, Sendable {
     package var zone: String
     /// Of one that is not there: for how long it had been away when that was first told.
     package var absence: Duration
-    /// False for a node of a release before 0.2, which knows neither inventories nor cohorts.
-    package var keepsInventories: Bool
     /// Whether it reports that this node does not answer it.
     package var reportsSilence: Bool
 
     package init(
         id: NodeID, boot: Boot, isAlive: Bool = true, serviceState: ServiceState = .serving, zone: String = "",
-        absence: Duration = .zero, keepsInventories: Bool = true, reportsSilence: Bool = false
+        absence: Duration = .zero, reportsSilence: Bool = false
     ) {
         self.reportsSilence = reportsSilence
-        self.keepsInventories = keepsInventories
         self.absence = absence
         self.id = id
         self.boot = boot

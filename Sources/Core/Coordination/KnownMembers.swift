@@ -9,7 +9,6 @@ struct KnownMember: Hashable, Sendable {
     /// Whether the member is serving, draining or failing.
     var serviceState: ServiceState
     var zone: String
-    var keepsInventories = true
     /// When it was first seen dead; nil while it is alive.
     var absentSince: Instant?
     /// Its absence has lasted for so long that others hold its shards.
@@ -22,8 +21,6 @@ struct KnownMembers: Sendable {
     private(set) var byID: [NodeID: KnownMember]
     /// Those that are there, without this node, in order of their ids.
     private(set) var alivePeers: [NodeID] = []
-    /// Whether one of them runs a release without inventories.
-    private(set) var hasLegacyPeers = false
 
     /// A node that has heard of no other.
     init(only node: NodeID, _ member: KnownMember) {
@@ -39,15 +36,12 @@ struct KnownMembers: Sendable {
 
     func isServing(_ id: NodeID) -> Bool { byID[id]?.serviceState == .serving }
 
-    func keepsInventories(_ id: NodeID) -> Bool { byID[id]?.keepsInventories ?? true }
-
     /// Other nodes that are there, stay and hold data, in order.
     var staying: [NodeID] { alivePeers.filter { isServing($0) } }
 
     mutating func replace(with members: [NodeID: KnownMember]) {
         byID = members
         alivePeers = members.filter { $0.key != node && $0.value.isAlive }.keys.sorted()
-        hasLegacyPeers = alivePeers.contains { members[$0]?.keepsInventories == false }
     }
 
     /// Changes this node's own service state, when a drain begins or is cancelled.

@@ -121,14 +121,29 @@ extension Membership {
         if sender.identity.id == identity.id, sender.identity.session == identity.session {
             return .refused(.yourself)
         }
-        if let mismatch = cluster.mismatch(with: asked.cluster) {
-            if let facts = sender.facts {
-                effects.append(.event(.rejected(sender.identity.id, facts.endpoint, mismatch)))
-            }
+        if let mismatch = asked.mismatch(with: cluster) {
+            reject(sender, for: mismatch, into: &effects)
             return .refused(.mismatch(mismatch.reversed))
         }
         take(asked, at: now, into: &effects)
         return .state(state(sendsMembers: asked.digest != viewDigest, at: now))
+    }
+
+    private mutating func reject(
+        _ update: MemberUpdate, for mismatch: ClusterMismatch, into effects: inout [MembershipEffect]
+    ) {
+        if case .release = mismatch {
+            guard oldProcesses.count < Limits.memberCount, oldProcesses.insert(update.identity).inserted else { return }
+        }
+        guard let facts = update.facts else { return }
+        effects.append(.event(.rejected(update.identity.id, facts.endpoint, mismatch)))
+    }
+
+    /// Whether an update presents a node whose release is too old. Such a process is reported once, and gets no answers.
+    mutating func refusesRelease(of update: MemberUpdate, into effects: inout [MembershipEffect]) -> Bool {
+        guard let mismatch = update.releaseMismatch else { return false }
+        reject(update, for: mismatch, into: &effects)
+        return true
     }
 
     // MARK: Answered
@@ -150,7 +165,9 @@ extension Membership {
                 seedRefused(exchange.endpoint, refusal, at: now, into: &effects)
             }
         case .answered(.state(let state)):
-            if let mismatch = cluster.mismatch(with: state.cluster) {
+            if let mismatch = state.mismatch(with: cluster) {
+                // The old cluster has taken in this node's request, so any of its members may begin to probe.
+                for update in [state.sender] + (state.members ?? []) { _ = refusesRelease(of: update, into: &effects) }
                 counters.exchangesFailed += 1
                 if exchange.purpose == .join {
                     seedRefused(exchange.endpoint, .mismatch(mismatch), at: now, into: &effects)
@@ -177,7 +194,7 @@ extension Membership {
     private mutating func finishLeaveAnnouncement(
         _ status: MemberStatus, _ outcome: ExchangeOutcome, at now: Instant, into effects: inout [MembershipEffect]
     ) {
-        guard case .answered(.state(let state)) = outcome, cluster.mismatch(with: state.cluster) == nil else {
+        guard case .answered(.state(let state)) = outcome, state.mismatch(with: cluster) == nil else {
             counters.exchangesFailed += 1
             return endLeaveAnnouncement(status, isHeard: false, at: now, into: &effects)
         }

@@ -13,14 +13,6 @@ extension Membership {
         noticeHealth(of: before, into: &effects)
     }
 
-    /// Releases before 0.2 pass an update on without its health report. A complete copy of the same update restores it.
-    mutating func restoreHealth(of member: Member, from update: MemberUpdate) {
-        guard member.facts.health.isEmpty, let health = update.facts?.health, !health.isEmpty,
-            update.identity == member.identity, update.incarnation == member.incarnation
-        else { return }
-        _ = table.update(member.id) { $0.facts.health = health }
-    }
-
     /// Reports the changes that this node acts on. Silence between two other members is not among them.
     ///
     /// - Parameter before: the member's entry before an update.

@@ -22,7 +22,7 @@ extension Membership {
             counters.inconsistent += 1
             return nil
         }
-        guard !isMisdirected(packet) else {
+        guard !isMisdirected(packet), !oldProcesses.contains(packet.sender) else {
             counters.misdirected += 1
             return nil
         }

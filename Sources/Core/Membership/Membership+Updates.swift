@@ -16,10 +16,10 @@ extension Membership {
             return
         }
         if update.identity.id == identity.id { return mergeAboutSelf(update, at: now, into: &effects) }
+        if refusesRelease(of: update, into: &effects) { return }
         guard let member = table[update.identity.id] else {
             return introduce(update, at: now, into: &effects)
         }
-        restoreHealth(of: member, from: update)
         mergeAboutOther(update, member, isFullState: isFullState, at: now, into: &effects)
         if let serviceState = table[member.id]?.facts.serviceState, serviceState != member.facts.serviceState {
             effects.append(.event(.serviceStateChanged(member.id, serviceState)))

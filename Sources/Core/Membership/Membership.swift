@@ -59,6 +59,8 @@ package struct Membership: Sendable {
     var nextStream: UInt64 = 1
     var exchanges: [StreamID: Exchange] = [:]
     var seeds = SeedList()
+    /// Nodes that were refused for their release; at most `Limits.memberCount`.
+    var oldProcesses: Set<MemberIdentity> = []
     /// The pending challenges to processes that may have this node's id.
     var challenges: [IdentityChallenge] = []
     /// Claims of this node's id that were addressed to it.

@@ -41,7 +41,6 @@ package struct MemberChangeTracker: Sendable {
                 serviceState: view.facts.isPassedOver && !view.isSelf ? .failing : view.facts.serviceState,
                 zone: view.facts.zone,
                 absence: view.status.isPresent ? .zero : max(.zero, now - view.since),
-                keepsInventories: !view.facts.version.hasPrefix("0.1."),
                 reportsSilence: view.facts.health.silentPeers.contains { $0 == own })
         }.sorted { $0.id < $1.id }
     }

@@ -1,4 +1,4 @@
-// The verdict on the files of finished batches. The node computes it; a client does so only for a node up to 0.3.
+// The verdict on the files of finished batches. The node computes it.
 
 import ClusterModel
 import Results
@@ -42,10 +42,7 @@ package struct BatchVerdict: Sendable {
         let all: BatchList = try await cluster.allBatches()
         let batches: [BatchDetail] = batch.flatMap(all.batch(named:)).map { [$0] } ?? all.batches
         let result = Mutex(BatchVerdict())
-        // A node that counts neither damage nor files may not know the question.
-        if batches.contains(where: {
-            $0.counts.damaged ?? 0 > 0 || $0.counts.files != nil && $0.counts.mayHaveSplitFiles
-        }) {
+        if batches.contains(where: { $0.counts.damaged ?? 0 > 0 || $0.counts.mayHaveSplitFiles }) {
             try await cluster.list(JobQuery(batch: batch, state: .damaged)) { line in
                 result.withLock { $0.add(damaged: line.part) }
             }

@@ -76,7 +76,7 @@ extension AdminClient {
         if let batch { request.batch = batch }
         if let language { request.language = language }
         (request.belowConfidence, request.jobs, request.dryRun) = (below, ids, isDryRun)
-        request.asked = asked
+        request.options = .init(asked)
         return try await stub.redo(request, options: options) { response in
             var passes: [RedoProgress] = []
             for try await progress in response.messages {

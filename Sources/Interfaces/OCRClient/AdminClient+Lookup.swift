@@ -79,7 +79,7 @@ extension AdminClient {
         return jobs
     }
 
-    /// The file of a job, or of a source in a batch; nil if the batch has no such source. Needs a node of 0.4 or later.
+    /// The file of a job, or of a source in a batch; nil if the batch has no such source.
     package func file(of target: JobTarget, in batch: String? = nil) async throws -> FileDetail? {
         var request = Ocr_V1_ShowRequest(target, in: batch)
         request.currentFile = true

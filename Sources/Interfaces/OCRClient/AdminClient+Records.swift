@@ -16,9 +16,9 @@ package struct RecordQuery: Sendable {
     package var isNatural: Bool = false
     /// The checkpoint of an interrupted export, after which it resumes.
     package var after: ExportState?
-    /// Only this file, with its texts wherever those are. A node before 0.3 sends the rest of the batch too.
+    /// Only this file, with its texts wherever those are.
     package var file: SourceReference?
-    /// The node reads the sink, instead of naming it in the header. Nodes up to 0.3 ignore it.
+    /// The node reads the sink, instead of naming it in the header.
     var readsSink: Bool = false
 
     package init(batch: String, acceptsPartial: Bool) { (self.batch, self.acceptsPartial) = (batch, acceptsPartial) }

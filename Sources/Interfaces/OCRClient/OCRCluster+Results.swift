@@ -35,10 +35,7 @@ extension OCRCluster {
             var query = RecordQuery(batch: batch, acceptsPartial: false)
             query.readsSink = true
             let files = FileAssembler(body)
-            if let sink = try await admin.readRecords(query, into: files)?.sink {
-                throw OperationError.refused(
-                    "older-node", "the node cannot send the results in \(sink)", hint: "upgrade it")
-            }
+            _ = try await admin.readRecords(query, into: files)
             try await files.finish()
         }
     }

@@ -27,11 +27,10 @@ extension OCRCluster {
                 let (last, files) = try await follow(batch, admin)
                 report(.phaseEnded)
                 if let last, last.stalled { throw last.stall(of: batch) }
-                guard let last, last.finished else {
+                guard let last, last.finished, let files else {
                     throw OperationError("the node stopped before everything was finished", kind: .incomplete)
                 }
-                if let files { return WaitResult(progress: last, files: files) }
-                return WaitResult(progress: last, files: try await .of(batch, after: last, asking: admin))
+                return WaitResult(progress: last, files: files)
             } catch let error as RPCError where error.code == .deadlineExceeded && timeout != nil {
                 throw OperationError("timed out before everything was finished", kind: .incomplete)
             }
@@ -65,14 +64,5 @@ extension OCRCluster {
             }
             return (last, files)
         }
-    }
-}
-
-/// For a node up to 0.3, which sends no verdict.
-extension AdminClient: JobQueries {
-    package func allBatches() async throws -> BatchList { try await batches() }
-
-    package func list(_ query: JobQuery, to send: @escaping @Sendable (JobLine) async throws -> Void) async throws {
-        try await jobs(query) { for try await line in $0 { try await send(line) } }
     }
 }

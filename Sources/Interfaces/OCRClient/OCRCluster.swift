@@ -40,7 +40,7 @@ public struct OCRCluster: Sendable {
     {
         switch endpoint {
         case .dataDirectory(let path): try await NodeClient.with(dataDirectory: path, body)
-        case .server(let server): try await NodeClient.with(.http(server), body)
+        case .server(let server): try await ReleaseCheck.with(.http(server), body)
         }
     }
 

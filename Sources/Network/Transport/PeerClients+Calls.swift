@@ -53,7 +53,7 @@ extension PeerClients {
         let result = await ask(
             PeerMethod.Deliver.self, request, estimatedByteCount: estimatedByteCount, at: endpoint, member: member,
             timeout: timeout)
-        if fitsStream, case .success(let answer) = result, answer.acceptsStream, !answer.busy,
+        if fitsStream, case .success(let answer) = result, !answer.busy,
             let connection = keptConnection(to: endpoint, member: member)
         {
             connection.deliveries.noteAnswer(on: connection, timeout: timeout)

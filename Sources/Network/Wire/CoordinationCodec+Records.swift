@@ -54,7 +54,7 @@ extension CoordinationCodec {
         var message = Ocr_V1_BatchMessage()
         message.name = batch.id.name
         message.generation = batch.id.generation
-        message.set(batch.profile)
+        message.options = .init(batch.profile)
         message.language = batch.language
         message.version = min(batch.version, versionLimit)
         message.writer = Data(batch.writer.bits.bytes)
@@ -173,7 +173,7 @@ extension CoordinationCodec {
     }
 
     static func decode(_ message: Ocr_V1_BatchMessage) throws(PacketError) -> Batch {
-        let profile = try message.profile()
+        guard let profile = message.options.profile else { throw .malformed("options") }
         guard message.sink.utf8.count <= Limits.sourceByteCount, message.hasSink != message.sink.isEmpty else {
             throw .malformed("sink")
         }

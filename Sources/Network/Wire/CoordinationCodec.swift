@@ -29,8 +29,6 @@ package enum CoordinationCodec {
     package static let settingByteCount = 200
     /// Longest reason of a refusal; longer ones are cut.
     package static let refusalByteCount = 1_000
-    /// Outputs of one profile, doubled ones included.
-    package static let outputCount = 16
     /// Highest last page of a page range.
     package static let pageLimit: UInt32 = 1 << 30
 

@@ -69,6 +69,10 @@ extension GossipCodec {
         case .protocolVersions(let ours, let theirs):
             set(ours, of: &message.ours)
             set(theirs, of: &message.theirs)
+        case .release(let version):
+            // The names are the only text of a refusal that the refused node prints.
+            message.ours.name = version
+            message.theirs.name = "too old: upgrade this node to \(PeerRelease.oldest) or later"
         }
         return message
     }

@@ -67,7 +67,7 @@ package enum CoordinationMessage: Hashable, Sendable {
     case linkProbe(LinkProbe)
 }
 
-/// Tests the link to a peer that has left a request unanswered. Not sent to releases before 0.2.
+/// Tests the link to a peer that has left a request unanswered.
 package enum LinkProbe: Hashable, Sendable {
     case request, answer
 

@@ -66,6 +66,8 @@ package enum ClusterMismatch: Hashable, Sendable, CustomStringConvertible {
     case name(ours: String, theirs: String)
     case shards(ours: Int, theirs: Int)
     case protocolVersions(ours: ClosedRange<UInt32>, theirs: ClosedRange<UInt32>)
+    /// The other node runs this version, which is too old for `PeerRelease`.
+    case release(String)
 
     package var description: String {
         switch self {
@@ -75,6 +77,8 @@ package enum ClusterMismatch: Hashable, Sendable, CustomStringConvertible {
             "the shard counts differ: \(ours) here, \(theirs) there"
         case .protocolVersions(let ours, let theirs):
             "no common protocol version: \(Self.text(ours)) here, \(Self.text(theirs)) there"
+        case .release(let version):
+            "it runs release \(version), which does not mix with this one; \(PeerRelease.upgradeStep)"
         }
     }
 
@@ -84,6 +88,7 @@ package enum ClusterMismatch: Hashable, Sendable, CustomStringConvertible {
         case .name(let ours, let theirs): .name(ours: theirs, theirs: ours)
         case .shards(let ours, let theirs): .shards(ours: theirs, theirs: ours)
         case .protocolVersions(let ours, let theirs): .protocolVersions(ours: theirs, theirs: ours)
+        case .release: self
         }
     }
 
@@ -112,6 +117,11 @@ package struct StateExchange: Hashable, Sendable {
         self.digest = digest
         self.members = members
         self.loads = loads
+    }
+
+    /// Why the sender cannot be a member of a cluster; nil if it can.
+    package func mismatch(with ours: ClusterIdentity) -> ClusterMismatch? {
+        ours.mismatch(with: cluster) ?? sender.releaseMismatch
     }
 }
 

@@ -109,6 +109,12 @@ package struct MemberUpdate: Hashable, Sendable {
     /// Whether the member itself says that its process ends and will come back: its own word needs no confirmation.
     package var isRestartAnnouncement: Bool { status == .dead && accuser == identity.id }
 
+    /// Set if the update presents a running node whose release is too old. Old members that are gone are harmless.
+    package var releaseMismatch: ClusterMismatch? {
+        guard status.isPresent, let version = facts?.version, PeerRelease.isTooOld(version) else { return nil }
+        return .release(version)
+    }
+
     /// Whether the fields agree with each other and with the limits; what came from outside is checked with this.
     package var isConsistent: Bool {
         guard status != .alive || facts != nil, (status == .suspect || status == .dead) == (accuser != nil) else {

@@ -32,7 +32,7 @@ package enum NodeClient {
         let path = "/proc/self/fd/\(directory)/\(socketName)"
         try knock(path, name: name)
         // A node that ends now is gone: a command that waited would speak to the next one that starts there, or for ever to none.
-        return try await with(try transport(to: path, waitsForNode: false), body)
+        return try await ReleaseCheck.with(try transport(to: path, waitsForNode: false), body)
     }
 
     /// Connects to a socket that may open later; calls wait for that. Cancelling the task drops the connection.
@@ -61,13 +61,9 @@ package enum NodeClient {
         // Without `knock`, which blocks once a node that is stuck has a full backlog.
         let path: String = "\(dataDirectory)/\(socketName)"
         guard access(path, F_OK) == 0 else { return nil }
-        return try? await with(transport(to: path, waitsForNode: false)) { try await $0.within(.seconds(2)).ping().pid }
-    }
-
-    static func with<Result: Sendable>(
-        _ transport: NodeTransport, _ body: @Sendable (AdminClient) async throws -> Result
-    ) async throws -> Result {
-        try await GRPCClient(transport: transport).use { try await body(AdminClient(connection: $0)) }
+        return try? await ReleaseCheck.with(transport(to: path, waitsForNode: false)) {
+            try await $0.within(.seconds(2)).ping().pid
+        }
     }
 
     /// Connects once and hangs up: a node that is not there is found out at once, without the retries of a channel.

@@ -122,7 +122,7 @@ package final class RemoteServer: Sendable {
             }
             return OperationError(
                 "\(address) responded with status \(status)",
-                hint: "it must be the HTTP port of a running node of 0.2 or later", kind: .unavailable)
+                hint: "it must be the HTTP port of a running node", kind: .unavailable)
         }
         let kind: OperationError.Kind =
             status == 404 ? .notFound : status == 429 || status >= 500 ? .unavailable : .refused

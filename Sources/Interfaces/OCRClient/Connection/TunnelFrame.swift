@@ -15,7 +15,7 @@ package enum TunnelFrame: Hashable, Sendable {
     case end(OperationError?)
     /// Keeps a quiet connection open.
     case heartbeat
-    /// How many bytes of the request the node has read (see `FlowControlledBody`). To 0.2 it is a heartbeat.
+    /// How many bytes of the request the node has read (see `FlowControlledBody`).
     case receipt(UInt64)
 
     /// The header of a response that has receipts.

@@ -32,7 +32,7 @@ package struct SubmitHeader: Sendable {
         (header.batch, header.language, header.sink) = (batch ?? "", language ?? "", sink ?? "")
         (header.ruleLanguages, header.priority) = (ruleLanguages, priority)
         (header.dryRun, header.exactOptions) = (dryRun, exactOptions)
-        header.profile.asked = options
+        header.profile.options = .init(options)
         header.sources = sources.map { Data($0) }
         return header
     }

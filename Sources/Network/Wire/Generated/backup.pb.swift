@@ -81,41 +81,56 @@ package nonisolated struct Ocr_V1_BackupBlock: Sendable {
   package init() {}
 }
 
-package nonisolated struct Ocr_V1_BackupBatch: Sendable {
+package nonisolated struct Ocr_V1_BackupBatch: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   package var batch: Ocr_V1_BatchMessage {
-    get {_batch ?? Ocr_V1_BatchMessage()}
-    set {_batch = newValue}
+    get {_storage._batch ?? Ocr_V1_BatchMessage()}
+    set {_uniqueStorage()._batch = newValue}
   }
   /// Returns true if `batch` has been explicitly set.
-  package var hasBatch: Bool {self._batch != nil}
+  package var hasBatch: Bool {_storage._batch != nil}
   /// Clears the value of `batch`. Subsequent reads from it will return its default value.
-  package mutating func clearBatch() {self._batch = nil}
+  package mutating func clearBatch() {_uniqueStorage()._batch = nil}
 
   /// Its running watches.
-  package var watches: [Ocr_V1_WatchMessage] = []
+  package var watches: [Ocr_V1_WatchMessage] {
+    get {_storage._watches}
+    set {_uniqueStorage()._watches = newValue}
+  }
 
   /// Why the backup may lack jobs of the batch; empty if it has them all.
-  package var problem: String = String()
+  package var problem: String {
+    get {_storage._problem}
+    set {_uniqueStorage()._problem = newValue}
+  }
 
   /// Jobs ended while the backup was taken, so the backup may lack jobs that they gave to a fallback engine.
-  package var wasRunning: Bool = false
+  package var wasRunning: Bool {
+    get {_storage._wasRunning}
+    set {_uniqueStorage()._wasRunning = newValue}
+  }
 
   /// The remaining fields are set by `node restore`.
   /// The same for each restore of one file.
-  package var backupID: UInt64 = 0
+  package var backupID: UInt64 {
+    get {_storage._backupID}
+    set {_uniqueStorage()._backupID = newValue}
+  }
 
   /// The file, for the command that resumes an interrupted restore.
-  package var file: Data = Data()
+  package var file: Data {
+    get {_storage._file}
+    set {_uniqueStorage()._file = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _batch: Ocr_V1_BatchMessage? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Ocr_V1_BackupJobs: Sendable {
@@ -274,56 +289,102 @@ nonisolated extension Ocr_V1_BackupBatch: SwiftProtobuf.Message, SwiftProtobuf._
   package static let protoMessageName: String = _protobuf_package + ".BackupBatch"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}watches\0\u{1}problem\0\u{3}was_running\0\u{4}\u{6}backup_id\0\u{1}file\0")
 
+  fileprivate class _StorageClass {
+    var _batch: Ocr_V1_BatchMessage? = nil
+    var _watches: [Ocr_V1_WatchMessage] = []
+    var _problem: String = String()
+    var _wasRunning: Bool = false
+    var _backupID: UInt64 = 0
+    var _file: Data = Data()
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _batch = source._batch
+      _watches = source._watches
+      _problem = source._problem
+      _wasRunning = source._wasRunning
+      _backupID = source._backupID
+      _file = source._file
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._batch) }()
-      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.watches) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.problem) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.wasRunning) }()
-      case 10: try { try decoder.decodeSingularFixed64Field(value: &self.backupID) }()
-      case 11: try { try decoder.decodeSingularBytesField(value: &self.file) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._batch) }()
+        case 2: try { try decoder.decodeRepeatedMessageField(value: &_storage._watches) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._problem) }()
+        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._wasRunning) }()
+        case 10: try { try decoder.decodeSingularFixed64Field(value: &_storage._backupID) }()
+        case 11: try { try decoder.decodeSingularBytesField(value: &_storage._file) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._batch {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if !self.watches.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.watches, fieldNumber: 2)
-    }
-    if !self.problem.isEmpty {
-      try visitor.visitSingularStringField(value: self.problem, fieldNumber: 3)
-    }
-    if self.wasRunning != false {
-      try visitor.visitSingularBoolField(value: self.wasRunning, fieldNumber: 4)
-    }
-    if self.backupID != 0 {
-      try visitor.visitSingularFixed64Field(value: self.backupID, fieldNumber: 10)
-    }
-    if !self.file.isEmpty {
-      try visitor.visitSingularBytesField(value: self.file, fieldNumber: 11)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._batch {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if !_storage._watches.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._watches, fieldNumber: 2)
+      }
+      if !_storage._problem.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._problem, fieldNumber: 3)
+      }
+      if _storage._wasRunning != false {
+        try visitor.visitSingularBoolField(value: _storage._wasRunning, fieldNumber: 4)
+      }
+      if _storage._backupID != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._backupID, fieldNumber: 10)
+      }
+      if !_storage._file.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._file, fieldNumber: 11)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_BackupBatch, rhs: Ocr_V1_BackupBatch) -> Bool {
-    if lhs._batch != rhs._batch {return false}
-    if lhs.watches != rhs.watches {return false}
-    if lhs.problem != rhs.problem {return false}
-    if lhs.wasRunning != rhs.wasRunning {return false}
-    if lhs.backupID != rhs.backupID {return false}
-    if lhs.file != rhs.file {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._batch != rhs_storage._batch {return false}
+        if _storage._watches != rhs_storage._watches {return false}
+        if _storage._problem != rhs_storage._problem {return false}
+        if _storage._wasRunning != rhs_storage._wasRunning {return false}
+        if _storage._backupID != rhs_storage._backupID {return false}
+        if _storage._file != rhs_storage._file {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

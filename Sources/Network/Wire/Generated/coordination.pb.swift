@@ -489,156 +489,67 @@ package nonisolated struct Ocr_V1_OptionMessage: Sendable {
   package init() {}
 }
 
-package nonisolated struct Ocr_V1_BatchMessage: @unchecked Sendable {
+package nonisolated struct Ocr_V1_BatchMessage: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var name: String {
-    get {_storage._name}
-    set {_uniqueStorage()._name = newValue}
-  }
+  package var name: String = String()
 
-  package var generation: UInt32 {
-    get {_storage._generation}
-    set {_uniqueStorage()._generation = newValue}
-  }
+  package var generation: UInt32 = 0
 
-  package var pageSegmentationMode: UInt32 {
-    get {_storage._pageSegmentationMode}
-    set {_uniqueStorage()._pageSegmentationMode = newValue}
-  }
+  package var language: String = String()
 
-  package var dpi: UInt32 {
-    get {_storage._dpi ?? 0}
-    set {_uniqueStorage()._dpi = newValue}
-  }
-  /// Returns true if `dpi` has been explicitly set.
-  package var hasDpi: Bool {_storage._dpi != nil}
-  /// Clears the value of `dpi`. Subsequent reads from it will return its default value.
-  package mutating func clearDpi() {_uniqueStorage()._dpi = nil}
+  package var version: UInt64 = 0
 
-  package var outputs: [String] {
-    get {_storage._outputs}
-    set {_uniqueStorage()._outputs = newValue}
-  }
+  package var writer: Data = Data()
 
-  package var language: String {
-    get {_storage._language}
-    set {_uniqueStorage()._language = newValue}
-  }
+  package var createdSeconds: Int64 = 0
 
-  package var version: UInt64 {
-    get {_storage._version}
-    set {_uniqueStorage()._version = newValue}
-  }
-
-  package var writer: Data {
-    get {_storage._writer}
-    set {_uniqueStorage()._writer = newValue}
-  }
-
-  package var createdSeconds: Int64 {
-    get {_storage._createdSeconds}
-    set {_uniqueStorage()._createdSeconds = newValue}
-  }
-
-  package var isRemoved: Bool {
-    get {_storage._isRemoved}
-    set {_uniqueStorage()._isRemoved = newValue}
-  }
-
-  /// Options of the profile; "fast" when left out.
-  package var models: String {
-    get {_storage._models ?? String()}
-    set {_uniqueStorage()._models = newValue}
-  }
-  /// Returns true if `models` has been explicitly set.
-  package var hasModels: Bool {_storage._models != nil}
-  /// Clears the value of `models`. Subsequent reads from it will return its default value.
-  package mutating func clearModels() {_uniqueStorage()._models = nil}
-
-  package var rotatesPages: Bool {
-    get {_storage._rotatesPages}
-    set {_uniqueStorage()._rotatesPages = newValue}
-  }
-
-  package var deskews: Bool {
-    get {_storage._deskews}
-    set {_uniqueStorage()._deskews = newValue}
-  }
+  package var isRemoved: Bool = false
 
   /// Where results go as they are made: an absolute path or an s3:// URL.
   package var sink: String {
-    get {_storage._sink ?? String()}
-    set {_uniqueStorage()._sink = newValue}
+    get {_sink ?? String()}
+    set {_sink = newValue}
   }
   /// Returns true if `sink` has been explicitly set.
-  package var hasSink: Bool {_storage._sink != nil}
+  package var hasSink: Bool {self._sink != nil}
   /// Clears the value of `sink`. Subsequent reads from it will return its default value.
-  package mutating func clearSink() {_uniqueStorage()._sink = nil}
+  package mutating func clearSink() {self._sink = nil}
 
   /// The batch of which this one recognises jobs a second time, both or none.
   package var improves: String {
-    get {_storage._improves ?? String()}
-    set {_uniqueStorage()._improves = newValue}
+    get {_improves ?? String()}
+    set {_improves = newValue}
   }
   /// Returns true if `improves` has been explicitly set.
-  package var hasImproves: Bool {_storage._improves != nil}
+  package var hasImproves: Bool {self._improves != nil}
   /// Clears the value of `improves`. Subsequent reads from it will return its default value.
-  package mutating func clearImproves() {_uniqueStorage()._improves = nil}
+  package mutating func clearImproves() {self._improves = nil}
 
   package var improvesGeneration: UInt32 {
-    get {_storage._improvesGeneration ?? 0}
-    set {_uniqueStorage()._improvesGeneration = newValue}
+    get {_improvesGeneration ?? 0}
+    set {_improvesGeneration = newValue}
   }
   /// Returns true if `improvesGeneration` has been explicitly set.
-  package var hasImprovesGeneration: Bool {_storage._improvesGeneration != nil}
+  package var hasImprovesGeneration: Bool {self._improvesGeneration != nil}
   /// Clears the value of `improvesGeneration`. Subsequent reads from it will return its default value.
-  package mutating func clearImprovesGeneration() {_uniqueStorage()._improvesGeneration = nil}
-
-  /// "plain" when left out.
-  package var quality: String {
-    get {_storage._quality ?? String()}
-    set {_uniqueStorage()._quality = newValue}
-  }
-  /// Returns true if `quality` has been explicitly set.
-  package var hasQuality: Bool {_storage._quality != nil}
-  /// Clears the value of `quality`. Subsequent reads from it will return its default value.
-  package mutating func clearQuality() {_uniqueStorage()._quality = nil}
-
-  package var shrinks: Bool {
-    get {_storage._shrinks}
-    set {_uniqueStorage()._shrinks = newValue}
-  }
-
-  /// The second reader, to which doubtful pages go.
-  package var reader: String {
-    get {_storage._reader ?? String()}
-    set {_uniqueStorage()._reader = newValue}
-  }
-  /// Returns true if `reader` has been explicitly set.
-  package var hasReader: Bool {_storage._reader != nil}
-  /// Clears the value of `reader`. Subsequent reads from it will return its default value.
-  package mutating func clearReader() {_uniqueStorage()._reader = nil}
+  package mutating func clearImprovesGeneration() {self._improvesGeneration = nil}
 
   /// [BatchCreation].bytes.
-  package var creations: Data {
-    get {_storage._creations}
-    set {_uniqueStorage()._creations = newValue}
-  }
+  package var creations: Data = Data()
 
-  /// Recognition options by name. The fields for single options repeat them for release 0.1, and get no additions.
-  package var options: [Ocr_V1_OptionMessage] {
-    get {_storage._options}
-    set {_uniqueStorage()._options = newValue}
-  }
+  /// Recognition options by name.
+  package var options: [Ocr_V1_OptionMessage] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _sink: String? = nil
+  fileprivate var _improves: String? = nil
+  fileprivate var _improvesGeneration: UInt32? = nil
 }
 
 package nonisolated struct Ocr_V1_CopyMessage: Sendable {
@@ -1020,7 +931,7 @@ package nonisolated struct Ocr_V1_SubmissionMessage: @unchecked Sendable {
     set {_uniqueStorage()._isRestored = newValue}
   }
 
-  /// A job whose file was submitted through another node does not restart. A node before 0.4 ignores it.
+  /// A job whose file was submitted through another node does not restart.
   package var keepsOtherOrigin: Bool {
     get {_storage._keepsOtherOrigin}
     set {_uniqueStorage()._keepsOtherOrigin = newValue}
@@ -1237,7 +1148,7 @@ package nonisolated struct Ocr_V1_CancelOperationMessage: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Applies to failed jobs instead of pending ones. Since 0.4.
+  /// Applies to failed jobs instead of pending ones.
   package var dismiss: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2203,209 +2114,88 @@ nonisolated extension Ocr_V1_OptionMessage: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_BatchMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BatchMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}generation\0\u{3}page_segmentation_mode\0\u{1}dpi\0\u{1}outputs\0\u{1}language\0\u{1}version\0\u{1}writer\0\u{3}created_seconds\0\u{3}is_removed\0\u{1}models\0\u{3}rotates_pages\0\u{1}deskews\0\u{1}sink\0\u{1}improves\0\u{3}improves_generation\0\u{2}\u{4}quality\0\u{1}shrinks\0\u{2}\u{9}reader\0\u{1}creations\0\u{1}options\0")
-
-  fileprivate class _StorageClass {
-    var _name: String = String()
-    var _generation: UInt32 = 0
-    var _pageSegmentationMode: UInt32 = 0
-    var _dpi: UInt32? = nil
-    var _outputs: [String] = []
-    var _language: String = String()
-    var _version: UInt64 = 0
-    var _writer: Data = Data()
-    var _createdSeconds: Int64 = 0
-    var _isRemoved: Bool = false
-    var _models: String? = nil
-    var _rotatesPages: Bool = false
-    var _deskews: Bool = false
-    var _sink: String? = nil
-    var _improves: String? = nil
-    var _improvesGeneration: UInt32? = nil
-    var _quality: String? = nil
-    var _shrinks: Bool = false
-    var _reader: String? = nil
-    var _creations: Data = Data()
-    var _options: [Ocr_V1_OptionMessage] = []
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _name = source._name
-      _generation = source._generation
-      _pageSegmentationMode = source._pageSegmentationMode
-      _dpi = source._dpi
-      _outputs = source._outputs
-      _language = source._language
-      _version = source._version
-      _writer = source._writer
-      _createdSeconds = source._createdSeconds
-      _isRemoved = source._isRemoved
-      _models = source._models
-      _rotatesPages = source._rotatesPages
-      _deskews = source._deskews
-      _sink = source._sink
-      _improves = source._improves
-      _improvesGeneration = source._improvesGeneration
-      _quality = source._quality
-      _shrinks = source._shrinks
-      _reader = source._reader
-      _creations = source._creations
-      _options = source._options
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}generation\0\u{2}\u{4}language\0\u{1}version\0\u{1}writer\0\u{3}created_seconds\0\u{3}is_removed\0\u{2}\u{4}sink\0\u{1}improves\0\u{3}improves_generation\0\u{2}\u{f}creations\0\u{1}options\0\u{c}\u{3}\u{3}\u{c}\u{b}\u{3}\u{c}\u{14}\u{1}\u{c}\u{15}\u{1}\u{c}\u{1e}\u{1}")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
-        case 2: try { try decoder.decodeSingularUInt32Field(value: &_storage._generation) }()
-        case 3: try { try decoder.decodeSingularUInt32Field(value: &_storage._pageSegmentationMode) }()
-        case 4: try { try decoder.decodeSingularUInt32Field(value: &_storage._dpi) }()
-        case 5: try { try decoder.decodeRepeatedStringField(value: &_storage._outputs) }()
-        case 6: try { try decoder.decodeSingularStringField(value: &_storage._language) }()
-        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._version) }()
-        case 8: try { try decoder.decodeSingularBytesField(value: &_storage._writer) }()
-        case 9: try { try decoder.decodeSingularSInt64Field(value: &_storage._createdSeconds) }()
-        case 10: try { try decoder.decodeSingularBoolField(value: &_storage._isRemoved) }()
-        case 11: try { try decoder.decodeSingularStringField(value: &_storage._models) }()
-        case 12: try { try decoder.decodeSingularBoolField(value: &_storage._rotatesPages) }()
-        case 13: try { try decoder.decodeSingularBoolField(value: &_storage._deskews) }()
-        case 14: try { try decoder.decodeSingularStringField(value: &_storage._sink) }()
-        case 15: try { try decoder.decodeSingularStringField(value: &_storage._improves) }()
-        case 16: try { try decoder.decodeSingularUInt32Field(value: &_storage._improvesGeneration) }()
-        case 20: try { try decoder.decodeSingularStringField(value: &_storage._quality) }()
-        case 21: try { try decoder.decodeSingularBoolField(value: &_storage._shrinks) }()
-        case 30: try { try decoder.decodeSingularStringField(value: &_storage._reader) }()
-        case 31: try { try decoder.decodeSingularBytesField(value: &_storage._creations) }()
-        case 32: try { try decoder.decodeRepeatedMessageField(value: &_storage._options) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.generation) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.language) }()
+      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.version) }()
+      case 8: try { try decoder.decodeSingularBytesField(value: &self.writer) }()
+      case 9: try { try decoder.decodeSingularSInt64Field(value: &self.createdSeconds) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.isRemoved) }()
+      case 14: try { try decoder.decodeSingularStringField(value: &self._sink) }()
+      case 15: try { try decoder.decodeSingularStringField(value: &self._improves) }()
+      case 16: try { try decoder.decodeSingularUInt32Field(value: &self._improvesGeneration) }()
+      case 31: try { try decoder.decodeSingularBytesField(value: &self.creations) }()
+      case 32: try { try decoder.decodeRepeatedMessageField(value: &self.options) }()
+      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._name.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
-      }
-      if _storage._generation != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._generation, fieldNumber: 2)
-      }
-      if _storage._pageSegmentationMode != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._pageSegmentationMode, fieldNumber: 3)
-      }
-      try { if let v = _storage._dpi {
-        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 4)
-      } }()
-      if !_storage._outputs.isEmpty {
-        try visitor.visitRepeatedStringField(value: _storage._outputs, fieldNumber: 5)
-      }
-      if !_storage._language.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._language, fieldNumber: 6)
-      }
-      if _storage._version != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._version, fieldNumber: 7)
-      }
-      if !_storage._writer.isEmpty {
-        try visitor.visitSingularBytesField(value: _storage._writer, fieldNumber: 8)
-      }
-      if _storage._createdSeconds != 0 {
-        try visitor.visitSingularSInt64Field(value: _storage._createdSeconds, fieldNumber: 9)
-      }
-      if _storage._isRemoved != false {
-        try visitor.visitSingularBoolField(value: _storage._isRemoved, fieldNumber: 10)
-      }
-      try { if let v = _storage._models {
-        try visitor.visitSingularStringField(value: v, fieldNumber: 11)
-      } }()
-      if _storage._rotatesPages != false {
-        try visitor.visitSingularBoolField(value: _storage._rotatesPages, fieldNumber: 12)
-      }
-      if _storage._deskews != false {
-        try visitor.visitSingularBoolField(value: _storage._deskews, fieldNumber: 13)
-      }
-      try { if let v = _storage._sink {
-        try visitor.visitSingularStringField(value: v, fieldNumber: 14)
-      } }()
-      try { if let v = _storage._improves {
-        try visitor.visitSingularStringField(value: v, fieldNumber: 15)
-      } }()
-      try { if let v = _storage._improvesGeneration {
-        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 16)
-      } }()
-      try { if let v = _storage._quality {
-        try visitor.visitSingularStringField(value: v, fieldNumber: 20)
-      } }()
-      if _storage._shrinks != false {
-        try visitor.visitSingularBoolField(value: _storage._shrinks, fieldNumber: 21)
-      }
-      try { if let v = _storage._reader {
-        try visitor.visitSingularStringField(value: v, fieldNumber: 30)
-      } }()
-      if !_storage._creations.isEmpty {
-        try visitor.visitSingularBytesField(value: _storage._creations, fieldNumber: 31)
-      }
-      if !_storage._options.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._options, fieldNumber: 32)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if self.generation != 0 {
+      try visitor.visitSingularUInt32Field(value: self.generation, fieldNumber: 2)
+    }
+    if !self.language.isEmpty {
+      try visitor.visitSingularStringField(value: self.language, fieldNumber: 6)
+    }
+    if self.version != 0 {
+      try visitor.visitSingularUInt64Field(value: self.version, fieldNumber: 7)
+    }
+    if !self.writer.isEmpty {
+      try visitor.visitSingularBytesField(value: self.writer, fieldNumber: 8)
+    }
+    if self.createdSeconds != 0 {
+      try visitor.visitSingularSInt64Field(value: self.createdSeconds, fieldNumber: 9)
+    }
+    if self.isRemoved != false {
+      try visitor.visitSingularBoolField(value: self.isRemoved, fieldNumber: 10)
+    }
+    try { if let v = self._sink {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 14)
+    } }()
+    try { if let v = self._improves {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 15)
+    } }()
+    try { if let v = self._improvesGeneration {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 16)
+    } }()
+    if !self.creations.isEmpty {
+      try visitor.visitSingularBytesField(value: self.creations, fieldNumber: 31)
+    }
+    if !self.options.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.options, fieldNumber: 32)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_BatchMessage, rhs: Ocr_V1_BatchMessage) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._name != rhs_storage._name {return false}
-        if _storage._generation != rhs_storage._generation {return false}
-        if _storage._pageSegmentationMode != rhs_storage._pageSegmentationMode {return false}
-        if _storage._dpi != rhs_storage._dpi {return false}
-        if _storage._outputs != rhs_storage._outputs {return false}
-        if _storage._language != rhs_storage._language {return false}
-        if _storage._version != rhs_storage._version {return false}
-        if _storage._writer != rhs_storage._writer {return false}
-        if _storage._createdSeconds != rhs_storage._createdSeconds {return false}
-        if _storage._isRemoved != rhs_storage._isRemoved {return false}
-        if _storage._models != rhs_storage._models {return false}
-        if _storage._rotatesPages != rhs_storage._rotatesPages {return false}
-        if _storage._deskews != rhs_storage._deskews {return false}
-        if _storage._sink != rhs_storage._sink {return false}
-        if _storage._improves != rhs_storage._improves {return false}
-        if _storage._improvesGeneration != rhs_storage._improvesGeneration {return false}
-        if _storage._quality != rhs_storage._quality {return false}
-        if _storage._shrinks != rhs_storage._shrinks {return false}
-        if _storage._reader != rhs_storage._reader {return false}
-        if _storage._creations != rhs_storage._creations {return false}
-        if _storage._options != rhs_storage._options {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.name != rhs.name {return false}
+    if lhs.generation != rhs.generation {return false}
+    if lhs.language != rhs.language {return false}
+    if lhs.version != rhs.version {return false}
+    if lhs.writer != rhs.writer {return false}
+    if lhs.createdSeconds != rhs.createdSeconds {return false}
+    if lhs.isRemoved != rhs.isRemoved {return false}
+    if lhs._sink != rhs._sink {return false}
+    if lhs._improves != rhs._improves {return false}
+    if lhs._improvesGeneration != rhs._improvesGeneration {return false}
+    if lhs.creations != rhs.creations {return false}
+    if lhs.options != rhs.options {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -84,7 +84,7 @@ package nonisolated struct Ocr_V1_FactsMessage: Sendable {
   /// not to be used.
   package var standing: UInt32 = 0
 
-  /// Left out by a healthy member. Releases before 0.2 drop it when they pass an update on.
+  /// Left out by a healthy member.
   package var health: Ocr_V1_HealthMessage {
     get {_health ?? Ocr_V1_HealthMessage()}
     set {_health = newValue}

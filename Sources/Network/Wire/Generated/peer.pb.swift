@@ -336,11 +336,14 @@ package nonisolated struct Ocr_V1_ReportRequest: Sendable {
   /// ShardSet.words: the shards whose work this node is to count. None: only the node's own status is wanted.
   package var shards: [UInt64] = []
 
-  /// IDs of watches that are to begin a full scan now. A node before 0.4 ignores it.
+  /// IDs of watches that are to begin a full scan now.
   package var rescan: [String] = []
 
   /// The caller finds out later whether other clusters have written to their sinks.
   package var defersSinkCheck: Bool = false
+
+  /// The watches stay caught up during these scans. A node of 0.4 ignores it.
+  package var isQuietRescan: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -516,7 +519,7 @@ package nonisolated struct Ocr_V1_ReportBatch: @unchecked Sendable {
   /// Clears the value of `account`. Subsequent reads from it will return its default value.
   package mutating func clearAccount() {_uniqueStorage()._account = nil}
 
-  /// Of the shards that were asked for: the sum of the jobs' epochs. Left out before release 0.4.
+  /// Of the shards that were asked for: the sum of the jobs' epochs.
   package var epochs: UInt64 {
     get {_storage._epochs ?? 0}
     set {_uniqueStorage()._epochs = newValue}
@@ -629,7 +632,7 @@ package nonisolated struct Ocr_V1_DeliverResponse: Sendable {
   /// Nothing was taken: there is no room. The sender may send the same again later.
   package var busy: Bool = false
 
-  /// The node serves `DeliverStream`. Version 0.1.0 does not.
+  /// Always set. A node of 0.4 opens no `DeliverStream` without it.
   package var acceptsStream: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -917,7 +920,7 @@ package nonisolated struct Ocr_V1_PeerListRequest: Sendable {
 
   package var shards: [UInt64] = []
 
-  /// As in JobsRequest. An older node does not know it, and its lines have no confidence.
+  /// As in JobsRequest.
   package var belowConfidence: Float {
     get {_belowConfidence ?? 0}
     set {_belowConfidence = newValue}
@@ -935,7 +938,7 @@ package nonisolated struct Ocr_V1_PeerListRequest: Sendable {
   /// As in JobsRequest.
   package var distribution: Bool = false
 
-  /// As in JobsRequest, but the answer is plain jobs. An older node does not know it, and lists all of its jobs.
+  /// As in JobsRequest, but the answer is plain jobs.
   package var files: Ocr_V1_FileQuery {
     get {_files ?? Ocr_V1_FileQuery()}
     set {_files = newValue}
@@ -1001,13 +1004,13 @@ package nonisolated struct Ocr_V1_PeerExportRequest: Sendable {
   /// Only the first parts of files that were split, without their results and with their specifications.
   package var splitFiles: Bool = false
 
-  /// Only the done parts of split files, with the stubs of their results. A node before 0.4 gives all jobs.
+  /// Only the done parts of split files, with the stubs of their results.
   package var splitParts: Bool = false
 
-  /// As in ExportRequest. An older node does not know it, and gives its rows in the order of bytes.
+  /// As in ExportRequest.
   package var natural: Bool = false
 
-  /// As in ExportRequest. An older node gives rows without records.
+  /// As in ExportRequest.
   package var records: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1215,41 +1218,46 @@ package nonisolated struct Ocr_V1_SampledJobMessage: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-package nonisolated struct Ocr_V1_RecogniseRequest: Sendable {
+package nonisolated struct Ocr_V1_RecogniseRequest: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var key: Data = Data()
+  package var key: Data {
+    get {_storage._key}
+    set {_uniqueStorage()._key = newValue}
+  }
 
   package var specification: Ocr_V1_SpecificationMessage {
-    get {_specification ?? Ocr_V1_SpecificationMessage()}
-    set {_specification = newValue}
+    get {_storage._specification ?? Ocr_V1_SpecificationMessage()}
+    set {_uniqueStorage()._specification = newValue}
   }
   /// Returns true if `specification` has been explicitly set.
-  package var hasSpecification: Bool {self._specification != nil}
+  package var hasSpecification: Bool {_storage._specification != nil}
   /// Clears the value of `specification`. Subsequent reads from it will return its default value.
-  package mutating func clearSpecification() {self._specification = nil}
+  package mutating func clearSpecification() {_uniqueStorage()._specification = nil}
 
   /// The job's batch: its profile counts.
   package var batch: Ocr_V1_BatchMessage {
-    get {_batch ?? Ocr_V1_BatchMessage()}
-    set {_batch = newValue}
+    get {_storage._batch ?? Ocr_V1_BatchMessage()}
+    set {_uniqueStorage()._batch = newValue}
   }
   /// Returns true if `batch` has been explicitly set.
-  package var hasBatch: Bool {self._batch != nil}
+  package var hasBatch: Bool {_storage._batch != nil}
   /// Clears the value of `batch`. Subsequent reads from it will return its default value.
-  package mutating func clearBatch() {self._batch = nil}
+  package mutating func clearBatch() {_uniqueStorage()._batch = nil}
 
   /// 16 bytes: an equal result is not sent.
-  package var knownDigest: Data = Data()
+  package var knownDigest: Data {
+    get {_storage._knownDigest}
+    set {_uniqueStorage()._knownDigest = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _specification: Ocr_V1_SpecificationMessage? = nil
-  fileprivate var _batch: Ocr_V1_BatchMessage? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Ocr_V1_RecogniseAnswer: Sendable {
@@ -1821,7 +1829,7 @@ nonisolated extension Ocr_V1_ProbeResponse: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_ReportRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReportRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}shards\0\u{1}rescan\0\u{3}defers_sink_check\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}shards\0\u{1}rescan\0\u{3}defers_sink_check\0\u{3}is_quiet_rescan\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1832,6 +1840,7 @@ nonisolated extension Ocr_V1_ReportRequest: SwiftProtobuf.Message, SwiftProtobuf
       case 1: try { try decoder.decodeRepeatedFixed64Field(value: &self.shards) }()
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.rescan) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.defersSinkCheck) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.isQuietRescan) }()
       default: break
       }
     }
@@ -1847,6 +1856,9 @@ nonisolated extension Ocr_V1_ReportRequest: SwiftProtobuf.Message, SwiftProtobuf
     if self.defersSinkCheck != false {
       try visitor.visitSingularBoolField(value: self.defersSinkCheck, fieldNumber: 3)
     }
+    if self.isQuietRescan != false {
+      try visitor.visitSingularBoolField(value: self.isQuietRescan, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1854,6 +1866,7 @@ nonisolated extension Ocr_V1_ReportRequest: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.shards != rhs.shards {return false}
     if lhs.rescan != rhs.rescan {return false}
     if lhs.defersSinkCheck != rhs.defersSinkCheck {return false}
+    if lhs.isQuietRescan != rhs.isQuietRescan {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3281,46 +3294,88 @@ nonisolated extension Ocr_V1_RecogniseRequest: SwiftProtobuf.Message, SwiftProto
   package static let protoMessageName: String = _protobuf_package + ".RecogniseRequest"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}specification\0\u{1}batch\0\u{3}known_digest\0")
 
+  fileprivate class _StorageClass {
+    var _key: Data = Data()
+    var _specification: Ocr_V1_SpecificationMessage? = nil
+    var _batch: Ocr_V1_BatchMessage? = nil
+    var _knownDigest: Data = Data()
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _key = source._key
+      _specification = source._specification
+      _batch = source._batch
+      _knownDigest = source._knownDigest
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularBytesField(value: &self.key) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._specification) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._batch) }()
-      case 4: try { try decoder.decodeSingularBytesField(value: &self.knownDigest) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularBytesField(value: &_storage._key) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._specification) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._batch) }()
+        case 4: try { try decoder.decodeSingularBytesField(value: &_storage._knownDigest) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.key.isEmpty {
-      try visitor.visitSingularBytesField(value: self.key, fieldNumber: 1)
-    }
-    try { if let v = self._specification {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    try { if let v = self._batch {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
-    if !self.knownDigest.isEmpty {
-      try visitor.visitSingularBytesField(value: self.knownDigest, fieldNumber: 4)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._key.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._key, fieldNumber: 1)
+      }
+      try { if let v = _storage._specification {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      try { if let v = _storage._batch {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      if !_storage._knownDigest.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._knownDigest, fieldNumber: 4)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_RecogniseRequest, rhs: Ocr_V1_RecogniseRequest) -> Bool {
-    if lhs.key != rhs.key {return false}
-    if lhs._specification != rhs._specification {return false}
-    if lhs._batch != rhs._batch {return false}
-    if lhs.knownDigest != rhs.knownDigest {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._key != rhs_storage._key {return false}
+        if _storage._specification != rhs_storage._specification {return false}
+        if _storage._batch != rhs_storage._batch {return false}
+        if _storage._knownDigest != rhs_storage._knownDigest {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

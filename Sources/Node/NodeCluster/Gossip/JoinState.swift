@@ -77,9 +77,15 @@ final class JoinState: Sendable {
                 return state.hasJoined
             }
             guard case .mismatch(let mismatch) = refusal, !hasJoined else { return }
-            let failure = OperationError(
-                "the node at \(endpoint) belongs to another cluster: \(mismatch)",
-                hint: "set [cluster] name and shards to match that cluster, or use another seed", kind: .refused)
+            let failure: OperationError =
+                if case .release(let version) = mismatch {
+                    PeerRelease.refusal(of: "the node at \(endpoint)", running: version)
+                } else {
+                    OperationError(
+                        "the node at \(endpoint) belongs to another cluster: \(mismatch)",
+                        hint: "set [cluster] name and shards to match that cluster, or use another seed", kind: .refused
+                    )
+                }
             failWaiters(failure)
             if isJoining { onFatal(failure) }
         default: break

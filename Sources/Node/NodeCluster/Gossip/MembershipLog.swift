@@ -64,6 +64,8 @@ enum MembershipLog {
             logger.warning("no cluster at \(endpoint): \(why); retrying in \(Self.seconds(wait)) s")
         case .joinRefused(let endpoint, let refusal, let wait):
             logger.error("\(endpoint) refused this node: \(refusal); retrying in \(Self.seconds(wait)) s")
+        case .rejected(let id, let endpoint, .release(let version)):
+            logger.error("node \(id) at \(endpoint) is refused: \(ClusterMismatch.release(version))")
         case .rejected(let id, let endpoint, let mismatch):
             logger.warning("node \(id) at \(endpoint) belongs to another cluster: \(mismatch)")
         case .identityChallenged(let endpoint):

@@ -1,5 +1,4 @@
-// Which jobs belong in one page of a list of files. A node applies it to its ledger, and the asking node applies it again to
-// what it receives, because a node before 0.2 sends all of its jobs.
+// Which jobs belong in one page of a list of files. Each node applies it to its ledger.
 
 import ClusterModel
 import FoundationEssentials
@@ -47,8 +46,6 @@ struct FileFilter: Sendable {
         let rank: [UInt8] = order.key(of: Array(source)) + [0] + batch.utf8
         return bound?.lexicographicallyPrecedes(rank) != true && after.lexicographicallyPrecedes(rank)
     }
-
-    func admits(_ line: Ocr_V1_JobLine) -> Bool { line.source.withUnsafeBytes { admits($0, batch: line.batch) } }
 
     private func contains(_ source: UnsafeRawBufferPointer) -> Bool {
         guard let asciiText else { return SourceReference(bytes: Array(source)).text.lowercased().contains(text) }

@@ -28,16 +28,7 @@ extension ClusterQuestions {
         let after: Data = request.files.after
         part.files.natural = request.files.natural && (after.first ?? Self.naturalMark) == Self.naturalMark
         if part.files.natural { part.files.after = Data(after.dropFirst()) }
-        var first: [[UInt8]]? = try await firstFiles(part, survey)
-        if first == nil, after.isEmpty {
-            part.files.natural = false
-            first = try await firstFiles(part, survey)
-        }
-        guard let found = first else {
-            throw OperationError(
-                "a node with an older version cannot continue this list", hint: "start again at its first page",
-                kind: .unavailable)
-        }
+        let found = try await firstFiles(part, survey)
         let positions = found.prefix(limit)
         let mark: [UInt8] = part.files.natural ? [Self.naturalMark] : []
 
@@ -72,34 +63,25 @@ extension ClusterQuestions {
         try survey.requireComplete(batch, "files may be missing from the list")
     }
 
-    /// The positions of the first files overall; nil if a node cannot sort as the request asks.
-    private func firstFiles(_ request: Ocr_V1_PeerListRequest, _ survey: ClusterSurvey) async throws -> [[UInt8]]? {
+    /// The positions of the first files overall.
+    private func firstFiles(_ request: Ocr_V1_PeerListRequest, _ survey: ClusterSurvey) async throws -> [[UInt8]] {
         let filter = FileFilter(request.files)
         let first = Mutex(FirstFiles(limit: filter.limit, order: filter.order))
-        let isNatural: Bool = try await listFiles(request, survey) { line in first.withLock { $0.add(line) } }
-        return isNatural || filter.order == .bytes ? first.withLock { $0.files.map(\.position) } : nil
+        try await listFiles(request, survey) { line in first.withLock { $0.add(line) } }
+        return first.withLock { $0.files.map(\.position) }
     }
 
-    /// Asks all chosen nodes at once, and passes on the jobs that the request selects. Returns whether each node has sorted
-    /// them naturally.
-    @discardableResult
+    /// Asks all chosen nodes at once, and passes on the jobs that the request selects.
     private func listFiles(
         _ request: Ocr_V1_PeerListRequest, _ survey: ClusterSurvey, take: @escaping @Sendable (Ocr_V1_JobLine) -> Void
-    ) async throws -> Bool {
-        let filter = FileFilter(request.files)
+    ) async throws {
         let passes = request.hasBatch ? [] : try await own.batches(named: nil).filter { $0.improves != nil }
         let hidden = Set(passes.map(\.id.name))
-        let nodes = chosenNodes(survey)
-        let confirmations = Mutex(0)
         let receive: @Sendable (Ocr_V1_JobLine) async throws -> Void = { line in
-            if line.sortsNaturally {
-                confirmations.withLock { $0 += 1 }
-            } else if filter.admits(line), !hidden.contains(line.batch) {
-                take(line)
-            }
+            if !line.sortsNaturally, !hidden.contains(line.batch) { take(line) }
         }
         try await withThrowingTaskGroup(of: Void.self) { group in
-            for (node, shards) in nodes {
+            for (node, shards) in chosenNodes(survey) {
                 var part = request
                 part.shards = shards.words
                 group.addTask { [part] in
@@ -108,7 +90,6 @@ extension ClusterQuestions {
             }
             try await group.waitForAll()
         }
-        return confirmations.withLock { $0 } == nodes.count
     }
 }
 

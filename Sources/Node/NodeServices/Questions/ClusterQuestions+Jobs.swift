@@ -90,15 +90,10 @@ extension ClusterQuestions: JobQueries {
                 try await pacer.pass(weight: Self.lineByteCount)
                 sent.add(1)
             }
-            do {
-                if wantsDamaged {
-                    try await listCurrent(part, on: node, write)
-                } else {
-                    try await list(part, on: node, write)
-                }
-            } catch let error as OperationError where node != nil && wantsDamaged && error.code == "bad-usage" {
-                // An older node does not know the question. It marks no damage either: such files fail there.
-                continue
+            if wantsDamaged {
+                try await listCurrent(part, on: node, write)
+            } else {
+                try await list(part, on: node, write)
             }
         }
         if wantsDamaged, sent.value < limit {
@@ -140,11 +135,6 @@ extension ClusterQuestions: JobQueries {
             }
         }
         let receive: @Sendable (Ocr_V1_JobLine) async throws -> Void = { line in
-            guard line.hasConfidence || !request.hasBelowConfidence else {
-                throw OperationError(
-                    "node \(node?.name ?? facts.name) cannot list low-confidence pages",
-                    hint: "it runs an older version: upgrade it", code: "older-node")
-            }
             held.withLock { $0.append(line) }
             if held.withLock({ $0.count }) >= min(limit, UInt64(Limits.lookupCount)) { try await flush() }
         }
@@ -171,7 +161,7 @@ extension ClusterQuestions: JobQueries {
         return survey.choice.unknown.isEmpty
     }
 
-    /// How many done jobs there are by their confidence, as far as nodes answer that know the question.
+    /// How many done jobs there are by their confidence, as far as nodes answer.
     private func distribution(of batch: BatchID?, _ survey: ClusterSurvey) async throws -> Ocr_V1_JobLine {
         let sums = Mutex<[UInt64]>([])
         let add: @Sendable (Ocr_V1_JobLine) async throws -> Void = { line in
@@ -184,8 +174,6 @@ extension ClusterQuestions: JobQueries {
             var part = Ocr_V1_PeerListRequest(batch)
             part.shards = shards.words
             part.distribution = true
-            // An older node lists jobs instead: one is enough.
-            part.limit = 1
             try await list(part, on: node, add)
         }
         var line = Ocr_V1_JobLine()

@@ -172,7 +172,7 @@ extension ClusterQuestions {
     /// The keys that a source has, or would have, in some batches: of each that of the job that was submitted, then those of
     /// its further parts in page order. Batches come first that have it.
     ///
-    /// A URL is looked up without its secrets, and with them: release 0.1 keeps them in the name.
+    /// A URL is looked up without its secrets, and with them: jobs that release 0.1 stored have them in their names.
     func keys(of source: SourceReference, in batches: [BatchID]) async throws -> [JobKey] {
         let name: SourceReference = source.withoutSecrets
         let named: [JobKey] = try await keys(named: name, in: batches)

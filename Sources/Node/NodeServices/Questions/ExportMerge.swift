@@ -48,9 +48,7 @@ struct ExportMerge {
         if let last, !(last < head.sortKey) {
             throw OperationError(
                 "the export of node \(head.stream.name) is out of order",
-                hint: order == .natural
-                    ? "it may run an older version without --order natural: upgrade it"
-                    : "rerun the command; `node status` shows whether shards are being moved", code: "export-order")
+                hint: "rerun the command; `node status` shows whether shards are being moved", code: "export-order")
         }
         last = head.sortKey
         return (head.row, head.stream)
