@@ -86,10 +86,10 @@ import Testing
         let refusal = MembershipEffect.replyToExchange(StreamID(5), .refused(.mismatch(.release(version))))
         #expect(driver.effects == [.event(.rejected(Make.id(2), Make.endpoint(2), .release(version))), refusal])
         #expect(ClusterMismatch.release(version).description.contains("upgrade every node to 0.4.0 first"))
-        driver.give(.exchangeRequested(StreamID(5), old))
-        #expect(driver.effects == [refusal])
-        driver.give(.datagram(Make.packet(from: 2, .ping(sequence: 1, target: Make.id(1))), from: Make.endpoint(2)))
-        #expect(driver.effects.isEmpty && driver.core.presentCount == 1)
+        #expect(driver.give(.exchangeRequested(StreamID(5), old)) == [refusal])
+        let ping = Make.packet(from: 2, .ping(sequence: 1, target: Make.id(1)))
+        #expect(driver.give(.datagram(ping, from: Make.endpoint(2))).isEmpty)
+        #expect(driver.core.presentCount == 1)
     }
 
     @Test func `a seed of an older release is not joined`() throws {
