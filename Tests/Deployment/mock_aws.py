@@ -1,8 +1,8 @@
 """Deploys the CloudFormation template on moto, a mock of AWS, in this process and on loopback.
 
 This module adds what moto lacks, as AWS documents it: the Secrets Manager resource, wait conditions, custom resources,
-stack updates, a spot quota, and S3's use of KMS keys. It also checks each request of an instance or a function against
-its role. moto would run a function in Docker, and has no timers, so `invoke` runs it here.
+stack updates, a spot quota, scaling activities, and S3's use of KMS keys. It also checks each request of an instance or
+a function against its role. moto would run a function in Docker, and has no timers, so `invoke` runs it here.
 """
 
 import base64
@@ -116,6 +116,9 @@ class MockAWS:
         # How many instances may run at once, and how many have been launched.
         self.quota = 200
         self.launch_count = 0
+        # The status, message and start (in hours from now) of scaling activities. Each `sleep` reveals one more.
+        self.activities: list[tuple[str, str, float]] = []
+        self.sleep_count = 0
         self.urls = PresignedURLs(cleanup)
         self.signals = self.urls.received["signal"]
         self.parameters: dict[str, Any] = {}
@@ -123,6 +126,7 @@ class MockAWS:
         # The custom resources and wait conditions, in the order of their creation.
         self.pending: list[str] = []
         self.created: list[str] = []
+        self.failure = ""
         launch = FakeAutoScalingGroup.replace_autoscaling_group_instances
 
         def launch_within_quota(group: Any, count: int, tags: dict[str, str]) -> None:
@@ -194,7 +198,7 @@ class MockAWS:
             {name: as_list(item.get("DependsOn", [])) for name, item in body["Resources"].items()}).static_order()
         self.pending = [name for name in order if body["Resources"][name]["Type"].startswith("Custom::")
                         or body["Resources"][name]["Type"] == WAIT_CONDITION]
-        self.created = []
+        self.created, self.failure = [], ""
         for name in *self.pending, "SubmittedHandle":
             del body["Resources"][name]
         body["Parameters"]["SubmittedHandle"] = {"Type": "String", "Default": self.urls.url("signal")}
@@ -218,7 +222,7 @@ class MockAWS:
 
     def status(self) -> str:
         """Continues the creation of the stack, and returns its status, followed by the reason for a failure."""
-        while self.pending:
+        while self.pending and not self.failure:
             name = self.pending[0]
             if template()["Resources"][name]["Type"] != WAIT_CONDITION:
                 outcome = self.send("Create", name)
@@ -228,9 +232,9 @@ class MockAWS:
             else:
                 return "CREATE_IN_PROGRESS"
             if outcome["Status"] != "SUCCESS":
-                return f"CREATE_FAILED {outcome['Reason']}"
+                self.failure = f"CREATE_FAILED {outcome['Reason']}"
             del self.pending[0]
-        return "CREATE_COMPLETE"
+        return self.failure or "CREATE_COMPLETE"
 
     def update(self, **parameters: str) -> None:
         """Updates the stack with a new image: sets the sizes that the group declares, and updates custom resources."""
@@ -288,7 +292,18 @@ class MockAWS:
         with mock.patch.object(boto3, "DEFAULT_SESSION", function_session()), mock.patch.dict(os.environ, variables):
             exec(source, module)
             module["datetime"] = mock.Mock(now=lambda _: datetime.now(UTC) + timedelta(hours=hours_from_now))
+            module["time"] = mock.Mock(sleep=self.sleep)
+            module["scaling"].meta.events.register("after-call.*.DescribeScalingActivities", self.add_activities)
             module[function.handler.removeprefix("index.")](event, None)
+
+    def sleep(self, _: float) -> None:
+        self.sleep_count += 1
+
+    def add_activities(self, parsed: Any, **_: object) -> None:
+        """Fills in moto's response, the newest activity first."""
+        parsed["Activities"] = [
+            {"StatusCode": status, "StatusMessage": message, "StartTime": datetime.now(UTC) + timedelta(hours=hours)}
+            for status, message, hours in reversed(self.activities[:self.sleep_count + 1])]
 
     def resource(self, name: str) -> str:
         """The physical ID of a resource of the stack."""

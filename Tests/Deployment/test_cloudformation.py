@@ -462,8 +462,28 @@ class StackTests(unittest.TestCase):
         self.aws.run_schedule(hours_from_now=1.7)
         self.assertEqual((self.size(), self.aws.denied), ((0, 0), []))
 
-    def test_a_stack_without_max_hours_keeps_running(self) -> None:
+    def test_a_stack_stops_after_a_day_by_default(self) -> None:
         self.deploy_without_booting(Size="3")
+        self.aws.run_schedule(hours_from_now=24.1)
+        self.assertEqual(self.size(), (0, 0))
+
+    def test_a_failed_launch_fails_the_stack_at_once_with_its_cause(self) -> None:
+        self.aws.quota = 0
+        # The first activity is that of an earlier stack.
+        self.aws.activities = [("Failed", "earlier", -1), ("InProgress", "", 0), ("Failed", "MaxSpotInstanceCount", 0)]
+        self.aws.deploy(**PARAMETERS)
+        self.assertRegex(self.aws.status(), "^CREATE_FAILED .*MaxSpotInstanceCount")
+        self.assertEqual((self.aws.sleep_count, self.size(), self.aws.denied), (2, (0, 0), []))
+
+    def test_a_launch_that_never_ends_fails_the_stack_before_the_function_times_out(self) -> None:
+        self.aws.quota = 0
+        self.aws.deploy(**PARAMETERS)
+        self.assertRegex(self.aws.status(), "^CREATE_FAILED .*no instance has started")
+        self.assertLess(5 * self.aws.sleep_count, template()["Resources"]["Scaler"]["Properties"]["Timeout"])
+        self.assertEqual(self.size(), (0, 0))
+
+    def test_a_stack_with_max_hours_of_zero_keeps_running(self) -> None:
+        self.deploy_without_booting(Size="3", MaxHours="0")
         self.aws.run_schedule(hours_from_now=1000)
         self.assertEqual(self.size(), (3, 3))
 

@@ -43,7 +43,7 @@ Parameters:
     Description: >-
       Hours from the creation of the stack after which all instances are terminated, even if work remains. A new stack
       resumes from the sink. 0 sets no limit.
-    Default: 0
+    Default: 24
     MinValue: 0
   Package:
     Type: String
@@ -281,7 +281,7 @@ Resources:
                   wait_for_work = "1h"
                   # ocr-fleet acts on this file. The node's service cannot run the AWS CLI where that is a snap.
                   idle_command = ["touch", "/var/lib/ocr/idle"]
-                  # By default, jobs whose source stays unreachable would keep the instances running for a week.
+                  # Jobs whose source stays unreachable fail before exit_when_stalled ends the fleet, so the batch finishes.
                   source_patience = "1h"
 
                   [cloud]
@@ -525,7 +525,7 @@ Resources:
             Statement:
               - Sid: ReadGroup
                 Effect: Allow
-                Action: autoscaling:DescribeAutoScalingGroups
+                Action: [autoscaling:DescribeAutoScalingGroups, autoscaling:DescribeScalingActivities]
                 Resource: "*"
               - Sid: ResizeGroup
                 Effect: Allow
@@ -553,7 +553,7 @@ Resources:
       Role: !GetAtt ScalerRole.Arn
       Runtime: python3.13
       Handler: index.handler
-      Timeout: 60
+      Timeout: 540
       Environment:
         Variables:
           GROUP: !Ref AWS::StackName
@@ -563,6 +563,7 @@ Resources:
         ZipFile: |
           import json
           import os
+          import time
           from datetime import UTC, datetime
           from typing import Any
           from urllib.request import Request, urlopen
@@ -570,6 +571,8 @@ Resources:
           import boto3
 
           GROUP = os.environ["GROUP"]
+          # Seven minutes, which is within the function's timeout.
+          LAUNCH_POLLS, POLL_SECONDS = 84, 5
           scaling = boto3.client("autoscaling")
 
 
@@ -579,6 +582,23 @@ Resources:
 
           def scale_to(capacity: int) -> None:
               scaling.set_desired_capacity(AutoScalingGroupName=GROUP, DesiredCapacity=capacity, HonorCooldown=False)
+
+
+          def launch_first() -> None:
+              scale_to(1)
+              for _ in range(LAUNCH_POLLS):
+                  (group,) = groups()
+                  # An instance that has failed later reports that itself, and empties the group.
+                  if not group["DesiredCapacity"] or any(i["LifecycleState"] == "InService" for i in group["Instances"]):
+                      return
+                  # Newest first. They include those of an earlier stack of the same name.
+                  for latest in scaling.describe_scaling_activities(AutoScalingGroupName=GROUP)["Activities"][:1]:
+                      if latest["StatusCode"] in ("Failed", "Cancelled") and latest["StartTime"] >= group["CreatedTime"]:
+                          scale_to(0)
+                          raise RuntimeError(latest.get("StatusMessage", latest["StatusCode"]))
+                  time.sleep(POLL_SECONDS)
+              scale_to(0)
+              raise RuntimeError("no instance has started in time")
 
 
           def enforce_time_limit() -> None:
@@ -598,7 +618,7 @@ Resources:
               (group,) = groups()
               if event["ResourceType"] == "Custom::FirstInstance":
                   if event["RequestType"] == "Create" and group["DesiredCapacity"] == 0:
-                      scale_to(1)
+                      launch_first()
               # An empty group has finished, failed or reached MaxHours.
               elif group["DesiredCapacity"] > 0:
                   scale_to(int(event["ResourceProperties"]["Size"]))
