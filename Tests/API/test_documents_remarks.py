@@ -151,15 +151,6 @@ class RemarkTests(DocumentTest):
         (row,) = self.rows(self.write("in.zip", archive(members)), "--outputs", "pdf")
         self.assertRegex(row["remark"], "not copied.*deed.pdf")
 
-    def test_a_search_names_the_batches_whose_text_is_in_a_sink(self) -> None:
-        sink = self.folder / "sink"
-        sink.mkdir()
-        self.rows(self.write("in.png", image("anchor")), "--sink", sink)
-        name = self.batch[1]
-        self.assertRegex(self.ocr("search", "absent", *self.batch, status=1).stderr, f"not searched.*{name}")
-        self.assertIn(name, self.node.call("GET", f"/v1/search?q=anchor&batch={name}").headers["OCR-Warning"])
-        self.assertIn(name, self.node.call("GET", f"/api/search?q=anchor&batch={name}").json()["incomplete_reason"])
-
     def test_the_sink_has_the_warnings_about_its_pdfs(self) -> None:
         sink = self.folder / "sink"
         sink.mkdir()

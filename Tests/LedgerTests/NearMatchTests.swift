@@ -37,7 +37,7 @@ struct NearMatchTests {
         ] {
             #expect(try fixture.numbers(index, query) == expected.map { "/\($0)" }, "\(query)")
         }
-        let hit: SearchHit = try #require(try index.search("\"Adams Guy\"~", batch: nil, limit: 1).hits.first)
+        let hit: PageHit = try #require(try index.search("\"Adams Guy\"~", batch: nil, limit: 1).hits.first)
         #expect(hit.snippet == "Tsaac \u{2}Adame Guy\u{3}" && hit.nearWords == ["Adame Guy"])
         #expect(try index.search("Washington~", batch: nil, limit: 1).hits.first?.nearWords == ["washinqton"])
     }
@@ -51,7 +51,7 @@ struct NearMatchTests {
         let all: [String] = ["/1 2 0", "/1 1 1", "/2 1 2", "/3 1 3"]
         for limit in 1...5 {
             let found: SearchResults = try index.search("Hammersmith~", batch: nil, limit: limit)
-            let hits: [String] = found.hits.map { "\($0.record.specification.source.text) \($0.page) \($0.distance)" }
+            let hits: [String] = found.hits.map { "\($0.origin.source.text) \($0.page) \($0.distance)" }
             #expect(hits == Array(all.prefix(limit)) && found.gaps == [])
         }
     }
@@ -83,22 +83,5 @@ struct NearMatchTests {
         try other.execute("DROP TRIGGER refuse")
         try fixture.catchUp(index)
         #expect(try fixture.numbers(index, "Isaac~") == ["/2"])
-    }
-
-    @Test(
-        "says that an index of the past ignores ~, until it is rebuilt", arguments: [SearchFile.Version.spaced, .words])
-    func nearAfterRenewal(version: SearchFile.Version) throws {
-        let ledger = try SQLiteLedger(directory: fixture.directory.path)
-        for (number, text) in ["Isaac", "Tsaac"].enumerated() { try fixture.store(ledger, 0, number + 1, text) }
-        try fixture.makeFormerIndex(ledger, version)
-        try fixture.makeFormerIndex(ledger, .words, name: "search-next")
-        let index = try fixture.open(ledger)
-        let early: SearchResults = try index.search("Isaac~", batch: nil, limit: 10)
-        #expect(early.hits.count == 1 && early.gaps.count == 1)
-        #expect(try index.missingCount(upTo: 2) == 0 && index.missingCount(upTo: 2, forNearMatches: true) == 2)
-        try fixture.catchUp(index)
-        #expect(try index.missingCount(upTo: 2, forNearMatches: true) == 0)
-        let late: SearchResults = try index.search("Isaac~", batch: nil, limit: 10)
-        #expect(late.hits.count == 2 && late.gaps == [])
     }
 }

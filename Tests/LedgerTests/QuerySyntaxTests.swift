@@ -53,14 +53,16 @@ import Testing
         var random = SeededGenerator(seed: 1)
         for _ in 0..<(Tier.isLong ? 3_000 : 150) {
             let (text, matches) = query(depth: 2, &random)
-            let found = Set(try index.search(text, batch: nil, limit: 16).hits.map(\.record.specification.source.text))
+            let found = Set(try index.search(text, batch: nil, limit: 16).hits.map(\.origin.source.text))
             #expect(found == Set(pages.indices.filter { matches(pages[$0]) }.map { "/\($0)" }), "\(text)")
         }
     }
 
     @Test func `any text is refused or becomes a valid query, which peers parse alike`() throws {
         let ledger = try SQLiteLedger(directory: fixture.directory.path)
+        try fixture.store(ledger, 0, 1, "abc")
         let index: SearchIndex = try fixture.open(ledger)
+        try fixture.catchUp(index)
         let pieces: [String] =
             [" abc", "ü ", " OR ", " NOT ", " AND ", " NEAR("] + "7 ~\"“*()-+^,:\0灯".map(String.init)
         var random = SeededGenerator(seed: 2)
@@ -68,7 +70,8 @@ import Testing
             let typed: String = (0..<8).map { _ in pieces.randomElement(using: &random) ?? "" }.joined()
             let text: String = NearQuery(typed).text
             #expect(NearQuery(text).text == text, "\(typed)")
-            #expect(throws: Never.self, "\(typed)") { try index.matches(of: typed, in: ["abc"]) }
+            guard NearQuery(typed).refusal == nil else { continue }
+            #expect(throws: Never.self, "\(typed)") { try index.search(typed, batch: nil, limit: 1) }
         }
     }
 

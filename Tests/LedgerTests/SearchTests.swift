@@ -41,7 +41,7 @@ struct SearchTests {
     }
 
     func numbers(_ index: SearchIndex, _ query: String, batch: BatchID? = nil) throws -> [String] {
-        try index.search(query, batch: batch, limit: 10).hits.map(\.record.specification.source.text).sorted()
+        try index.search(query, batch: batch, limit: 10).hits.map(\.origin.source.text).sorted()
     }
 
     @Test func `delivered results are passed over without being decoded`() throws {
@@ -87,7 +87,7 @@ struct SearchTests {
         try store(ledger, 0, 3, "no animal")
         let index = try open(ledger)
         try catchUp(index)
-        let found = try index.search("fox", batch: nil, limit: 10).hits.map(\.record.specification.source.text)
+        let found = try index.search("fox", batch: nil, limit: 10).hits.map(\.origin.source.text)
         #expect(found == ["/1", "/2"])
     }
 
@@ -121,7 +121,6 @@ struct SearchTests {
         #expect(try pages("fox NOT dog") == [5, 8])
         #expect(try pages("(fox NOT (dog OR a)) OR cat NOT fox") == [5, 7])
         #expect(try pages("dog NOT fox") == [])
-        #expect(try index.matches(of: "fox", in: ["fox", "", "fox"]).map(\.page) == [0, 2])
     }
 
     @Test("leaves the exclusions out of a query, and nothing else")
@@ -174,74 +173,51 @@ struct SearchTests {
         #expect(try reader.resultsAfter(id: 0, limit: 10, byteLimit: 8).count == 2)
     }
 
-    /// Makes an index as earlier programs did.
-    func makeFormerIndex(_ ledger: SQLiteLedger, _ version: SearchFile.Version = .spaced, name: String = "search")
-        throws
-    {
-        let connection = try SearchFile.connect("\(directory.path)/\(name).sqlite")
-        try connection.execute(
-            """
-            PRAGMA journal_mode = WAL;
-            CREATE TABLE source(node BLOB NOT NULL, last_result INTEGER NOT NULL) STRICT;
-            CREATE TABLE documents(id INTEGER PRIMARY KEY, batch INTEGER NOT NULL, range INTEGER NOT NULL) STRICT;
-            CREATE VIRTUAL TABLE words USING fts5(text, content = '', tokenize = '\(version.tokenizer)');
-            PRAGMA user_version = \(version.rawValue);
-            """)
-        let source = try connection.prepare("INSERT INTO source VALUES (?, ?)")
-        let results = try LedgerReader(directory: directory.path).resultsAfter(id: 0, limit: 100)
-        source.bind(1, ledger.nodeID.bits)
-        source.bind(2, try #require(results.last?.id))
-        try source.run()
-        for result in results {
-            let words = try connection.prepare("INSERT INTO words(rowid, text) VALUES (?, ?)")
-            words.bind(1, result.id)
-            words.bind(2, String(decoding: result.result.body, as: UTF8.self))
-            try words.run()
-            try connection.execute("INSERT INTO documents VALUES (\(result.id), \(result.batchRow), 0)")
-        }
-    }
-
-    @Test("lets an index of the past answer until the new one is complete")
-    func renewal() throws {
-        let ledger = try SQLiteLedger(directory: directory.path)
-        for number in 1...5 { try store(ledger, 0, number, "Die Straße \(number)") }
-        try makeFormerIndex(ledger)
-        var index: SearchIndex? = try open(ledger)
-        #expect(try #require(index).isBeingRenewed)
-        #expect(try numbers(#require(index), "straße") == ["/1", "/2", "/3", "/4", "/5"])
-        #expect(try #require(index).update(limit: 2) == 2)
-        try store(ledger, 0, 6, "Eine Straße")
-        #expect(try #require(index).missingCount(upTo: 6) == 1)
-        #expect(try #require(index).update(limit: 2) == 1)
-        #expect(try numbers(#require(index), "eine straße") == ["/6"])
-        #expect(try numbers(#require(index), "strasse") == [])
-        // What was made so far is there after a restart.
-        index = nil
-        let reopened = try open(ledger)
-        #expect(try numbers(reopened, "straße").count == 6)
-        var steps = 0
-        while try reopened.update(limit: 2) > 0 { steps += 1 }
-        #expect(steps == 2 && !reopened.isBeingRenewed)
-        #expect(try numbers(reopened, "strasse").count == 6)
-        try store(ledger, 0, 7, "北码头的灯塔")
-        try catchUp(reopened)
-        #expect(try numbers(reopened, "灯塔") == ["/7"])
-        #expect(access(directory.path + "/search-next.sqlite", F_OK) != 0)
-    }
-
-    @Test("finds near matches in an index of 0.3 while it is rebuilt")
-    func renewalWithVocabulary() throws {
+    @Test func `the index of an earlier release is rebuilt`() throws {
         let ledger = try SQLiteLedger(directory: directory.path)
         try store(ledger, 0, 1, "Der Schuͤtze")
         try catchUp(open(ledger))
         try SearchFile.connect("\(directory.path)/search.sqlite").execute("PRAGMA user_version = 4")
         let index = try open(ledger)
-        try store(ledger, 0, 2, "Der Zimmermann")
-        #expect(try index.update(limit: 2) == 1 && index.isBeingRenewed)
-        #expect(try index.missingCount(upTo: 2, forNearMatches: true) == 0)
-        #expect(try numbers(index, "Zimmermaun~") == ["/2"])
+        #expect(try index.missingCount(upTo: 1) == 1)
         try catchUp(index)
-        #expect(try !index.isBeingRenewed && numbers(index, "Schuetze") == ["/1"])
+        #expect(try numbers(index, "Schuetze") == ["/1"])
+    }
+
+    @Test func `a corrupt result is reported, and does not hide the later ones`() throws {
+        let ledger = try SQLiteLedger(directory: directory.path)
+        for number in 1...6 { try store(ledger, number == 3 ? 1 : 0, number, "fox") }
+        try SQLConnection(path: directory.path + "/ledger.sqlite").execute(
+            "UPDATE results SET body = x'00' WHERE id = 3")
+        let index = try open(ledger)
+        while try index.update(limit: 100) > 0 {}
+        #expect(try numbers(index, "fox") == ["/1", "/2", "/4", "/5", "/6"])
+        #expect(try index.search("fox", batch: nil, limit: 10).shortfall?.kind == .incomplete)
+        #expect(try index.search("fox", batch: Workload.batchIDs[0], limit: 10).shortfall == nil)
+    }
+
+    @Test func `a result that a sink has taken is left to the sink's index`() throws {
+        let ledger = try SQLiteLedger(directory: directory.path)
+        for number in 1...2 { try store(ledger, 0, number, "fox") }
+        let index = try open(ledger)
+        try catchUp(index)
+        try ledger.begin()
+        #expect(try ledger.markDelivered(Workload(seed: 0).key(Workload.batchIDs[0], 2), stub: nil))
+        try ledger.commit()
+        #expect(try numbers(index, "fox") == ["/1"])
+    }
+
+    @Test func `a hit is found behind any number of newer matches that no longer count`() throws {
+        let path: String = directory.path + "/other.sqlite"
+        let file = try SearchFile.open(path, owner: Bits128(high: 0, low: 0), resultCount: nil)
+        try file.transaction { () throws(LedgerError) in
+            for id in 1...10_001 as ClosedRange<Int64> { try file.add(["fox"], id: id) }
+        }
+        let job = SearchedJob(key: "", source: SourceReference(path: "/1"), batch: "")
+        let found = try SearchConnection(path).search("fox", limit: 50, timeout: .seconds(600)) { ids in
+            ids.filter { $0 == 1 }.map { ($0, job, 1, IndexedText(pages: ["fox"])) }
+        }
+        #expect(found.hits.count == 1 && found.shortfall == nil)
     }
 
     @Test("gives a search up that takes too long, and answers the next one")

@@ -214,11 +214,15 @@ struct ShardReaderTests {
             IndexedText(formFed: $0)
         }
         while try index.update(limit: 100) > 0 {}
-        let hits = try parts.map { part in try index.search("alpha", batch: nil, limit: 100, shards: part).hits }
-        for (hits, part) in zip(hits, parts) {
-            #expect(!hits.isEmpty && hits.allSatisfy { part.contains(layout.shard(of: $0.record.key)) })
+        let hits: [[JobKey]] = try parts.map { part in
+            try index.search("alpha", batch: nil, limit: 100, shards: part).hits.compactMap {
+                Bits128(hex: $0.origin.key).map(JobKey.init)
+            }
         }
-        #expect(Set(hits.flatMap { $0 }.map(\.record.key)).count == 20 && hits[0].count + hits[1].count == 20)
+        for (hits, part) in zip(hits, parts) {
+            #expect(!hits.isEmpty && hits.allSatisfy { part.contains(layout.shard(of: $0)) })
+        }
+        #expect(Set(hits.joined()).count == 20 && hits[0].count + hits[1].count == 20)
         #expect(try index.search("alpha", batch: nil, limit: 3, shards: parts[1]).hits.count == 3)
     }
 }

@@ -5,9 +5,6 @@ import Foundation
 import PageFiles
 import TestHarness
 import Testing
-import Wire
-
-@testable import NodeServices
 
 @Suite(.waits)
 struct NearSearchTests {
@@ -66,11 +63,5 @@ struct NearSearchTests {
             after = (page["next"] as? String)?.addingPercentEncoding(withAllowedCharacters: .alphanumerics)
         }
         #expect(names == paths)
-    }
-
-    @Test func `a node that knows no tilde is asked for the exact matches`() {
-        let request = Ocr_V1_PeerSearchRequest("Isaac~ OR \"Adams Guy\"~", in: nil)
-        #expect(request.query == "\"Isaac\" OR \"Adams Guy\"" && request.nearQuery == #""Isaac~" OR "Adams~ Guy~""#)
-        #expect(!Ocr_V1_PeerSearchRequest("10~20", in: nil).hasNearQuery)
     }
 }

@@ -5,11 +5,6 @@ import Testing
 @testable import SearchWords
 
 @Suite(.computes) struct NearQueryTests {
-    @Test func `a peer can tell an exclusion that the asking node has not parsed`() {
-        let typed = NearQuery("harbour -well-known")
-        #expect(typed.hasMinus && !NearQuery(typed.exact).hasMinus && !NearQuery("well-known").hasMinus)
-    }
-
     @Test(arguments: [
         ("Isaac~", "Isaac 1"), ("Anderson~ Lincoln~", "Anderson 2, Lincoln 1"),
         ("Anderson~1 Ross~2", "Anderson 1, Ross 2"),

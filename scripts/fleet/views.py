@@ -246,7 +246,7 @@ class Views:
                     )
 
     def search(self) -> None:
-        """Searches for the word that all pages share. Results in a sink need not be found."""
+        """Searches for the word that all pages share."""
         query = HEADING
         pages = {(name, page, word) for name, record in self.files.items() for page, word, _ in record.pages}
         answer = self.fleet.ask("search", query, *BATCH, "--json", "--limit", "500")
@@ -263,8 +263,7 @@ class Views:
                 for word in words_in(str(hit["snippet"]))
             }
             self.expect(f"{what} finds outdated pages", sorted(found - pages), [])
-            if not self.model.has_sink:
-                self.expect(f"{what} misses pages", sorted(pages - found), [])
+            self.expect(f"{what} misses pages", sorted(pages - found), [])
 
     # An unfinished batch
 

@@ -88,9 +88,7 @@ package final class SegmentMerge {
     private func take(_ line: [UInt8]) throws(ExportError) {
         let sortKey = try SegmentSortKey(line)
         guard let rank = sortKey.rank else { throw ExportError("the line of job \(sortKey.job) is damaged") }
-        let packed = [UInt8](unsafeUninitializedCapacity: zstandard_bound(line.count)) { buffer, count in
-            count = zstandard_pack(line, line.count, buffer.baseAddress, buffer.count)
-        }
+        let packed: [UInt8] = Self.pack(line)
         lineCount += 1
         let reference = SourceReference(text: sortKey.source)
         let source = order.key(of: reference.bytes)
@@ -144,25 +142,32 @@ package final class SegmentMerge {
     /// The jobs that were taken, for a comparison with what the batch must contain. Call after `finish`.
     package func holdings() throws(ExportError) -> SinkHoldings {
         do {
-            var held = SinkHoldings(keys: KeyTally())
-            let part = "SELECT 1 FROM lines WHERE source = ? AND first_page = ? AND last_page = ?"
-            let row = try database.prepare("SELECT source, first_page, checksum, pages, rank FROM lines")
-            while try row.step() {
-                let (source, firstPage, pageCount) = (row.bytes(0), row.integer(1), Int(row.integer(3)))
-                held.keys += KeyTally(count: 1, checksum: UInt64(bitPattern: row.integer(2)))
-                held.epochs += SinkInventory.epoch(ofRank: row.bytes(4))
-                guard firstPage == 0 else { continue }
-                let ranges = PageSplit.furtherParts(pageCount: min(pageCount, Limits.filePageCount))
-                for case .pages(let first, let last) in ranges {
-                    if try !database.query(part, [source, first, last]).step() {
-                        held.lackingPartCount += 1
-                    }
-                }
-            }
-            return held
+            return try Self.holdings(in: database, keyedFor: nil)
         } catch {
             throw Self.error(error)
         }
+    }
+
+    /// - Parameter batch: the one whose job keys are tallied, instead of the stored checksums.
+    static func holdings(in database: SQLConnection, keyedFor batch: BatchID?) throws(LedgerError) -> SinkHoldings {
+        var held = SinkHoldings(keys: KeyTally())
+        let part = "SELECT 1 FROM lines WHERE source = ? AND first_page = ? AND last_page = ?"
+        let row = try database.prepare("SELECT source, first_page, checksum, pages, rank, last_page FROM lines")
+        while try row.step() {
+            let (source, firstPage, pageCount) = (row.bytes(0), Int(row.integer(1)), Int(row.integer(3)))
+            let pages: PageRange = firstPage == 0 ? .all : .pages(first: firstPage, last: Int(row.integer(5)))
+            held.keys +=
+                batch.map { KeyTally(JobKeys.key(batch: $0, source: SourceReference(bytes: source), pages: pages)) }
+                ?? KeyTally(count: 1, checksum: UInt64(bitPattern: row.integer(2)))
+            held.epochs += SinkInventory.epoch(ofRank: row.bytes(4))
+            guard firstPage == 0 else { continue }
+            let ranges = PageSplit.furtherParts(pageCount: min(pageCount, Limits.filePageCount))
+            for case .pages(let first, let last) in ranges
+            where try !database.query(part, [source, first, last]).step() {
+                held.lackingPartCount += 1
+            }
+        }
+        return held
     }
 
     /// The next job; nil behind the last.
@@ -206,7 +211,13 @@ package final class SegmentMerge {
         }
     }
 
-    private static func unpack(_ packed: [UInt8]) throws(ExportError) -> [UInt8] {
+    static func pack(_ line: [UInt8]) -> [UInt8] {
+        [UInt8](unsafeUninitializedCapacity: zstandard_bound(line.count)) { buffer, count in
+            count = zstandard_pack(line, line.count, buffer.baseAddress, buffer.count)
+        }
+    }
+
+    static func unpack(_ packed: [UInt8]) throws(ExportError) -> [UInt8] {
         let size = Int(zstandard_declared_size(packed, packed.count))
         guard (0...Limits.segmentLineByteCount).contains(size) else { throw ExportError("a sorted line is damaged") }
         var isSound = false

@@ -10,7 +10,7 @@ public struct SearchHit: Sendable {
     public let batch: String
     /// The path or URL of the file.
     public let source: String
-    /// Counted from 1; nil if an older node does not say.
+    /// Counted from 1.
     public let page: Int?
     /// Whether the page matches without allowing for OCR errors.
     public let isExact: Bool
@@ -22,31 +22,35 @@ public struct SearchHit: Sendable {
     /// The text around the matches, which are in square brackets.
     public var snippet: String { markedSnippet.replacing("\u{2}", with: "[").replacing("\u{3}", with: "]") }
 
-    fileprivate init(_ hit: Ocr_V1_SearchHit) {
-        (job, batch, source) = (hit.job, hit.batch, SourceReference(bytes: Array(hit.source)).text)
-        (page, pageCount) = (hit.hasPage ? Int(hit.page) : nil, hit.hasPages ? Int(hit.pages) : nil)
-        (markedSnippet, isExact) = (hit.snippet, hit.distance == 0)
+    package init(
+        job: String, batch: String, source: SourceReference, page: Int, pageCount: Int, markedSnippet: String,
+        isExact: Bool
+    ) {
+        (self.job, self.batch, self.source, self.page, self.pageCount) = (job, batch, source.text, page, pageCount)
+        (self.markedSnippet, self.isExact) = (markedSnippet, isExact)
     }
 }
 
 /// The pages that a search has found, best file first.
 public struct SearchResult: Sendable {
     /// One for each matching page.
-    public fileprivate(set) var hits: [SearchHit] = []
+    public package(set) var hits: [SearchHit] = []
     /// Why other pages may match too; nil if all were searched.
-    package fileprivate(set) var gap: OperationError?
-    /// What no search covers: the batches whose text is in a sink.
-    public fileprivate(set) var warnings: [String] = []
+    package var gap: OperationError?
+    /// How unusual signs of the query were read.
+    public package(set) var warnings: [String] = []
     /// Without hits: words on the searched pages that are near those of the query, and the query that finds them.
-    package fileprivate(set) var suggestions: [String] = []
-    package fileprivate(set) var suggestedQuery: String?
+    package var suggestions: [String] = []
+    package var suggestedQuery: String?
 
     /// Whether the limit has cut the list.
-    public fileprivate(set) var hasMore: Bool = false
+    public package(set) var hasMore: Bool = false
+
+    package init() {}
 }
 
 extension OCRCluster {
-    /// Finds up to `limit` pages in one batch, or in all (nil). Throws if a node that may have others does not answer.
+    /// Finds up to `limit` pages in one batch, or in all (nil). Throws if a node or sink may have others.
     public func search(_ query: String, batch: String? = nil, limit: Int = 50) async throws -> SearchResult {
         guard limit > 0 else { throw OperationError.badUsage("the limit must be at least 1") }
         let result: SearchResult = try await call { try await $0.search(query, in: batch, limit: limit) }
@@ -69,23 +73,25 @@ extension AdminClient {
         return try await stub.search(request, options: options) { response in
             var result = SearchResult()
             do {
-                var hasSummary: Bool = false
                 for try await hit in response.messages {
                     if hit.hasIndexing {
                         whileIndexing(hit.indexing)
                     } else if hit.hasSummary {
-                        (hasSummary, result.suggestions) = (true, hit.summary.suggestions)
-                        result.warnings = hit.summary.gaps
+                        (result.warnings, result.suggestions) = (hit.summary.gaps, hit.summary.suggestions)
                         if hit.summary.hasSuggestedQuery { result.suggestedQuery = hit.summary.suggestedQuery }
                     } else {
-                        result.hits.append(SearchHit(hit))
+                        result.hits.append(
+                            SearchHit(
+                                job: hit.job, batch: hit.batch, source: SourceReference(bytes: Array(hit.source)),
+                                page: Int(hit.page), pageCount: Int(hit.pages), markedSnippet: hit.snippet,
+                                isExact: hit.distance == 0))
                         result.hasMore = hit.more
                     }
                 }
-                if !hasSummary, query.contains("~") {
+                // A node of release 0.4 only warns that it has skipped them.
+                if let skipped = result.warnings.firstIndex(where: { $0.hasPrefix("results in a sink") }) {
                     result.gap = OperationError(
-                        "the node runs an older version, which ignores ~: the search may have missed pages",
-                        hint: "upgrade and restart it", kind: .incomplete, code: "incomplete")
+                        result.warnings.remove(at: skipped), hint: "or upgrade the node", kind: .incomplete)
                 }
             } catch  where OperationError(from: error).kind == .incomplete {
                 result.gap = OperationError(from: error)

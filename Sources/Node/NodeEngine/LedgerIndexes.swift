@@ -35,9 +35,8 @@ package struct LedgerIndexes: Sendable {
             mayWork: mayWork, warn: { logger.warning("\($0)") })
         let indexer = SearchIndexer(
             update: { limit throws(LedgerError) in try search.update(limit: limit) },
-            // An index from an earlier release is rebuilt even if results are otherwise indexed only for a search.
-            mayWork: { mayWork() && (indexesResults || search.isBeingRenewed) }, warn: { logger.warning("\($0)") })
-        return indexesResults || search.isBeingRenewed ? [rater, indexer] : [rater]
+            mayWork: mayWork, warn: { logger.warning("\($0)") })
+        return indexesResults ? [rater, indexer] : [rater]
     }
 }
 

@@ -20,20 +20,16 @@ struct NearPatterns {
     private var known: [Lookup: [[UInt8]]] = [:]
     /// Why the patterns so far may miss pages.
     private(set) var gaps: [String]
-    /// The values of `SearchHit.distance` that the query can have.
+    /// The values of `PageHit.distance` that the query can have.
     let distances: ClosedRange<Int>
-    private let hasVocabulary: Bool
 
-    init(_ query: NearQuery, _ questions: SearchConnection) {
-        (self.query, connection, hasVocabulary) = (query, questions.connection, questions.version.hasVocabulary)
-        gaps = query.gaps
-        if !hasVocabulary, !query.words.isEmpty { gaps.append("~ was ignored, because the index is being rebuilt") }
+    init(_ query: NearQuery, _ connection: SQLConnection) {
+        (self.query, self.connection, gaps) = (query, connection, query.gaps)
         distances = 0...(query.words.filter { !$0.isExcluded }.map { $0.editLimit + 1 }.max() ?? 0)
     }
 
     /// The pattern for hits up to a distance. What NOT excludes is the same at every distance.
     mutating func pattern(distance: Int) throws(LedgerError) -> String {
-        guard hasVocabulary else { return query.exact }
         var synonyms: [[[UInt8]]] = []
         for word in query.words {
             let editLimit: Int = word.isExcluded ? word.editLimit : min(word.editLimit, distance - 1)

@@ -31,8 +31,6 @@ package struct NearQuery: Sendable {
     package let refusal: String?
     /// A sentence for each operator that is out of place.
     package let warnings: [String]
-    /// Whether it was typed with a `-word`, which a node before 0.4 would require instead.
-    package let hasMinus: Bool
     package private(set) var words: [Word] = []
     /// For each `~` that is not applied as written, a sentence that says so.
     package private(set) var gaps: [String] = []
@@ -42,7 +40,6 @@ package struct NearQuery: Sendable {
     package init(_ query: String) {
         let parsed = QueryParser(query)
         (text, warnings, refusal) = (parsed.text, Set(parsed.warnings).sorted(), parsed.refusal)
-        hasMinus = parsed.hasMinus
         let bytes: [UInt8] = Array(text.utf8)
         let excluded: [Range<Int>] = QueryText.exclusions(in: bytes)
         for word in QueryWord.all(in: bytes) {

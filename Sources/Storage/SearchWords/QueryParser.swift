@@ -21,8 +21,6 @@ struct QueryParser {
     private(set) var warnings: [String]
     /// Why the query cannot be answered.
     private(set) var refusal: String?
-    /// Whether it was typed with a `-word`, which `text` never has.
-    let hasMinus: Bool
     private var rest: ArraySlice<Token>
 
     private struct Expression {
@@ -34,7 +32,7 @@ struct QueryParser {
 
     init(_ query: String) {
         let lexer = QueryLexer(query)
-        (rest, warnings, hasMinus) = (lexer.tokens[...], lexer.warnings, lexer.tokens.contains(.minus))
+        (rest, warnings) = (lexer.tokens[...], lexer.warnings)
         demoteLoneOperators()
         let whole: Expression? = rest.isEmpty ? nil : any(depth: 0)
         if refusal == nil { text = whole?.text ?? "" }

@@ -12,7 +12,8 @@ package struct SearchCommand: AsyncParsableCommand {
         commandName: "search", abstract: "Search the recognised text.",
         discussion:
             "Prints one line for each matching page. Add ~ after a word to allow for OCR errors; exact matches come first. "
-            + "Exits with status 1 if nothing is found, and suggests similar words.\n\nExample: node search 'Isaac~ AND 1900'"
+            + "Exits with status 1 if nothing is found, and suggests similar words. Exits with status 2 if some pages "
+            + "could not be searched.\n\nExample: node search 'Isaac~ AND 1900'"
     )
 
     @OptionGroup package var client: ClientOptions
@@ -24,6 +25,12 @@ package struct SearchCommand: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("Search only this batch.", valueName: "name"))
     package var batch: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Search a sink (s3://bucket/prefix or a folder), or a folder written by run, without a node.",
+            valueName: "location"))
+    package var from: String?
 
     @Option(help: ArgumentHelp("Maximum number of pages, up to 10000.", valueName: "n"))
     package var limit: UInt32 = 50
@@ -43,12 +50,7 @@ package struct SearchCommand: AsyncParsableCommand {
             if query.count > 1, query.contains(where: { $0.contains(" ") && $0.first?.isPunctuation != true }) {
                 Output.message("the shell removes outer quotes; for a phrase, type '\"royal society\"'")
             }
-            let progress = IndexProgress()
-            let result: SearchResult = try await client.withNode { admin in
-                try await admin.search(query.joined(separator: " "), in: batch, limit: Int(limit)) {
-                    progress.show(missing: $0)
-                }
-            }
+            let result: SearchResult = try await search(query.joined(separator: " "))
             Output.endProgress()
             for hit in result.hits { Output.resultLine(json ? document(hit).line : line(hit, isColored: isColored)) }
             let count: Int = result.hits.count
@@ -64,6 +66,29 @@ package struct SearchCommand: AsyncParsableCommand {
             for warning in result.warnings { Output.message(HumanText.printable(warning)) }
             if let gap = result.gap { throw gap }
             return count > 0 ? 0 : 1
+        }
+    }
+
+    private func search(_ text: String) async throws -> SearchResult {
+        let progress = IndexProgress()
+        do {
+            guard let from else {
+                return try await client.withNode { admin in
+                    try await admin.search(text, in: batch, limit: Int(limit)) { progress.show(missing: $0) }
+                }
+            }
+            return try await client.context().search(text, from: from, batch: batch, limit: limit) {
+                progress.show(missing: $0)
+            }
+        } catch {
+            let failure = OperationError(from: error)
+            // Status 1 means that nothing matches.
+            let kind: OperationError.Kind = failure.kind.exitStatus == 1 ? .incomplete : failure.kind
+            let advice: String =
+                kind == .unavailable && from == nil ? "--from searches a folder or sink without a node" : ""
+            throw OperationError(
+                failure.message, hint: [failure.hint, advice].filter { !$0.isEmpty }.joined(separator: "; "), kind: kind
+            )
         }
     }
 
@@ -93,7 +118,8 @@ package struct SearchCommand: AsyncParsableCommand {
 
     private func document(_ hit: SearchHit) -> JSONValue {
         .object([
-            ("job", .text(hit.job)), ("source", .text(hit.source)), ("batch", .text(hit.batch)),
+            ("job", hit.job.isEmpty ? .null : .text(hit.job)), ("source", .text(hit.source)),
+            ("batch", hit.job.isEmpty ? .null : .text(hit.batch)),
             ("page", JSONValue(hit.page)), ("pages", JSONValue(hit.pageCount)),
             ("snippet", .text(marked(hit.markedSnippet, begin: "[", end: "]", cell: "\t", row: "\n"))),
             ("exact", .bool(hit.isExact)),

@@ -25,7 +25,7 @@ extension AdminService {
     package func search(
         request: Ocr_V1_SearchRequest, response: GRPCCore.RPCWriter<Ocr_V1_SearchHit>, context: GRPCCore.ServerContext
     ) async throws {
-        try await whileCallerWaits { try await questions.search(request, to: response) }
+        try await whileCallerWaits { try await questions.search(request, sinks: sinks, to: response) }
     }
 
     package func jobs(

@@ -45,14 +45,6 @@ extension Ocr_V1_ExportRow: JobReference {
     var pageRange: PageRange { hasFirstPage ? .pages(first: Int(firstPage), last: Int(lastPage)) : .all }
 }
 
-extension Ocr_V1_SearchHit: JobReference {
-    var sourceBytes: [UInt8] { Array(source) }
-    var pageRange: PageRange {
-        page > Limits.partPageCount && pages > Limits.unsplitPageCount
-            ? PageSplit.part(with: Int(page), pageCount: Int(pages)) : .all
-    }
-}
-
 extension ClusterQuestions {
     /// Answers a request with `currentFile`.
     func currentFile(_ request: Ocr_V1_ShowRequest) async throws -> Ocr_V1_ShowResponse {

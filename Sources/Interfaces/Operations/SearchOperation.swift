@@ -1,0 +1,103 @@
+// Searching a sink, or a folder that `run` has written, without a node.
+
+import ClusterModel
+import Glibc
+import Ledger
+import NodeServices
+import OCRClient
+import ResultDatabases
+import Results
+import SystemSupport
+
+extension OperationContext {
+    /// Searches what is stored at a location. The index is kept in the user's state folder, never at the location.
+    ///
+    /// - Parameters:
+    ///   - batch: nil for all batches of a sink.
+    ///   - whileIndexing: gets the number of results that the search is waiting for.
+    package func search(
+        _ query: String, from text: String, batch: String?, limit: UInt32, whileIndexing: (UInt64) -> Void
+    ) async throws -> SearchResult {
+        var folder: String = RunDirectory.stateFolder(environment) + "/search"
+        try? Files.makeFolder(folder, permissions: 0o700)
+        let isPrivate: Bool = FileStatus(folder).map { $0.owner == geteuid() && $0.permissions == 0o700 } ?? false
+        let scratch: ScratchFolder? = isPrivate && access(folder, W_OK) == 0 ? nil : try ScratchFolder()
+        defer { withExtendedLifetime(scratch) {} }
+        if let scratch {
+            report(.warning("the index is not kept, because \(folder) is not a private folder that can be written"))
+            folder = String(decoding: scratch.path, as: UTF8.self)
+        }
+        let root: any SinkStorage = try SinkResults.storage(at: text, context: self)
+        let documents: FolderTexts? = try await BlockingQueue("folder-texts").run { [location = root.text] in
+            location.hasPrefix("/") ? try FolderTexts(in: location) : nil
+        }
+        guard documents == nil || batch == nil else {
+            throw OperationError.badUsage("\(root.text) was written by `run`, and has no batches", hint: "omit --batch")
+        }
+        let locations: [any SinkStorage] = documents == nil ? try await Self.batches(batch, in: root) : [root]
+        let merge = try await SearchMerge(query, limit: limit) { question in
+            var parts: [SearchResults] = []
+            for storage in locations {
+                let part = try await SearchResults(of: storage.text) {
+                    try await TextIndex.with(of: storage.text, in: folder) { index in
+                        let gap: OperationError? =
+                            question.isForSuggestions ? nil : try await update(index, storage, documents, whileIndexing)
+                        var results: SearchResults = try await index.search(
+                            question.query, limit: question.limit, timeout: question.timeout, as: nil)
+                        results.shortfall = gap ?? results.shortfall
+                        return results
+                    }
+                }
+                parts.append(part)
+            }
+            return parts
+        }
+        var result = SearchResult()
+        (result.hasMore, result.warnings) = (merge.hasMore, merge.warnings)
+        (result.gap, result.suggestions, result.suggestedQuery) = (merge.gap, merge.suggestions, merge.suggestedQuery)
+        result.hits = merge.hits.map {
+            SearchHit(
+                job: $0.origin.key, batch: $0.origin.batch, source: $0.origin.source, page: $0.page,
+                pageCount: $0.pageCount,
+                markedSnippet: $0.snippet, isExact: $0.distance == 0)
+        }
+        return result
+    }
+
+    /// The named batch of a sink, or all of them.
+    private static func batches(_ name: String?, in root: any SinkStorage) async throws -> [any SinkStorage] {
+        if name == nil, try await root.label() == nil, case let names = try await root.children(limit: .max),
+            !names.isEmpty
+        {
+            return try names.map { try root.child($0) }
+        }
+        return [try await SinkResults.find(name, in: root).0]
+    }
+
+    /// Brings an index up to date. Returns why it may lack pages.
+    ///
+    /// - Parameter documents: nil for a batch in a sink.
+    private func update(
+        _ index: TextIndex, _ storage: any SinkStorage, _ documents: FolderTexts?, _ progress: (UInt64) -> Void
+    ) async throws -> OperationError? {
+        if let documents {
+            let queue = BlockingQueue("folder-texts")
+            let skipped = try await index.update(
+                to: documents.texts.map(\.name), maySupersede: false, progress: progress
+            ) {
+                number in .document(try await queue.run { try documents.texts[number].record() })
+            }
+            return (documents.problem ?? skipped.first).map { .missedPages($0, hint: "repeat the `node run` command") }
+        }
+        guard let label = try await storage.label() else { throw SinkError("it has no \(SinkLabel.name)") }
+        let reading = try await SinkReading(storage, label, expected: nil)
+        let skipped = try await index.update(
+            to: reading.listing, of: storage, last: reading.foreign, progress: progress)
+        for sentence in skipped { report(.warning("\(storage.text)/\(sentence)")) }
+        if !reading.isChecked { report(.warning("\(storage.text) is too old to record whether jobs are missing")) }
+        return try await reading.problem(
+            holding: index.holdings(of: reading.keys).held, damage: skipped.first,
+            hasForeignLines: index.hasLines(of: reading.foreign.map(\.name))
+        ).map { .missedPages($0.text, hint: $0.hint) }
+    }
+}

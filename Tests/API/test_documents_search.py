@@ -1,0 +1,120 @@
+"""Searches find what is in a sink or an output folder, and say so if they could not look everywhere."""
+
+from __future__ import annotations
+
+import json
+import stat
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from api_nodes import command, until
+from documents import WORDS, DocumentTest, archive, typeset
+
+EVERY_WORD = " OR ".join(WORDS)
+
+
+class Search(DocumentTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.sink = self.folder / "sink"
+        self.sink.mkdir()
+        self.state = self.folder / "state"
+
+    def deliver(self, name: str, content: bytes) -> set[Path]:
+        """Adds a file to the test's batch, and returns its segments."""
+        before = set(self.sink.glob("*/*.jsonl.zst"))
+        self.ocr("submit", self.write(name, content), "--sink", self.sink, *self.batch)
+        self.ocr("wait", *self.batch)
+        return set(self.sink.glob("*/*.jsonl.zst")) - before
+
+    def found(self, *arguments: str | Path, query: str = EVERY_WORD) -> tuple[int, list[str]]:
+        """The exit status, and each hit as "FILE PAGE WORD"."""
+        if "--from" not in arguments:
+            arguments = (*arguments, *self.batch, "--data-dir", self.node.data)
+        ran = command("search", query, "--json", *arguments, cwd=self.folder, XDG_STATE_HOME=str(self.state))
+        hits = map(json.loads, ran.stdout.splitlines())
+        return ran.returncode, sorted(
+            f"{Path(hit['source']).name} {hit['page']} {hit['snippet'].partition('[')[2].partition(']')[0]}"
+            for hit in hits
+        )
+
+    def assert_found(self, status: int, *hits: str) -> None:
+        """Through the node, its two HTTP routes, and without it."""
+        self.assertEqual(self.found(), (status, list(hits)))
+        self.assertEqual(self.found("--from", self.sink), (status, list(hits)))
+        for route, key in ("/v1/search", "items"), ("/api/search", "hits"):
+            answer = self.node.call("GET", route, params={"q": EVERY_WORD, "batch": self.batch[1]})
+            self.assertEqual(len(answer.json()[key]) if answer.ok else None, len(hits) if status < 2 else None)
+
+    def test_the_index_follows_the_sink(self) -> None:
+        self.deliver("a.zip", archive({f"{number}.pdf": typeset(word) for number, word in enumerate(WORDS[:9])}))
+        with ThreadPoolExecutor() as pool:
+            first, second = pool.map(lambda _: self.found("--from", self.sink), range(2))
+        self.assertEqual([first, second], [(0, [f"a.zip {n} {word}" for n, word in enumerate(WORDS[:9], 1)])] * 2)
+        self.assertEqual(self.found(), first)
+        self.deliver("a.zip", archive({"0.pdf": typeset("keel")}))
+        self.deliver("b.pdf", typeset("jetty"))
+        self.assert_found(0, "a.zip 1 keel", "b.pdf 1 jetty")
+        self.assertEqual(self.found("--from", self.sink, query="jettv~"), (0, ["b.pdf 1 jetty"]))
+        self.assertEqual(self.found("--from", self.sink, query="anchor"), (1, []))
+        self.assertIn("did you mean jetty?", self.ocr("search", "jettv", *self.batch, status=1).stderr)
+        for folder in self.state / "ocr-cluster/search", self.node.data / "sink-search":
+            modes = {stat.S_IMODE(path.stat().st_mode) for path in folder.iterdir()}
+            self.assertEqual((stat.S_IMODE(folder.stat().st_mode), modes), (0o700, {0o600}))
+            for index in folder.glob("*.sqlite"):
+                with index.open("r+b") as file:
+                    file.truncate(index.stat().st_size // 2)
+        self.assert_found(0, "a.zip 1 keel", "b.pdf 1 jetty")
+
+    def test_a_lost_or_damaged_segment_is_not_a_lack_of_hits(self) -> None:
+        self.deliver("a.pdf", typeset("anchor"))
+        (segment,) = self.deliver("b.pdf", typeset("barrel"))
+        self.assert_found(0, "a.pdf 1 anchor", "b.pdf 1 barrel")
+        content = segment.read_bytes()
+        segment.unlink()
+        self.assert_found(2, "a.pdf 1 anchor")
+        segment.write_bytes(content[:-1] + bytes([content[-1] ^ 1]))
+        self.assert_found(2, "a.pdf 1 anchor")
+        segment.write_bytes(content)
+        self.assert_found(0, "a.pdf 1 anchor", "b.pdf 1 barrel")
+        self.sink.rename(self.folder / "moved")
+        self.assert_found(2)
+
+    def test_an_older_result_does_not_stand_in_for_a_lost_one(self) -> None:
+        self.deliver("a.pdf", typeset("anchor"))
+        (segment,) = self.deliver("a.pdf", typeset("barrel"))
+        segment.unlink()
+        self.assertEqual(self.found(), (2, []))
+        self.assertEqual(self.found("--from", self.sink, query="barrel"), (2, []))
+
+    def test_an_undelivered_result_is_found_once_and_replaces_the_delivered_one(self) -> None:
+        self.deliver("a.pdf", typeset("anchor"))
+        self.ocr("pause")
+        self.addCleanup(self.ocr, "resume")
+        self.ocr("submit", self.write("a.pdf", typeset("barrel")), *self.batch)
+        self.assertEqual(self.found(), (1, []))
+        self.assertEqual(self.found("--from", self.sink), (2, ["a.pdf 1 anchor"]))
+        self.sink.rename(self.folder / "unmounted")
+        self.ocr("resume")
+        until("the ledger has the result", lambda: self.found() == (2, ["a.pdf 1 barrel"]))
+        (self.folder / "unmounted").rename(self.sink)
+        self.assertEqual(self.found(), (0, ["a.pdf 1 barrel"]))
+
+    def test_every_batch_of_a_sink_is_searched(self) -> None:
+        self.deliver("a.pdf", typeset("anchor"))
+        self.batch = ["--batch", "second"]
+        self.deliver("b.pdf", typeset("barrel"))
+        self.assertEqual(self.found("--from", self.sink), (0, ["a.pdf 1 anchor", "b.pdf 1 barrel"]))
+        self.assertEqual(self.found("--from", self.sink, *self.batch), (0, ["b.pdf 1 barrel"]))
+        self.assertEqual(self.found("--from", self.sink, "--batch", "third"), (2, []))
+
+    def test_an_output_folder_is_searched_as_it_is_now(self) -> None:
+        self.write("scans/a.zip", archive({"1.pdf": typeset("anchor"), "2.pdf": typeset("barrel")}))
+        self.write("scans/b.pdf", typeset("cargo"))
+        self.ocr("run", "scans", "--to", "out")
+        self.assertEqual(self.found("--from", "out"), (0, ["a.zip 1 anchor", "a.zip 2 barrel", "b.pdf 1 cargo"]))
+        self.write("out/b.pdf.txt", b"ferry")
+        self.assertEqual(self.found("--from", "out"), (0, ["a.zip 1 anchor", "a.zip 2 barrel", "b.pdf 1 ferry"]))
+        (self.folder / "out/a.zip.txt").unlink()
+        self.assertEqual(self.found("--from", "out"), (2, ["b.pdf 1 ferry"]))
+        self.assertEqual(self.found("--from", "scans"), (2, []))
