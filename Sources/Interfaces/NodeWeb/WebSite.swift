@@ -8,6 +8,7 @@ import NodeSupport
 import OCRClient
 import ObjectStorage
 import Operations
+import SystemSupport
 
 /// The front end of a running node.
 package struct WebSite: FrontEnd {
@@ -44,6 +45,15 @@ package struct WebSite: FrontEnd {
     private static func serve(
         _ settings: DashboardSettings, _ rules: CallerRules, _ context: OperationContext, _ node: HostNode
     ) async throws -> Served {
+        var settings: DashboardSettings = settings
+        if settings.rules.admitsOwner {
+            let directory: String = node.options.dataDirectory
+            do {
+                settings.rules.tokens = try await BlockingQueue("tokens").run { try WebAccess.tokens(in: directory) }
+            } catch {
+                node.logger.warning("only this user and root can open the dashboard: \(error)")
+            }
+        }
         let pictures = PictureSource(node)
         let (admin, connection) = try NodeClient.attach(toSocket: node.socketPath)
         var isServing: Bool = false

@@ -1,4 +1,4 @@
-// `node http-token`: the links that open a node's web page from other machines.
+// `node http-token`: the links that open a node's dashboard for other users and machines.
 
 import ArgumentParser
 import ClusterConfiguration
@@ -10,9 +10,9 @@ import Results
 
 struct HTTPTokenCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "http-token", abstract: "Print the links that open the dashboard from other machines.",
+        commandName: "http-token", abstract: "Print the links that open the dashboard for other users and machines.",
         discussion: """
-            Creates the tokens if they do not exist. Restart a running node to load them.
+            Creates the tokens if they do not exist. Restart a running node after you replace them.
 
             Example: node http-token --http 0.0.0.0:7480
             """)

@@ -20,6 +20,8 @@ package struct AccessRules: Sendable {
         var isFromElsewhere = false
         /// A request to the API that no browser has sent.
         var isFromProgram = false
+        /// The connection was opened on this machine, by the node's own user or by root.
+        var isFromOwner: Bool = false
     }
 
     enum Verdict: Hashable, Sendable {
@@ -31,17 +33,21 @@ package struct AccessRules: Sendable {
 
     /// Known to the node's own pages only; another after each start.
     let pageToken = AccessTokens.random()
-    let tokens: AccessTokens?
+    /// Nil admits nobody by a token.
+    package var tokens: AccessTokens?
+    /// Whether the node's own user and root need no token, and nobody needs one for the metrics.
+    package let admitsOwner: Bool
     private let names: Set<String>
     private let isLoopback: Bool
 
     /// - Parameters:
-    ///   - tokens: nil lets everybody in who can reach the port: only for a port of this machine alone.
+    ///   - tokens: those that every visitor needs. Nil sets `admitsOwner`, and is only for a port of this machine alone.
     ///   - isLoopback: the port is of this machine alone.
     ///   - names: host names that lead here, without ports; those of this machine itself are always known.
     package init(tokens: AccessTokens?, isLoopback: Bool, names: [String]) {
         precondition(tokens != nil || isLoopback, "a port that others reach needs tokens")
         self.tokens = tokens
+        admitsOwner = tokens == nil
         self.isLoopback = isLoopback
         self.names = Set(names.map { $0.lowercased() })
     }
@@ -55,11 +61,8 @@ package struct AccessRules: Sendable {
         guard !visit.isFromElsewhere else {
             return .refused("the request comes from another site", hint: "open the dashboard's address directly")
         }
-        var role = Role.operating
-        if let tokens {
-            guard let token = visit.token, let known = tokens.role(of: token) else { return .needsToken }
-            role = known
-        }
+        let granted: Role? = visit.token.flatMap { tokens?.role(of: $0) }
+        guard let role = admitsOwner && visit.isFromOwner ? .operating : granted else { return .needsToken }
         guard visit.isChange, !visit.isFromProgram else { return .allowed(role) }
         guard let origin = visit.origin, Self.authority(of: origin) == host.lowercased() else {
             return .refused(

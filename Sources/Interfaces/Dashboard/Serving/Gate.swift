@@ -1,6 +1,7 @@
 // Stands before every address: whom it lets in is decided by `AccessRules`, what browsers may do with the answer by headers.
 
 import ClusterModel
+import Glibc
 import HTTPTypes
 import Hummingbird
 import NIOCore
@@ -74,7 +75,7 @@ struct Gate: RouterMiddleware {
         }
         // The form is sent to the page that somebody wanted to see.
         if isChange, request.uri.path != Routes.changePath { return await logIn(request) }
-        let visit = Self.visit(request, isChange: isChange)
+        let visit = visit(request, isChange: isChange, over: context.connection)
         let verdict = rules.judge(visit)
         if case .refused(let message, let hint) = verdict {
             return OperationError(message, hint: table.spell(hint), kind: .refused).complaint(status: .forbidden)
@@ -88,6 +89,9 @@ struct Gate: RouterMiddleware {
             guard let audience else { return try await next(request, context) }
             return await table.respond(to: request, for: audience, as: role, over: context.connection)
         }
+        if rules.admitsOwner, request.uri.path == Routes.metricsPath {
+            return await table.respond(to: request, for: .dashboard, as: .reading, over: context.connection)
+        }
         // What the page looks like that asks for a token.
         if request.uri.path == Self.stylePath, !isChange { return try await next(request, context) }
         guard !isChange, request.headers[.accept]?.contains("text/html") == true else {
@@ -98,7 +102,7 @@ struct Gate: RouterMiddleware {
     }
 
     private func answerProgram(_ request: Request, isChange: Bool, over connection: any Channel) async -> Response {
-        var visit = Self.visit(request, isChange: isChange)
+        var visit = visit(request, isChange: isChange, over: connection)
         // Browsers send one of these with every change, and pages cannot remove them.
         visit.isFromProgram =
             visit.origin == nil && Self.header("Sec-Fetch-Site", of: request) == nil
@@ -117,11 +121,21 @@ struct Gate: RouterMiddleware {
         }
     }
 
-    private static func visit(_ request: Request, isChange: Bool) -> AccessRules.Visit {
+    private func visit(_ request: Request, isChange: Bool, over connection: any Channel) -> AccessRules.Visit {
         AccessRules.Visit(
             isChange: isChange, host: request.head.authority, origin: request.headers[.origin],
-            token: token(of: request),
-            pageToken: header("X-Page-Token", of: request), isFromElsewhere: isFromElsewhere(request))
+            token: Self.token(of: request), pageToken: Self.header("X-Page-Token", of: request),
+            isFromElsewhere: Self.isFromElsewhere(request),
+            isFromOwner: rules.admitsOwner && Self.isFromOwner(request, over: connection))
+    }
+
+    /// A proxy may run as root, but does not ask for itself.
+    private static func isFromOwner(_ request: Request, over connection: any Channel) -> Bool {
+        guard ["Forwarded", "X-Forwarded-For", "X-Real-IP"].allSatisfy({ header($0, of: request) == nil }),
+            let client = connection.remoteAddress, let server = connection.localAddress,
+            let user = SocketOwner.user(of: client, connectedTo: server)
+        else { return false }
+        return user == 0 || user == geteuid()
     }
 
     /// Whether a page of another site asks, and not somebody who has followed a link. To browsers the other ports of a machine

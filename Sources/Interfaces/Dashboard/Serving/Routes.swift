@@ -28,6 +28,7 @@ struct Routes: Sendable {
     static let pages = ["/", "/batch", "/files", "/upload", "/page", "/review", "/search", "/nodes", "/node"]
     /// The one address that takes changes.
     static let changePath = "/api/change"
+    static let metricsPath: String = "/metrics"
     private static let changeByteCount = 16 << 10
     private static let filterLength: Int = 1 << 10
     private static let usualLimit: Int = 50
@@ -74,7 +75,7 @@ struct Routes: Sendable {
             batch, limit, .optional("below", .decimal(0...100)), .optional("offset", .integer(Self.offsets)),
         ]
         return [
-            Self.get("/metrics") { _ in
+            Self.get(Self.metricsPath) { _ in
                 var metrics = Exposition(try await answers.metrics())
                 metrics.add(meter.counts)
                 return Response(Array(metrics.text.utf8), type: Exposition.contentType)

@@ -78,6 +78,12 @@ package enum WebAccess {
         return tokens
     }
 
+    /// The tokens of a data directory, which are created if necessary, so that `node http-token` needs no restart. Blocks.
+    package static func tokens(in directory: String) throws -> AccessTokens {
+        let path: String = directory + "/" + tokenFileName
+        return try readTokens(at: path) ?? writeTokens(at: path)
+    }
+
     /// Nil where there is no such file. Throws `OperationError` for one that cannot be used.
     package static func readTokens(at path: String) throws -> AccessTokens? {
         guard access(path, F_OK) == 0 else { return nil }
