@@ -132,6 +132,7 @@ package struct StartCommand: AsyncParsableCommand {
         logger.logLevel = RunOptions.logLevel(configuration)
         logger[metadataKey: "node"] = "\(options.name)"
         logger[metadataKey: "cluster"] = "\(options.clusterName)"
+        if let problem = configuration.defaultReaderProblem { logger.warning("\(problem)") }
         do {
             switch try await Node(options, logger: logger, frontEnd: dashboard).run(abort: { abort($0, log) }) {
             case .stopped: break

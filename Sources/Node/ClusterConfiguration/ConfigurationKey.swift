@@ -19,6 +19,8 @@ package struct ConfigurationKey: Sendable {
         case byteCount(Property<Int>, ClosedRange<Int>)
         case duration(Property<Duration>, ClosedRange<Duration>)
         case decimal(Property<Double>, ClosedRange<Double>)
+        /// A number, or "none" for infinity.
+        case limit(Property<Double>, ClosedRange<Double>)
         case flag(Property<Bool>)
         case text(Property<String>, Text)
         /// An array of texts.
@@ -85,6 +87,7 @@ package struct ConfigurationKey: Sendable {
         case .byteCount(let path, _): "\"\(Quantity.text(byteCount: configuration[keyPath: path]))\""
         case .duration(let path, _): "\"\(Quantity.text(configuration[keyPath: path]))\""
         case .decimal(let path, _): "\(configuration[keyPath: path])"
+        case .limit(let path, _): configuration[keyPath: path].isFinite ? "\(configuration[keyPath: path])" : "\"none\""
         case .flag(let path): configuration[keyPath: path] ? "true" : "false"
         case .text(let path, _): "\"\(configuration[keyPath: path])\""
         case .texts(let path, _, _):

@@ -71,7 +71,12 @@ extension ConfigurationReader {
         if let field = reader.omittedFields.first(where: { reader.requestFields[$0] != nil }) {
             throw wrong("omit", "has \(field), which request sets", "a field in only one of them")
         }
-        if reader.spendingLimit > 0, reader.pagePrice + reader.inputPrice + reader.outputPrice == 0 {
+        if !reader.keyFile.isEmpty, reader.spendingLimit == 0 {
+            throw wrong(
+                "spending_limit", "is missing or 0 for an engine with an API key",
+                "the dollars that this node may spend, and the engine's prices; or spending_limit = \"none\"")
+        }
+        if reader.dollarLimit != nil, !reader.hasPrice {
             throw wrong("spending_limit", "is in a table without a price", "price_per_page, or token prices")
         }
     }

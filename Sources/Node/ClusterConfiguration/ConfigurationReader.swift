@@ -82,6 +82,11 @@ struct ConfigurationReader {
             }
         case .decimal(let property, let range):
             configuration[keyPath: property] = try decimal(value, key, range)
+        case .limit(let property, let range):
+            configuration[keyPath: property] =
+                try value.string == nil
+                ? decimal(value, key, range)
+                : converted(value, key, "a number, or \"none\"") { $0 == "none" ? Double.infinity : nil }
         case .flag(let property):
             guard let flag = value.bool else { throw wrongType(value, key, "true or false") }
             configuration[keyPath: property] = flag

@@ -57,7 +57,7 @@ extension NodeConfiguration {
         /// Dollars for a million tokens.
         package var inputPrice = 0.0
         package var outputPrice = 0.0
-        /// Dollars; 0: none.
+        /// Dollars; 0 if it is not set, and infinite for "none".
         package var spendingLimit = 0.0
         /// Resident memory of one process.
         package var memoryByteCount = 2 << 30
@@ -66,6 +66,24 @@ extension NodeConfiguration {
         package var readable: [String] = []
 
         package init() {}
+
+        /// Nil if spending is not limited.
+        package var dollarLimit: Double? { spendingLimit > 0 && spendingLimit.isFinite ? spendingLimit : nil }
+
+        var hasPrice: Bool { pagePrice + inputPrice + outputPrice > 0 }
+    }
+
+    /// Whether an engine may get pages from a command that does not name it: it is free, and cannot reach the network.
+    /// Even an endpoint on loopback may be a tunnel, and an engine without a table here is another node's.
+    package func isLocalAndFree(reader name: String) -> Bool {
+        guard let reader = readers[name] else { return name == Self.installableReader }
+        return reader.url.isEmpty && reader.sandbox == .on && !reader.hasPrice
+    }
+
+    /// Why `[ocr] reader` does not apply; nil if it does, or is not set.
+    package var defaultReaderProblem: String? {
+        guard let name = ocr.profile.reader, !isLocalAndFree(reader: name) else { return nil }
+        return "[ocr] reader is ignored, because \(name) may be paid or remote; pass --reader \(name) to use it"
     }
 
     /// The reader that `node readers install` makes: its table may do without a command.
@@ -128,8 +146,8 @@ extension ConfigurationKey {
                 table, "price_per_million_output_tokens", .decimal(\.draftReader.outputPrice, 0...100_000),
                 "price per million output tokens in dollars"),
             ConfigurationKey(
-                table, "spending_limit", .decimal(\.draftReader.spendingLimit, 0...1_000_000),
-                "spending limit in dollars for this node; 0 means no limit"),
+                table, "spending_limit", .limit(\.draftReader.spendingLimit, 0...1_000_000),
+                "spending limit in dollars for this node, or \"none\"; required with key_file"),
             ConfigurationKey(
                 table, "memory", .byteCount(\.draftReader.memoryByteCount, (64 << 20)...(1 << 40)),
                 "memory limit per process of the program"),

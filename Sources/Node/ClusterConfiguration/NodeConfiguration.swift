@@ -182,7 +182,11 @@ package struct NodeConfiguration: Hashable, Sendable {
 
 extension NodeConfiguration {
     /// The profile of a submission that sets no option.
-    package var profile: Profile { ocr.profile }
+    package var profile: Profile {
+        var profile: Profile = ocr.profile
+        if defaultReaderProblem != nil { profile.reader = nil }
+        return profile
+    }
 
     /// How the key space is cut.
     package var shardLayout: ShardLayout {

@@ -110,6 +110,9 @@ struct Doctor {
         findings.append(files(slots))
         findings += await recognition(configuration)
         findings.append(await AcceleratorCheck.finding(environment: environment))
+        if let problem = configuration.defaultReaderProblem {
+            findings.append(DoctorFinding("default reader", .warn, problem, fix: "remove [ocr] reader"))
+        }
         findings += await ReaderChecks.findings(
             ReaderSettings.definitions(configuration, dataDirectory: directory, slots: slots, share: share),
             environment: environment)

@@ -62,15 +62,20 @@ private struct PlanOperation {
         ]
     }
 
-    /// The fallback engines to try: the one that was asked for, else with transcriptions all. Throws `OperationError` where
-    /// this machine has none of that name.
+    /// The fallback engines to try: the one that was asked for, else with transcriptions all that are local and free.
+    /// Throws `OperationError` where this machine has none of that name.
     private func readers(_ settings: NodeConfiguration, slots: Int) throws -> [ReaderDefinition] {
         let reader: String? = request.recognition.options["reader"]
         guard reader.map({ !$0.isEmpty }) ?? (request.truth != nil) else { return [] }
         let definitions = ReaderSettings.definitions(
             settings, dataDirectory: try context.absoluteDataDirectory(), slots: slots,
             share: MachineShare.current())
-        guard let reader else { return definitions }
+        guard let reader else {
+            for name in definitions.map(\.name) where !settings.isLocalAndFree(reader: name) {
+                context.report(.note("\(name) may be paid or remote; to score it, add --reader \(name)"))
+            }
+            return definitions.filter { settings.isLocalAndFree(reader: $0.name) }
+        }
         guard let found = definitions.first(where: { $0.name == reader }) else {
             throw OperationError(
                 "this machine has no fallback engine '\(reader)'", hint: "`node readers` lists the available ones",

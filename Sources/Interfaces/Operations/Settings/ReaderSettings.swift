@@ -36,7 +36,7 @@ package enum ReaderSettings {
             definition.pageTimeout = reader.pageTimeout
             definition.price = ReaderPrice(
                 page: reader.pagePrice, inputMillion: reader.inputPrice, outputMillion: reader.outputPrice)
-            definition.spendingLimit = reader.spendingLimit > 0 ? reader.spendingLimit : nil
+            definition.spendingLimit = reader.dollarLimit
             if reader.parallelCount > 0 {
                 definition.parallelCount = reader.parallelCount
             } else if !reader.url.isEmpty {

@@ -19,8 +19,8 @@ package struct PlanCommand: AsyncParsableCommand {
             this machine's cores, the time estimate will be too high. --reader runs on the \
             sample's low-confidence pages, and its usual charges apply.
 
-            --truth compares levels, installed models and configured fallback engines with your transcriptions. Paid engines \
-            charge for it: select one with --reader NAME, or none with --reader "".
+            --truth compares levels, installed models and free local fallback engines with your transcriptions. \
+            A paid or remote engine gets pages only if --reader names it.
 
             Example: node plan s3://scans/1914/ --language deu --cost-per-hour 0.17 --machines 50
             """)
