@@ -33,8 +33,8 @@ public struct OperationError: Error, Hashable, Sendable, Codable, CustomStringCo
     package init(_ message: String, hint: String = "", kind: Kind = .failed, code: String? = nil) {
         self.kind = kind
         self.code = code ?? (kind == .notFound ? "not-found" : kind == .badUsage ? "bad-usage" : kind.rawValue)
-        self.message = message
-        self.hint = hint
+        self.message = URLPasswords.removed(from: message)
+        self.hint = URLPasswords.removed(from: hint)
     }
 
     /// An error of the ledger, which refuses a second process.

@@ -32,9 +32,16 @@ package struct SignedURL: Hashable, Comparable, Sendable, CustomStringConvertibl
 }
 
 extension SourceReference {
-    /// An http(s) URL without its user, password and signature; anything else as it is.
+    /// A URL without its user and password and, for http(s), its signature. A path stays as it is.
     package var withoutSecrets: SourceReference {
-        guard let scheme = remoteScheme, !scheme.isObjectStore else { return self }
+        guard let scheme = remoteScheme, !scheme.isObjectStore else {
+            // The key of an object may contain anything.
+            let isPlain: Bool =
+                isPath
+                || !bytes.drop { $0 != URLPasswords.slash }.dropFirst(2).prefix { $0 != URLPasswords.slash }.contains(
+                    URLPasswords.colon)
+            return isPlain ? self : SourceReference(bytes: URLPasswords.removed(from: bytes))
+        }
         let rest: ArraySlice<UInt8> = bytes.dropFirst(scheme.prefix.utf8.count)
         let authority: ArraySlice<UInt8> = rest.prefix { !"/?#".utf8.contains($0) }
         let host: Int = authority.lastIndex(of: UInt8(ascii: "@")).map { $0 + 1 } ?? authority.startIndex
@@ -45,6 +52,36 @@ extension SourceReference {
         let kept: [[UInt8]] = SecretParameters.kept(of: query, namesFile: ImageFormat.hasExtension(location))
         if !kept.isEmpty { name += [UInt8(ascii: "?")] + kept.joined(separator: [UInt8(ascii: "&")]) }
         return SourceReference(bytes: name + bytes[query.endIndex...])
+    }
+}
+
+/// Finds "user:password@" in URLs of any scheme, including those that are malformed or were taken for a path.
+package enum URLPasswords {
+    fileprivate static let slash: UInt8 = UInt8(ascii: "/")
+    fileprivate static let colon: UInt8 = UInt8(ascii: ":")
+
+    /// A message without the users and passwords of its URLs.
+    package static func removed(from text: String) -> String {
+        String(decoding: removed(from: Array(text.utf8)), as: UTF8.self)
+    }
+
+    /// A name without the users and passwords of its URLs.
+    package static func removed(from bytes: [UInt8]) -> [UInt8] {
+        var (kept, rest): ([UInt8], ArraySlice<UInt8>) = ([], bytes[...])
+        while let byte = rest.popFirst() {
+            kept.append(byte)
+            guard byte == colon, rest.first == slash else { continue }
+            kept += rest.prefix { $0 == slash }
+            rest = rest.drop { $0 == slash }
+            let url: ArraySlice<UInt8> = rest.prefix(Limits.sourceByteCount).prefix { $0 > UInt8(ascii: " ") }
+            let authority: ArraySlice<UInt8> = url.prefix { !"/?#".utf8.contains($0) }
+            guard let divider = authority.firstIndex(of: colon), authority.first != UInt8(ascii: "[") else { continue }
+            // What is no port is a password, which may well contain a slash.
+            let isPort: Bool = authority[(divider + 1)...].allSatisfy("0123456789".utf8.contains)
+            let end: Int? = authority.lastIndex(of: UInt8(ascii: "@")) ?? url.firstIndex(of: UInt8(ascii: "@"))
+            if let end, end > divider, !isPort { rest = rest[(end + 1)...] }
+        }
+        return kept
     }
 }
 
@@ -75,12 +112,12 @@ private enum SecretParameters {
     private static let certain: Set<String> = [
         "access_token", "api_key", "apikey", "password", "passwd", "pwd", "client_secret",
     ]
-    /// These may also say which file is meant, as the shelf mark in `?signature=Cod.12` does.
+    /// These may also say which file is meant.
     private static let ambiguous: Set<String> = [
         "token", "sig", "signature", "auth", "authorization", "jwt", "hmac", "secret", "hdnts", "__token__",
     ]
-    /// Shorter values of ambiguous parameters are no secrets.
-    private static let leastSecretByteCount: Int = 16
+    /// A shorter value of `sig` or `signature` is a shelf mark, as in `?signature=Cod.12`.
+    private static let leastSignatureByteCount: Int = 16
     private static let hashMark: UInt8 = UInt8(ascii: "~")
 
     /// The parameters that stay in a job's name.
@@ -100,7 +137,8 @@ private enum SecretParameters {
             }
             if isSigning || certain.contains(name) { return nil }
             let value: ArraySlice<UInt8> = text[end...].dropFirst()
-            guard ambiguous.contains(name), value.count >= leastSecretByteCount, value.first != hashMark else {
+            let leastCount: Int = name.hasPrefix("sig") ? leastSignatureByteCount : 1
+            guard ambiguous.contains(name), value.count >= leastCount, value.first != hashMark else {
                 return Array(text)
             }
             if namesFile { return nil }

@@ -35,7 +35,7 @@ package enum RejectedInput {
 
     /// A valid job source for any name, including one that was rejected for its form.
     package static func source(for name: SourceReference) -> SourceReference {
-        let escaped = name.bytes.flatMap { $0 == 0 ? Array("%00".utf8) : [$0] }
+        let escaped = URLPasswords.removed(from: name.bytes).flatMap { $0 == 0 ? Array("%00".utf8) : [$0] }
         let rooted = name.isPath || name.remoteScheme != nil ? escaped : [UInt8(ascii: "/")] + escaped
         return SourceReference(bytes: Array(rooted.prefix(Limits.sourceByteCount)))
     }

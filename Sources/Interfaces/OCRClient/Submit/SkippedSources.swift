@@ -24,7 +24,7 @@ package struct SkippedSources: Sendable {
     package init() {}
 
     static func line(_ source: SourceReference, _ reason: String) -> String {
-        "skipped \(HumanText.printable(source.withoutSecrets.text)): \(HumanText.printable(reason))"
+        HumanText.printable(URLPasswords.removed(from: "skipped \(source.withoutSecrets.text): \(reason)"))
     }
 
     /// Takes a source.

@@ -51,7 +51,7 @@ package struct CallerRules: SubmissionRules {
     private static func refusal(_ location: SourceReference, _ key: String) -> OperationError {
         let slash: String = location.isInBucket && key == "sources" ? "; end a prefix with a slash" : ""
         return .refused(
-            "forbidden", "API callers may not use \(HumanText.printable(location.text))",
+            "forbidden", "API callers may not use \(HumanText.printable(location.withoutSecrets.text))",
             hint: "add its folder, bucket or host to [api] \(key) in the node's configuration\(slash)")
     }
 }
