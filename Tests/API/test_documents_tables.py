@@ -89,7 +89,7 @@ class Tables(DocumentTest):
         run = ["run", "in", "--to", "out", "--format", "text,tables", "--reader", "typist"]
         self.assertNotIn("no tables", self.ocr(*run, "--excel").stderr)
         self.assertEqual(
-            parsed((self.folder / "out/a.png.p0001.t2.csv").read_bytes())[1], [str(scan), *"121", "Officers", "'-"]
+            parsed((self.folder / "out/a.png.p0001.t2.csv").read_bytes())[1], ["a.png", *"121", "Officers", "'-"]
         )
         scan.write_bytes(image("barrel"))
         self.assertIn("no tables were found", self.ocr(*run, "--prune", "--quiet").stderr)
@@ -188,7 +188,7 @@ class Truth(DocumentTest):
         self.write("truth/2/a.png.txt", TRUTH.format("barrow").encode("utf-16"))
         self.write("truth/register.gt.txt", TEXT.encode())
         self.write("truth/lost.txt", b"no image")
-        report = json.loads(self.plan("--json").stdout)
+        report = json.loads(self.plan("--json", "--reader", "typist").stdout)
         levels: dict[Any, Any] = {(level["quality"], level["reader"]): level for level in report["levels"]}
         self.assertLessEqual({("plain", None), ("better", None), ("plain", "typist")}, set(levels))
         for level in levels.values():
@@ -201,7 +201,10 @@ class Truth(DocumentTest):
         self.assertGreater(plain["cpu_seconds_per_page"], 0)
         self.assertEqual(report["unmatched_images"], [str(self.folder / "scans/alone.png")])
         self.assertEqual(report["unmatched_transcriptions"], ["truth/lost.txt"])
-        text = self.plan("--reader", "").stdout
+        # Outside its sandbox, the engine could send the pages anywhere.
+        unnamed = self.plan()
+        self.assertIn("add --reader typist", unnamed.stderr)
+        text = unnamed.stdout
         self.assertRegex(text, r"\nplain +3 +34\.\d % +36\.4 %")
         self.assertRegex(text, r"worst pages, better:\n  .*register.png: CER 100 %")
         self.assertIn("transcriptions without an image (1):\n  truth/lost.txt\n", text)

@@ -53,13 +53,13 @@ import Testing
             case .hocr:
                 #expect(text.contains(#"<meta name="ocr-system" content="tesseract 5.3.0"/>"#))
                 #expect(text.contains(#"<meta name="ocr-number-of-pages" content="2"/>"#))
-                let title = "title='image \"/scans/000/1000000.tif\"; bbox 0 0 9 9'"
+                let title = "title='image \"1000000.tif\"; bbox 0 0 9 9'"
                 #expect(
                     text.hasSuffix(
                         "<body>\n<div class='ocr_page' id='page_1' \(title)></div>\n"
                             + "<div class='ocr_page' id='page_5' \(title)></div>\n </body>\n</html>\n"))
             case .alto:
-                #expect(text.contains("<fileName>/scans/000/1000000.tif</fileName>"))
+                #expect(text.contains("<fileName>1000000.tif</fileName>"))
                 #expect(text.contains("<softwareVersion>5.3.0</softwareVersion>"))
                 let pages = try scratch.output(
                     "python3 -c 'import xml.etree.ElementTree as t; r = t.parse(\"alto/000/1000000.tif.alto.xml\")"
@@ -77,11 +77,11 @@ import Testing
         record.source = SourceReference(path: "/s/<a & \"b\">\u{1}.png")
         let path = try scratch.export(.alto, "alto", [record])
         let text = try scratch.text(path + Array("/<a & \"b\">\u{1}.png.alto.xml".utf8))
-        #expect(text.contains("<fileName>/s/&lt;a &amp; &quot;b&quot;&gt;\u{FFFD}.png</fileName>"))
+        #expect(text.contains("<fileName>&lt;a &amp; &quot;b&quot;&gt;\u{FFFD}.png</fileName>"))
         // hOCR has the name in an attribute between apostrophes.
         record.source = SourceReference(path: "/s/it's.png")
         let page = try scratch.text(try scratch.export(.hocr, "hocr", [record]) + Array("/it's.png.hocr".utf8))
-        #expect(page.contains("title='image \"/s/it&#39;s.png\"; bbox"), "\(page)")
+        #expect(page.contains("title='image \"it&#39;s.png\"; bbox"), "\(page)")
     }
 
     @Test func `the PDF of a single job is written as it is`() throws {

@@ -12,11 +12,20 @@ package struct DocumentStyle: Codable, Sendable {
     package var isForExcel: Bool
     /// Of Markdown, whether running heads and page numbers are left out.
     package var omitsRunningHeads: Bool
+    /// The folder that tables and Markdown omit from the paths of their sources, as components joined by "/".
+    package var base: [UInt8] = []
 
     package init(hasParagraphs: Bool = false, isForExcel: Bool = false, omitsRunningHeads: Bool = false) {
         self.hasParagraphs = hasParagraphs
         self.isForExcel = isForExcel
         self.omitsRunningHeads = omitsRunningHeads
+    }
+
+    /// A source as tables and Markdown name it.
+    func name(of source: SourceReference) -> SourceReference {
+        let folder: [UInt8] = [UInt8(ascii: "/")] + base + [UInt8(ascii: "/")]
+        if source.bytes == Array(folder.dropLast()) { return SourceReference(path: source.fileName) }
+        return source.bytes.starts(with: folder) ? SourceReference(bytes: Array(source.bytes[folder.count...])) : source
     }
 }
 
@@ -113,7 +122,7 @@ final class DocumentFile {
                 let name: String = "table-\(tables.count)"
                 try create(name)
                 defer { close() }
-                try write(file.bytes(of: table, source: record.source, isForExcel: style.isForExcel))
+                try write(file.bytes(of: table, source: style.name(of: record.source), isForExcel: style.isForExcel))
                 tables.append(DocumentPiece(file: name, digest: digest, table: file))
             }
         }

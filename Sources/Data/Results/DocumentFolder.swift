@@ -43,8 +43,6 @@ package final class DocumentFolder {
     /// Whether an input of the current pass was not found, so that others may be missing only for a while too.
     private var lacksSources: Bool = false
     package private(set) var report = FolderReport()
-    /// Backups of one name.
-    private static let setAsideLimit = 100
 
     /// Opens the folder for this writer alone, and makes it where it is missing.
     ///
@@ -292,17 +290,11 @@ package final class DocumentFolder {
 
     /// Keeps a file that is not known here under another name.
     private func setAside(_ name: [UInt8], _ components: [[UInt8]], in folder: CInt) throws(ExportError) {
-        for number in 1...Self.setAsideLimit {
-            let other = name + Array((number == 1 ? "~" : "~\(number)").utf8)
-            if CPath.with(other, { faccessat(folder, $0, F_OK, AT_SYMLINK_NOFOLLOW) }) == 0 { continue }
-            guard errno == ENOENT,
-                CPath.with(name, { from in CPath.with(other) { renameat(folder, from, folder, $0) } }) == 0
-            else { break }
-            let whole = components.dropLast() + [other]
-            report.backups.add(TreeIndex.text(Array(whole.joined(separator: [Self.slash]))))
-            return
+        guard let other = OutputFile.setAside(name, in: folder) else {
+            throw .system("\(text(name)) is in the way")
         }
-        throw .system("\(SourceReference(bytes: path + [UInt8(ascii: "/")] + name).text) is in the way")
+        let whole = components.dropLast() + [other]
+        report.backups.add(TreeIndex.text(Array(whole.joined(separator: [Self.slash]))))
     }
 
     /// The folder of a document, made where it is missing.

@@ -1,5 +1,6 @@
 // A file that appears under its name when it is complete.
 
+internal import CShims
 import ClusterModel
 internal import Glibc
 import SystemPackage
@@ -14,14 +15,21 @@ package final class OutputFile: ByteOutput {
     private var isFinished: Bool = false
     private var buffer: [UInt8] = []
     package private(set) var digest = StreamDigest()
+    /// Whether an existing file that no `OutputFile` has left that way is kept as PATH~.
+    package var keepsEdits: Bool = false
+    /// Where `finish` has put that file.
+    package private(set) var editsPath: [UInt8]?
     private static let bufferByteCount = 256 << 10
+    /// Backups of one name.
+    private static let setAsideLimit: Int = 100
 
     /// - Parameters:
     ///   - path: nil is standard output.
     ///   - kept: bytes of an earlier PATH.partial that stay; what is behind them goes.
+    ///   - isSecret: only the owner may read it, whatever the umask or the folder's ACL allows.
     ///
     /// Throws when another export writes to the same path, and when fewer bytes than `kept` are there.
-    package init(path: [UInt8]?, keeping kept: Int = 0) throws(ExportError) {
+    package init(path: [UInt8]?, keeping kept: Int = 0, isSecret: Bool = false) throws(ExportError) {
         self.path = path
         guard let path else { return }
         let name = SourceReference(bytes: path).text
@@ -31,7 +39,10 @@ package final class OutputFile: ByteOutput {
                 "\(name) exists and is not a regular file", hint: "specify a file, or - for standard output")
         }
         do throws(Errno) {
-            file = try AtomicFile(path, temporary: Self.partialName(for: path), options: [], permissions: 0o666)
+            file = try AtomicFile(
+                path, temporary: Self.partialName(for: path), options: [], permissions: isSecret ? 0o600 : 0o666)
+            // PATH.partial may have been there, with another mode.
+            if isSecret { fchmod(descriptor, 0o600) }
         } catch {
             throw .system("\(name) cannot be written", error.rawValue)
         }
@@ -91,12 +102,36 @@ package final class OutputFile: ByteOutput {
     package func finish() throws(ExportError) {
         try flush()
         guard let path else { return }
+        if keepsEdits { try keepEdits(at: path) }
         do throws(Errno) {
             try file?.commit()
         } catch {
             throw .system("\(SourceReference(bytes: path).text) cannot be written", error.rawValue)
         }
         (file, isFinished) = (nil, true)
+    }
+
+    private func keepEdits(at path: [UInt8]) throws(ExportError) {
+        file_set_mark(descriptor, digest.prefix)
+        guard let earlier = try? FileDescriptor.open(bytes: path) else { return }
+        defer { earlier.release() }
+        let found: StreamDigest = try FileDigest.of(earlier.rawValue)
+        guard found.byteCount > 0, ![digest.prefix, file_mark(earlier.rawValue)].contains(found.prefix) else { return }
+        editsPath = Self.setAside(path, in: AT_FDCWD)
+        guard editsPath == nil else { return }
+        throw ExportError("\(SourceReference(bytes: path).text) is in the way", hint: "move it, or add --overwrite")
+    }
+
+    /// Renames a file to the first free name of NAME~, NAME~2, …, and returns that name; nil if it cannot.
+    static func setAside(_ name: [UInt8], in folder: CInt) -> [UInt8]? {
+        for number in 1...setAsideLimit {
+            let other = name + Array((number == 1 ? "~" : "~\(number)").utf8)
+            if CPath.with(other, { faccessat(folder, $0, F_OK, AT_SYMLINK_NOFOLLOW) }) == 0 { continue }
+            guard errno == ENOENT else { return nil }
+            return CPath.with(name, { from in CPath.with(other) { renameat(folder, from, folder, $0) } }) == 0
+                ? other : nil
+        }
+        return nil
     }
 
     package func abandon() {

@@ -146,7 +146,7 @@ package final class DocumentStream {
     /// The Markdown of several sources names each, including those without a document.
     private func endSource() throws(ExportError) {
         guard hasSeveralSources, let opening else { return try documents.end(copy) }
-        let name: String = MarkdownText.comment("source: \(opening.document.asUploaded.text)")
+        let name: String = MarkdownText.comment("source: \(style.name(of: opening.document).asUploaded.text)")
         try output.write(Array(((hasSourceLine ? "\n" : "") + name + "\n\n").utf8))
         hasSourceLine = true
         let earlierCount: UInt64 = count

@@ -83,7 +83,7 @@ package enum TreeKind: String, CaseIterable, Sendable {
     /// Pages of hOCR with the name of their image, which a worker is not told. Quotes in their text are written otherwise.
     private static func naming(_ source: SourceReference, in pages: [UInt8]) -> [UInt8] {
         let unnamed = Array("title='image \"unknown\";".utf8)
-        let name = XMLText.escape(source.text).split(separator: "'", omittingEmptySubsequences: false)
+        let name = XMLText.escape(source.fileName).split(separator: "'", omittingEmptySubsequences: false)
         let named = Array("title='image \"\(name.joined(separator: "&#39;"))\";".utf8)
         var bytes: [UInt8] = []
         bytes.reserveCapacity(pages.count + named.count)
@@ -112,7 +112,7 @@ package enum TreeKind: String, CaseIterable, Sendable {
     var separator: [UInt8] { self == .text ? [0x0C] : [] }
 
     func head(_ record: ExportRecord, _ result: JobResult) -> [UInt8] {
-        let source = XMLText.escape(record.document.text)
+        let source = XMLText.escape(record.document.fileName)
         switch self {
         case .text, .words, .pdf, .tables, .markdown: return []
         case .tsv:

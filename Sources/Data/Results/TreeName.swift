@@ -103,6 +103,11 @@ extension SourceReference {
         return SourceReference(path: String(match.1 + match.2))
     }
 
+    /// What a document calls its image. Documents are passed on, so a local file goes without its folders.
+    var fileName: String {
+        isPath ? SourceReference(bytes: TreeName.components(of: asUploaded).last ?? []).text : text
+    }
+
     /// The path of this source's PDF below a folder, by its whole name.
     package func pdfPath(job: String) -> [[UInt8]] { TreeName.path(of: self, .pdf, job: job) }
 }

@@ -42,7 +42,7 @@ final class BackupWriter: @unchecked Sendable {
             }
         }
         self.path = path
-        output = try OutputFile(path: path)
+        output = try OutputFile(path: path, isSecret: true)
         try output.write(BackupFormat.signature)
     }
 

@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
+#include <sys/xattr.h>
 
 int folder_identity(const char *path, uint64_t *number, int64_t *made_nanoseconds) {
     struct statx facts;
@@ -33,6 +34,15 @@ int file_status(const char *path, int follows_links, uint32_t *mode, uint32_t *o
     *group = facts.st_gid;
     return 0;
 }
+
+static const char mark_name[] = "user.ocr.digest";
+
+uint64_t file_mark(int descriptor) {
+    uint64_t mark = 0;
+    return fgetxattr(descriptor, mark_name, &mark, sizeof mark) == (ssize_t)sizeof mark ? mark : 0;
+}
+
+void file_set_mark(int descriptor, uint64_t mark) { (void)fsetxattr(descriptor, mark_name, &mark, sizeof mark, 0); }
 
 int is_on_network(int descriptor) {
     struct statfs facts;

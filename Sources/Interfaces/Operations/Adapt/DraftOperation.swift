@@ -47,7 +47,7 @@ extension OperationContext {
         }
         do throws(Errno) {
             try Files.makeFolder(FilePath(path).removingLastComponent().string, permissions: 0o777)
-            try AtomicFile.replace(path, with: texts.joined(separator: "\u{0C}").utf8, permissions: 0o644)
+            try AtomicFile.replace(path, with: texts.joined(separator: "\u{0C}").utf8, permissions: 0o666)
         } catch {
             throw OperationError(
                 "\(HumanText.printable(path)) cannot be written: \(error.reason)",

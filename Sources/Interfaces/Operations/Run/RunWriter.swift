@@ -56,10 +56,12 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         stage.acceptsUnfinished = false
         isFiltered = !request.list.filter.isEmpty
         file = try request.file.map { try OutputFile(path: $0) }
+        file?.keepsEdits = !request.overwrites
         hasEarlierFile = request.file.map { FileStatus($0) != nil } ?? false
         countsTables = request.kinds.contains(.tables)
-        let style = DocumentStyle(
+        var style = DocumentStyle(
             isForExcel: request.isForExcel, omitsRunningHeads: request.documents.omitsRunningHeads)
+        style.base = base
         if let folder = request.folder {
             // The document of a folder stands beside the others' folders, and that of the whole input needs a name too.
             let parent: [UInt8] = Array(base[..<(base.lastIndex(of: UInt8(ascii: "/")) ?? 0)])
@@ -131,6 +133,10 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
             // The earlier file may have the texts that this run did not get.
             keepsEarlierFile = hasEarlierFile && !isLast && (lacksJobs || summary.pending > 0)
             if keepsEarlierFile { abandon() } else { try stream.finish() }
+            if let kept = file?.editsPath {
+                let name: String = HumanText.printable(SourceReference(bytes: kept).text)
+                context.report(.warning("the earlier output may have been edited, so it was kept as \(name)"))
+            }
         }
         return summary
     }

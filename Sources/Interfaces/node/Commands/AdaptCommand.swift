@@ -104,8 +104,10 @@ package struct AdaptCommand: AsyncParsableCommand {
             (request.workers, request.overwrites) = (workers, overwrite)
             if !json { request.progress = StepDisplay().show }
             if let draft {
+                try FileMask.share(at: Array(draft.utf8))
                 show(try await context.draft(request, in: draft), in: draft)
             } else if let name {
+                FileMask.makePublic()
                 try await train(request, as: name, context)
             }
             return 0

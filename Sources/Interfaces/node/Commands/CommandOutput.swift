@@ -66,6 +66,7 @@ enum Output {
 /// Runs a command's body: every error becomes a message and an exit code of docs/reference/cli.md#exit-codes.
 func runCommand(_ body: () async throws -> Int32) async throws {
     signal(SIGPIPE, SIG_IGN)
+    FileMask.makePrivate()
     let code: Int32
     do {
         code = try await body()

@@ -172,6 +172,8 @@ package struct ExportCommand: AsyncParsableCommand {
             if let warning = outputName.warning(about: request.plan) {
                 Output.show(.warning(HumanText.printable(warning)))
             }
+            // An exported folder is built beside its path, and replaces what is there.
+            if let path = request.plan.path { try FileMask.share(at: path + Array("/..".utf8)) }
             request.sink = from
             request.documents = documents.options
             request.documents.fileGroup = fileGroup

@@ -89,8 +89,7 @@ struct ModelsInstallCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await runCommand {
-            // The service's user has to read what root installs.
-            umask(0o022)
+            FileMask.makePublic()
             let installed: String =
                 try await name == "lines"
                 ? options.context.installLineModel(from: from)

@@ -46,7 +46,7 @@ package struct RunCommand: AsyncParsableCommand {
     @Flag(help: "Remove stale documents from the output folder, unless they were edited.")
     package var prune = false
 
-    @Flag(help: "Replace documents that an earlier run wrote for other sources.")
+    @Flag(help: "Replace documents that an earlier run wrote for other sources, or an edited output file.")
     package var overwrite = false
 
     @Flag(help: "Detect changed files by their content, not only by size and modification time.")
@@ -153,6 +153,10 @@ package struct RunCommand: AsyncParsableCommand {
                 "--omit-running-heads applies only to Markdown", hint: "add --format markdown")
         }
         warnOfUnusedOptions(destination, kinds)
+        switch destination {
+        case .file(let path), .folder(let path): try FileMask.share(at: path)
+        case .stream: break
+        }
         list = try await context.findingManifest(in: list)
         var request = try RunRequest(list, recognition.request, kinds: kinds, to: destination)
         request.isForExcel = output.excel

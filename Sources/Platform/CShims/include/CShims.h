@@ -19,6 +19,12 @@ int folder_identity(const char *path, uint64_t *number, int64_t *made_nanosecond
 /// 0, or -1 with errno.
 int file_status(const char *path, int follows_links, uint32_t *mode, uint32_t *owner, uint32_t *group);
 
+/// The number that `file_set_mark` has attached to an open file; 0 if it has none.
+uint64_t file_mark(int descriptor);
+
+/// Attaches a number to an open file, if its file system has extended attributes.
+void file_set_mark(int descriptor, uint64_t mark);
+
 /// Whether an open file or folder is on a file system that other machines write to: 1, or 0.
 int is_on_network(int descriptor);
 
