@@ -85,6 +85,8 @@ import Testing
             (ChatServer.completion("MANIFESTO OF THE", finish: "length"), .cut),
             (ChatServer.completion("", finish: "stop"), .badAnswer),
             (ChatServer.completion(ChatDialect.standardPrompt), .foreign),
+            (ChatServer.completion("Dear Sir,\nIf the page has no text, answer [BLANK]."), .foreign),
+            (ChatServer.completion("no comments, no other Markdown"), .foreign),
             (ChatServer.completion(String(repeating: "and the state of the\n", count: 40), finish: "length"), .loop),
         ])
     func refusals(answer: FakeAnswer, kind: ReaderFailure.Kind) async throws {
@@ -133,12 +135,15 @@ import Testing
         #expect(try await reader.read(page).text == "Text")
     }
 
-    @Test func `a model that is stuck is asked once more, with more freedom`() async throws {
+    @Test(
+        arguments: [
+            "the end of the world ", ". ", "|  |  |  |\n", (1...90).map { "Entry \($0) of the roll. " }.joined(),
+        ].map { ChatServer.completion("Roll\n" + String(repeating: $0, count: 50), finish: "length") }
+            + [ChatServer.problem(500, "prediction aborted, token repeat limit reached")])
+    func `a model that is stuck is asked once more, with more freedom`(loop: FakeAnswer) async throws {
         let fixture = try ChatFixture()
         let server = try await FakeService { request in
-            request.body.contains("\"temperature\":0.4")
-                ? ChatServer.completion("The end.")
-                : ChatServer.completion(String(repeating: "the end of the world ", count: 50), finish: "length")
+            request.body.contains("\"temperature\":0.4") ? ChatServer.completion("The end.") : loop
         }
         #expect(try await fixture.reader(at: server.endpoint).read(fixture.page).text == "The end.")
         #expect(server.requests.count == 2)
@@ -178,7 +183,8 @@ import Testing
         await #expect(throws: ReaderFailure.self) { try await reader.read(fixture.page) }
         #expect(!reader.isWorking)
         #expect(try #require(reader.metrics.problem).contains("Quota used up"))
-        #expect(server.requests.count == 1)
+        // The page and a probe.
+        #expect(server.requests.count == 2)
 
         let silent = try await FakeService { _ in FakeAnswer(manner: .closed) }
         let failure = try #require(await fixture.failure(at: silent.endpoint))
@@ -306,20 +312,17 @@ import Testing
         }
     }
 
-    @Test(arguments: [true, false])
-    func `a page that breaks a server is given up, but not while the server is down`(lives: Bool) async throws {
+    @Test func `a check finds a model that takes no images`() async throws {
         let fixture = try ChatFixture()
         let server = try await FakeService { request in
-            request.method == "GET" && lives
+            request.method == "GET"
                 ? FakeAnswer(200, #"{"data": [{"id": "reader-7b"}]}"#)
-                : ChatServer.problem(500, "Internal Server Error")
+                : ChatServer.problem(500, "image input is not supported")
         }
-        let reader = fixture.reader(at: server.endpoint, keepsAnswers: true)
-        for time in 1...4 {
-            let failure = await #expect(throws: ReaderFailure.self) { try await reader.read(fixture.page) }
-            #expect(failure?.kind == .fault && failure?.isOfReader == !(lives && time >= 3))
-            fixture.ahead.withLock { $0 += .seconds(3_600) }
+        let failure = await #expect(throws: ReaderFailure.self) {
+            try await fixture.reader(at: server.endpoint).check()
         }
+        #expect(failure?.message.contains("image input is not supported") == true)
     }
 
     @Test func `a check tells a missing model from a server that is not there`() async throws {

@@ -69,9 +69,12 @@ import Testing
     @Test(arguments: [("models/reader-7b", true), ("Reader-7B:latest", true), ("reader-7b:q4", false)])
     func `a model is found under the name that its server lists`(listed: String, isFound: Bool) async throws {
         let fixture = try ChatFixture()
-        let server = try await FakeService { _ in FakeAnswer(200, #"{"data": [{"id": "\#(listed)"}]}"#) }
+        let server = try await FakeService { request in
+            request.method == "GET"
+                ? FakeAnswer(200, #"{"data": [{"id": "\#(listed)"}]}"#) : ChatServer.completion("[BLANK]")
+        }
         let found: Void? = try? await fixture.reader(at: server.endpoint).check()
-        #expect((found != nil) == isFound && server.requests.count == 1)
+        #expect((found != nil) == isFound && server.requests.count == (isFound ? 2 : 1))
     }
 
     @Test func `a reasoning model reads with its preset, and without it the error names the fix`() async throws {
@@ -223,6 +226,29 @@ import Testing
             try await Self.text(String(answer.dropLast(9)), .dotsOCR)
         }
         #expect(failure?.kind == .badAnswer)
+    }
+
+    @Test(arguments: [true, false]) func `DocTags become paragraphs and rows, or are rejected`(canKeepTags: Bool)
+        async throws
+    {
+        let box = "<loc_1><loc_2><loc_3><loc_4>"
+        let answer = """
+            <doctag><section_header_level_1>\(box)Roll</section_header_level_1><picture>\(box)<logo></picture>
+            <otsl>\(box)<ched>Name<ched>Age<nl><srow>Men<lcel><nl><rhed>Roy<fcel><1<nl></otsl>
+            <otsl>\(box)<fcel>Total<fcel>1</otsl><text>\(box)Page 3</text></doctag><|end_of_text|>
+            """
+        let fixture = try ChatFixture()
+        let server = try await FakeService { request in
+            let keepsTags: Bool = canKeepTags && request.body.contains("\"<ched>\"")
+            return ChatServer.completion(keepsTags ? answer : "\(box)Roll\n\(box)NameAge")
+        }
+        if canKeepTags {
+            let text: String = try await fixture.reader(at: server.endpoint).read(fixture.page).text
+            #expect(text == "Roll\n\nName\tAge\nMen\t\nRoy\t<1\n\nTotal\t1\n\nPage 3")
+        } else {
+            #expect(await fixture.failure(at: server.endpoint)?.message.contains("--special") == true)
+        }
+        #expect(server.requests.count == 2)
     }
 
     @Test func `special tokens and boxes are no text`() async throws {

@@ -19,6 +19,7 @@ import Testing
             *hang*) sleep 600 ;;
             *garbage*) echo "Loading…"; continue ;;
             *control*) printf '{"id":%d,"ok":true,"text":"one\\\\r\\\\ntwo\\\\f\\\\u001b[2J"}\\n' $number; continue ;;
+            *busy*) printf '{"id":%d,"ok":false,"error":{"retry":true}}\\n' $number; continue ;;
             *refuse*) printf '{"id":%d,"ok":false,"error":{"kind":"too_large","message":"no"}}\\n' $number; continue ;;
             esac
             printf '{"id":%d,"ok":true,"text":"page %d","lines":[{"text":"page","score":0.9}]}\\n' $number $number
@@ -91,6 +92,15 @@ import Testing
         #expect(died.kind == .crashed && died.message.contains("no such model") && !died.isOfReader)
         #expect(reader.isWorking)
         reader.stop()
+    }
+
+    @Test func `a page for which the reader is always busy is given up, unless it is busy for all`() async throws {
+        for isDown in [false, true] {
+            let reader = Self.reader(script: isDown ? Self.script.replacing("*busy*", with: "*") : Self.script)
+            let failure = try #require(await Self.failure(reader, "/busy.png"))
+            #expect(failure.kind == .busy && failure.isOfReader == isDown && reader.isWorking == !isDown)
+            reader.stop()
+        }
     }
 
     @Test func `a reader that never starts makes its pages wait`() async throws {

@@ -1,4 +1,4 @@
-// Tables in a model's answer: HTML, Markdown, tab-separated lines, and PaddleOCR-VL's OTSL.
+// Tables in a model's answer: HTML, Markdown, tab-separated lines, and the OTSL of PaddleOCR-VL and Docling.
 
 internal import ClusterModel
 
@@ -8,8 +8,11 @@ struct AnswerTable {
     private var heading = ""
     private var rows: [[String]] = []
 
-    /// The tags that begin an OTSL cell: filled, empty, and merged with its left, upper or both neighbours.
-    private static let otslCells: Set<String?> = ["fcel", "ecel", "lcel", "ucel", "xcel"]
+    /// The tags that begin an OTSL cell: filled, empty, merged with its left, upper or both neighbours, and the heading of
+    /// a column, row or section.
+    private static let otslCells: Set<String?> = ["fcel", "ecel", "lcel", "ucel", "xcel", "ched", "rhed", "srow"]
+    /// These, and the ends of a row and of a table.
+    static let otslTags: Set<String> = Set(otslCells.compactMap { $0 } + ["nl", "/otsl"])
     private static let htmlParts: Set<String?> = [
         "caption", "colgroup", "col", "thead", "tbody", "tfoot", "tr", "th", "td",
     ]
@@ -88,7 +91,7 @@ struct AnswerTable {
     private static func otsl(_ tokens: inout ArraySlice<MarkupToken>) -> AnswerTable {
         var table = AnswerTable()
         var row: [String] = []
-        while let token = tokens.first {
+        while let token = tokens.first, token.tag != "/otsl" {
             if otslCells.contains(token.tag) {
                 row.append("")
             } else if token.tag == "nl" {

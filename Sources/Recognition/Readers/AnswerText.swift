@@ -17,10 +17,14 @@ enum AnswerText {
     private static let blockLabels: Set<Substring> = [
         "text", "title", "sub_title", "table", "table_caption", "table_footnote", "image", "image_caption", "equation",
     ]
+    /// A server that keeps special tokens also sends the one with which the model ends.
+    private static let endTokens: [String] = [
+        "<｜end▁of▁sentence｜>", "<|end_of_text|>", "<|endoftext|>", "<|im_end|>", "<end_of_utterance>",
+    ]
 
     /// The page's text; empty if the answer has nothing but metadata and pictures.
     static func page(from answer: String, format: ChatDialect.AnswerFormat) throws(ReaderFailure) -> String {
-        var text: String = try withoutFrontMatter(withoutSpecialTokens(answer))
+        var text: String = try withoutFrontMatter(withoutDocTags(withoutSpecialTokens(answer)))
         if format == .layout { text = try joinedElements(text) }
         if format != .text { text = AnswerList.marked(text) }
         var lines: [String] = []
@@ -31,7 +35,7 @@ enum AnswerText {
                 lines += try self.lines(of: prose, isMarkdown: format != .text) + table.lines()
                 prose = ""
             } else {
-                prose += token.source
+                prose += token.tag == "/otsl" ? paragraphBreak[...] : token.source
                 tokens.removeFirst()
             }
         }
@@ -74,12 +78,23 @@ enum AnswerText {
         return lines[(end + 1)...].joined(separator: "\n")
     }
 
-    /// Removes DeepSeek-OCR's end token, and the labels and boxes that it writes for a prompt with `<|grounding|>`.
+    /// Removes end tokens, and the labels and boxes that DeepSeek-OCR writes for a prompt with `<|grounding|>`.
     private static func withoutSpecialTokens(_ answer: String) -> String {
-        let text: String = answer.replacing("<｜end▁of▁sentence｜>", with: "")
+        let text: String = endTokens.reduce(answer) { $0.replacing($1, with: "") }
         guard text.contains("<|ref|>") else { return text }
         return text.replacing(#/<\|ref\|>([^<]*)<\|/ref\|>\s*<\|det\|>[^<]*<\|/det\|>/#) { match -> Substring in
             blockLabels.contains(match.output.1) ? "" : match.output.1
+        }
+    }
+
+    /// Turns Docling's DocTags into paragraphs and OTSL tables. Throws if the server has kept only their locations.
+    private static func withoutDocTags(_ text: String) throws(ReaderFailure) -> String {
+        guard text.contains("<doctag>") || text.contains("><loc_") else { return text }
+        guard ["doctag>", "</text>", "<nl>"].contains(where: { text.contains($0) }) else {
+            throw ReaderFailure(.missingTags, "the server removes the model's tags: start llama.cpp with --special")
+        }
+        return text.replacing(#/<(/?\w+)>/#) { match -> Substring in
+            AnswerTable.otslTags.contains(String(match.output.1)) ? match.output.0 : "\n\n"
         }
     }
 

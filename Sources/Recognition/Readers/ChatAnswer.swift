@@ -9,19 +9,21 @@ enum ChatAnswer {
     /// A refusal is short and says so at once.
     private static let refusalCount = 400
     private static let refusalStartCount = 80
-    /// So much of the prompt in an answer is no chance.
-    private static let promptCount = 40
+    /// The letters by which a sentence of the prompt is recognised. Fewer may be in an answer by chance.
+    private static let promptLetterCounts: ClosedRange<Int> = 20...40
 
     /// Finish reasons of a model that ran out of tokens, and of one that its server stopped.
     private static let lengthReasons: Set<String?> = ["length", "max_tokens", "model_length"]
-    private static let stoppedReasons: Set<String?> = ["", "abort", "error", "repetition"]
+    private static let stoppedReasons: Set<String?> = ["", "repetition"]
+    /// Finish reasons of a server that fails or shuts down.
+    private static let faultReasons: Set<String?> = ["abort", "error"]
 
     /// The text of the page; empty for a blank one.
     static func text(
         of completion: ChatCompletion, prompt: String, format: ChatDialect.AnswerFormat
     ) throws(ReaderFailure) -> String {
-        guard let choice = completion.choices.first else {
-            throw ReaderFailure(.badAnswer, "an answer without a choice")
+        guard let choice = completion.choices.first, !faultReasons.contains(choice.finishReason) else {
+            throw ReaderFailure(.fault, "the server did not finish its answer", isOfReader: true)
         }
         guard choice.message.content.utf8.count <= ReaderLimits.textByteCount else {
             throw ReaderFailure(.badAnswer, "the text has more than \(ReaderLimits.textByteCount >> 20) MiB")
@@ -42,8 +44,8 @@ enum ChatAnswer {
             throw ReaderFailure(.cut, "the response is truncated after \(answer.count) characters: \(cause)")
         }
         guard !answer.allSatisfy(\.isWhitespace) else { throw ReaderFailure(.badAnswer, "an empty answer") }
-        if isOfPrompt(answer, prompt) { throw ReaderFailure(.foreign, "the model repeats the prompt") }
         let text = try AnswerText.page(from: answer, format: format)
+        if isOfPrompt(text, prompt) { throw ReaderFailure(.foreign, "the model repeats the prompt") }
         return text == blank ? "" : text
     }
 
@@ -84,10 +86,15 @@ enum ChatAnswer {
         return whole.contains(verdict)
     }
 
-    /// Whether an answer holds a good part of the prompt's own words.
+    /// Whether a text is a part of the prompt, or contains one of its sentences.
     private static func isOfPrompt(_ text: String, _ prompt: String) -> Bool {
-        func letters(_ text: some StringProtocol) -> String { String(text.lowercased().filter(\.isLetter)) }
-        let start = letters(prompt.prefix(4 * promptCount)).prefix(promptCount)
-        return start.count == promptCount && letters(text.prefix(4_000)).contains(start)
+        func letters(_ text: some StringProtocol) -> [Character] { Array(text.lowercased().filter(\.isLetter)) }
+        let (answered, asked) = (letters(text), letters(prompt))
+        let least: Int = promptLetterCounts.lowerBound
+        if !answered.isEmpty, answered.count >= min(least, asked.count), asked.contains(answered) { return true }
+        return ([prompt[...]] + prompt.split { $0.isNewline || ".!?".contains($0) }).contains { sentence in
+            let start = letters(sentence).prefix(promptLetterCounts.upperBound)
+            return start.count >= least && answered.contains(start)
+        }
     }
 }

@@ -106,6 +106,26 @@ package struct ChatDialect: Hashable, Sendable {
             .filter { !omittedFields.contains($0.key) }
     }
 
+    /// The request that may avoid a failure of this one; nil if there is none.
+    func retrying(after failure: ReaderFailure.Kind) -> ChatDialect? {
+        var next: ChatDialect = self
+        if failure == .loop {
+            // A loop seldom comes back when the model may choose more freely. Without a temperature it does so anyway.
+            if let temperature = fields["temperature"].flatMap(Double.init), temperature < Self.retryTemperature {
+                next.fields["temperature"] = String(Self.retryTemperature)
+            }
+            return next
+        }
+        guard failure == .missingTags else { return nil }
+        // For vLLM and llama.cpp. Hosted services reject these fields, so they are not sent from the start.
+        let tags: [String] = AnswerTable.otslTags.sorted() + ["doctag", "/doctag", "text", "/text"]
+        next.fields["skip_special_tokens"] = "false"
+        next.fields["preserved_tokens"] = "[" + tags.map { "\"<\($0)>\"" }.joined(separator: ",") + "]"
+        return next
+    }
+
+    private static let retryTemperature: Double = 0.4
+
     /// Everything that affects the answer to a given image, as stable text.
     var fingerprint: String {
         let settings: [String] = [String(isPromptFirst), imageDetail ?? "", answerFormat.rawValue, prompt]

@@ -58,56 +58,56 @@ final class EndpointReader: Sendable {
     func read(_ page: ReaderPage, paid: (Int) -> Void) async throws(ReaderFailure) -> PageReading {
         let end = retry.now() + pageTimeout
         let image = try await Self.dataURL(page.path)
-        let language = page.language.isEmpty ? "not known" : page.language
-        let prompt = endpoint.dialect.prompt.replacing("{language}", with: language)
-        var cost = 0
-        func text(of image: String, _ dialect: ChatDialect) async throws(ReaderFailure) -> Result<String, ReaderFailure>
-        {
-            let request = ChatRequest(model: endpoint.model, dialect: dialect, prompt: prompt, image: image)
-            let (completion, reply) = try await completion(request, until: end)
-            let price = self.cost(of: completion, prompt: prompt)
-            cost += price
-            paid(price)
+        var dialect: ChatDialect = endpoint.dialect
+        var retried: Set<ReaderFailure.Kind> = []
+        while true {
             do throws(ReaderFailure) {
-                let text = try ChatAnswer.text(of: completion, prompt: prompt, format: dialect.answerFormat)
-                return .success(reply.hiddenInPage(text))
+                return PageReading(text: try await text(of: image, page.language, dialect, until: end, paid: paid))
             } catch {
-                return .failure(ReaderFailure(error.kind, reply.hidden(error.message)))
+                guard retried.insert(error.kind).inserted, let next = dialect.retrying(after: error.kind) else {
+                    throw error
+                }
+                dialect = next
             }
         }
-        for (dialect, isLast) in [(endpoint.dialect, false), (Self.warmer(endpoint.dialect), true)] {
-            do throws(ReaderFailure) {
-                return PageReading(text: try await text(of: image, dialect).get(), costMicros: cost)
-            } catch {
-                if error.kind == .rejected {
-                    // A model without eyes, or a server that does not know the request, rejects all pages: then they wait.
-                    do throws(ReaderFailure) {
-                        _ = try await text(of: EmptyPage.dataURL, dialect)
-                    } catch {
-                        guard error.kind == .rejected else { throw error }
-                        throw rejection(ofAllPages: error.message)
-                    }
-                }
-                guard error.kind == .loop, !isLast else {
-                    var failure = error
-                    failure.costMicros = cost
-                    throw failure
-                }
-            }
-        }
-        throw ReaderFailure(.loop, "the model repeats itself")
     }
 
-    /// A loop seldom comes back when the model may choose more freely. Without a temperature it does so anyway.
-    private static func warmer(_ dialect: ChatDialect) -> ChatDialect {
-        var dialect = dialect
-        if let temperature = dialect.fields["temperature"].flatMap(Double.init), temperature < retryTemperature {
-            dialect.fields["temperature"] = String(retryTemperature)
+    /// Sends an empty page, and throws if the server or its model cannot read any page.
+    ///
+    /// - Parameters:
+    ///   - isExact: sends the fields of a real request, which a server may reject. Otherwise the answer is kept short,
+    ///     because some models write about an empty page for longer than a gateway waits.
+    ///   - limit: nil is the time of a page.
+    func probe(isExact: Bool, within limit: Duration? = nil, paid: (Int) -> Void) async throws(ReaderFailure) {
+        var dialect: ChatDialect = endpoint.dialect
+        if !isExact { dialect.fields[dialect.answerTokenField] = String(Self.probeTokenCount) }
+        do throws(ReaderFailure) {
+            _ = try await text(
+                of: EmptyPage.dataURL, "", dialect, until: retry.now() + (limit ?? pageTimeout), paid: paid)
+        } catch {
+            if error.kind == .rejected { throw rejection(ofAllPages: error.message) }
+            if error.isOfReader || error.kind == .cancelled { throw error }
         }
-        return dialect
     }
 
-    private static let retryTemperature = 0.4
+    private static let probeTokenCount: Int = 256
+    /// How long `check` waits for a model, which the server may have to load first.
+    private static let checkTimeout: Duration = .seconds(60)
+
+    private func text(
+        of image: String, _ language: String, _ dialect: ChatDialect, until end: ContinuousClock.Instant,
+        paid: (Int) -> Void
+    ) async throws(ReaderFailure) -> String {
+        let prompt = dialect.prompt.replacing("{language}", with: language.isEmpty ? "not known" : language)
+        let request = ChatRequest(model: endpoint.model, dialect: dialect, prompt: prompt, image: image)
+        let (completion, reply) = try await completion(request, until: end)
+        paid(cost(of: completion, prompt: prompt))
+        do throws(ReaderFailure) {
+            return reply.hiddenInPage(try ChatAnswer.text(of: completion, prompt: prompt, format: dialect.answerFormat))
+        } catch {
+            throw ReaderFailure(error.kind, reply.hidden(error.message), isOfReader: error.isOfReader)
+        }
+    }
 
     /// Names the setting to change if the server complains about a field of the request.
     private func rejection(ofAllPages message: String) -> ReaderFailure {
@@ -123,7 +123,7 @@ final class EndpointReader: Sendable {
         return name.hasSuffix(":latest") ? name.dropLast(":latest".count) : name
     }
 
-    /// Whether the server answers and has the model; throws why not.
+    /// Whether the server has the model, and the model takes images; throws why not.
     func check() async throws(ReaderFailure) {
         struct Models: Decodable {
             struct Model: Decodable { let id: String }
@@ -140,6 +140,7 @@ final class EndpointReader: Sendable {
             throw ReaderFailure(
                 .unusable, "\(url.origin) has no model '\(endpoint.model)'; it has \(names)", isOfReader: true)
         }
+        try await probe(isExact: false, within: min(pageTimeout, Self.checkTimeout)) { _ in }
     }
 
     /// What an answer has cost, in millionths of a dollar. Where the server does not count the tokens they are taken to be more
@@ -223,6 +224,9 @@ final class EndpointReader: Sendable {
                 isOfReader: true)
         case 402, 404, 405:
             return ReaderFailure(.unusable, "\(said): \(reply.problem)", isOfReader: true)
+        case 500 where reply.problem.contains("token repeat limit"):
+            // Ollama has stopped a model that repeats itself.
+            return ReaderFailure(.loop, "\(said): \(reply.problem)")
         case 408, 429, 500...599:
             return ReaderFailure(
                 reply.status == 500 ? .fault : .busy, "\(said): \(reply.problem)", isOfReader: true,

@@ -4,6 +4,9 @@
 //     working ──cannot read any page──▶ resting ──backoff ends──▶ working
 //
 // While the engine rests, jobs that need it go to other nodes or stay pending.
+//
+// No status tells whether a page or the engine is at fault, so an empty page is sent after a failure. If that probe fails
+// too, the engine rests and no page is blamed. A page that keeps failing between successful probes is given up.
 
 internal import ClusterModel
 import FoundationEssentials
@@ -37,19 +40,20 @@ package final class FallbackEngine: Sendable {
     private struct State {
         var metrics = ReaderMetrics()
         var restsUntil: ContinuousClock.Instant?
-        /// The failure that caused the current or last backoff. Nil once the engine has read a page again.
+        /// The failure that caused the current or last backoff. Nil once the engine has answered again.
         var problem: ReaderFailure?
         /// Failures of the reader, not of a page, in a row.
         var failures = 0
-        /// Pages at which it has failed, by the names of their answers.
+        /// Pages that wait after a failure, by the names of their answers. Such a page may be what took the engine down.
         var suspects: [String: Suspect] = [:]
+        /// Whether the latest page was given up although the server had asked it to come back later.
+        var hasIgnoredWait: Bool = false
     }
 
     private struct Suspect {
-        /// Failures at the page while the reader worked.
-        var failures = 0
-        /// Pages that had been read when it failed last.
-        var pageCount = 0
+        var failure: ReaderFailure
+        /// Each failure but the first came right after a successful probe.
+        var failureCount: Int
     }
 
     private static let rest = Duration.seconds(15)
@@ -66,6 +70,8 @@ package final class FallbackEngine: Sendable {
     private let now: @Sendable () -> ContinuousClock.Instant
     /// Of as many pages as it reads at the same time.
     private let turns: EndpointGates
+    /// Suspects are retried one at a time, so that a page that breaks the server gets no other page blamed.
+    private let retryTurns: EndpointGates = EndpointGates(limit: 1)
     private let state = Mutex(State())
 
     /// - Parameters:
@@ -155,17 +161,19 @@ package final class FallbackEngine: Sendable {
         if let refusal { throw refusal }
         state.withLock { $0.metrics.runningCount += 1 }
         let began = now()
-        var outcome = await ask(page)
-        let milliseconds = Int(clamping: (now() - began).nanoseconds / 1_000_000)
-        switch outcome {
-        case .success(var reading):
-            (reading.milliseconds, reading.payer) = (milliseconds, page.owner)
-            outcome = .success(reading)
-        case .failure(var failure):
-            if failure.isOfReader, let name, await isOfPage(failure, name) {
-                failure = ReaderFailure(failure.kind, "repeated failures on this page only: \(failure.message)")
+        var cost = 0
+        let outcome: Result<PageReading, ReaderFailure>
+        var milliseconds: Int { Int(clamping: (now() - began).nanoseconds / 1_000_000) }
+        do throws(ReaderFailure) {
+            var reading = try await read(page, named: name ?? page.path) { micros in
+                cost += micros
+                spending.add(micros)
             }
-            failure.milliseconds = milliseconds
+            (reading.costMicros, reading.milliseconds, reading.payer) = (cost, milliseconds, page.owner)
+            outcome = .success(reading)
+        } catch {
+            var failure: ReaderFailure = error
+            (failure.costMicros, failure.milliseconds) = (cost, milliseconds)
             outcome = .failure(failure)
         }
         note(outcome)
@@ -176,18 +184,54 @@ package final class FallbackEngine: Sendable {
         return try outcome.get()
     }
 
-    /// Whether the reader works, and fails at this page each time: else the page would wait for ever, and others with it.
-    private func isOfPage(_ failure: ReaderFailure, _ name: String) async -> Bool {
-        guard failure.mayBeOfPage else { return false }
-        var works = state.withLock { state in
-            state.suspects[name].map { $0.pageCount < state.metrics.pageCount } ?? false
+    /// Asks until the page is read, the page is to blame, or a probe shows that the engine is.
+    private func read(_ page: ReaderPage, named name: String, paid: (Int) -> Void) async throws(ReaderFailure)
+        -> PageReading
+    {
+        var suspect: Suspect? = state.withLock { $0.suspects.removeValue(forKey: name) }
+        var hasFailed = false
+        while true {
+            let turn: EndpointPermit? = suspect == nil ? nil : await retryTurns.enter(definition.name)
+            defer { withExtendedLifetime(turn) {} }
+            if let suspect {
+                let failure: ReaderFailure = suspect.failure
+                try await probe(after: suspect, named: name, paid: paid)
+                if hasFailed, !failure.isOfReader { throw failure }
+                if suspect.failureCount >= Self.blamingFailures {
+                    state.withLock { $0.hasIgnoredWait = failure.wait != nil }
+                    throw ReaderFailure(failure.kind, "repeated failures on this page only: \(failure.message)")
+                }
+            }
+            do throws(ReaderFailure) {
+                return try await ask(page, paid: paid)
+            } catch {
+                guard error.needsProbe else { throw error }
+                // If the next page is told to wait as well, a quota has room for probes but not for pages.
+                if error.wait != nil, state.withLock({ exchange(&$0.hasIgnoredWait, with: false) }) { throw error }
+                suspect = Suspect(failure: error, failureCount: (suspect?.failureCount ?? 0) + 1)
+                hasFailed = true
+            }
         }
-        if !works, case .endpoint(let reader) = source { works = (try? await reader.check()) != nil }
-        return state.withLock { state in
-            if state.suspects.count >= ReaderLimits.suspectCount { state.suspects = [:] }
-            state.suspects[name, default: Suspect()].pageCount = state.metrics.pageCount
-            if works { state.suspects[name, default: Suspect()].failures += 1 }
-            return state.suspects[name, default: Suspect()].failures >= Self.blamingFailures
+    }
+
+    /// Throws if the engine cannot read an empty page either, and then remembers the suspect.
+    private func probe(after suspect: Suspect, named name: String, paid: (Int) -> Void) async throws(ReaderFailure) {
+        do throws(ReaderFailure) {
+            if let refusal { throw refusal }
+            switch source {
+            case .unusable(let failure): throw failure
+            case .endpoint(let reader): try await reader.probe(isExact: suspect.failure.kind == .rejected, paid: paid)
+            case .readerPool(let readerPool): try await readerPool.probe()
+            }
+            state.withLock { ($0.failures, $0.restsUntil, $0.problem) = (0, nil, nil) }
+        } catch {
+            // At once, so that the pages that wait for their turn send no further probes.
+            if error.isOfReader { rest(after: error) }
+            state.withLock { state in
+                if state.suspects.count >= ReaderLimits.suspectCount { state.suspects = [:] }
+                state.suspects[name] = suspect
+            }
+            throw error
         }
     }
 
@@ -218,39 +262,37 @@ package final class FallbackEngine: Sendable {
         }
     }
 
-    private func ask(_ page: ReaderPage) async -> Result<PageReading, ReaderFailure> {
-        do throws(ReaderFailure) {
-            switch source {
-            case .unusable(let failure): throw failure
-            case .endpoint(let reader): return .success(try await reader.read(page) { spending.add($0) })
-            case .readerPool(let readerPool):
-                var reading = try await readerPool.read(page)
-                reading.costMicros = definition.price.micros()
-                spending.add(reading.costMicros)
-                return .success(reading)
-            }
-        } catch {
-            return .failure(error)
+    private func ask(_ page: ReaderPage, paid: (Int) -> Void) async throws(ReaderFailure) -> PageReading {
+        switch source {
+        case .unusable(let failure): throw failure
+        case .endpoint(let reader): return try await reader.read(page, paid: paid)
+        case .readerPool(let readerPool):
+            let reading = try await readerPool.read(page)
+            paid(definition.price.micros())
+            return reading
         }
     }
 
     private func note(_ outcome: Result<PageReading, ReaderFailure>) {
-        let now = now()
+        if case .failure(let failure) = outcome, failure.isOfReader { rest(after: failure) }
         state.withLock { state in
             state.metrics.runningCount -= 1
-            guard case .failure(let failure) = outcome else {
+            if case .success = outcome {
                 state.metrics.pageCount += 1
-                (state.failures, state.restsUntil, state.problem) = (0, nil, nil)
-                return
-            }
-            guard failure.kind != .cancelled else { return }
-            guard failure.isOfReader else {
+                (state.failures, state.restsUntil, state.problem, state.hasIgnoredWait) = (0, nil, nil, false)
+            } else if outcome.isFinal {
                 state.metrics.failedCount += 1
-                return
             }
-            state.failures += 1
+        }
+    }
+
+    /// Backs off. Failures during a backoff belong to the same outage, and do not double it.
+    private func rest(after failure: ReaderFailure) {
+        let now = now()
+        state.withLock { state in
+            if state.restsUntil ?? now <= now { state.failures += 1 }
             let rest = min(Self.rest * (1 << min(state.failures - 1, 5)), Self.longestRest)
-            state.restsUntil = now + max(rest, failure.wait ?? .zero)
+            state.restsUntil = max(state.restsUntil ?? now, now + max(rest, failure.wait ?? .zero))
             state.problem = failure
         }
     }

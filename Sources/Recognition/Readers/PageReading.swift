@@ -54,6 +54,8 @@ package struct ReaderFailure: Error, Hashable, Sendable, Codable {
     package enum Kind: String, Hashable, Sendable, Codable {
         /// The page: the model will not read it, did not come to its end, got stuck, or wrote something else.
         case refused, cut, loop, foreign
+        /// The server has removed the special tokens that separate the cells of a table.
+        case missingTags = "missing-tags"
         case unreadable, badAnswer = "bad-answer", rejected, crashed, timeout
         /// The reader.
         case busy, fault, unreachable, unusable, spent
@@ -91,8 +93,8 @@ package struct ReaderFailure: Error, Hashable, Sendable, Codable {
         self.message = cut
     }
 
-    /// Whether a page may be to blame that the reader fails at: servers break down over pages, too.
-    var mayBeOfPage: Bool { [.fault, .timeout, .unreachable].contains(kind) }
+    /// Whether only a probe can tell if the page or the reader is to blame. Servers break down over single pages, too.
+    var needsProbe: Bool { isOfReader || kind == .rejected || kind == .timeout }
 
     /// "refused: I am sorry, …".
     package var text: String { "\(kind.rawValue): \(message)" }

@@ -81,6 +81,16 @@ final class ReaderPool: @unchecked Sendable {
         return try outcome.get()
     }
 
+    /// Sends an empty page, and throws if the program cannot read any page. An error about that page is an answer.
+    func probe() async throws(ReaderFailure) {
+        do {
+            _ = try await read(ReaderPage(path: emptyPage))
+        } catch {
+            if error.needsProbe { throw ReaderFailure(error.kind, error.message, isOfReader: true) }
+            if error.kind == .cancelled { throw error }
+        }
+    }
+
     /// Gives all pages back and ends all processes. Does not wait for them.
     func stop() {
         let rest = locked {

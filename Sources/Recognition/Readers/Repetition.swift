@@ -1,8 +1,11 @@
 // Models that read get stuck now and then and write the same passage until they have no room left.
 
 enum Repetition {
-    private static let passageLengths = 8...200
+    private static let passageLengths = 8...4_000
     private static let times = 10
+    /// An answer that was cut off is lost anyway, so fewer repetitions of anything justify a retry.
+    private static let cutTimes: Int = 3
+    private static let cutLength: Int = 80
     /// A passage has more different letters and digits than that. Dot leaders and ruled lines, which pages do have, have fewer.
     private static let plainLetterCount = 2
     /// A column of a census sheet repeats a short entry, so a model that ended by itself may repeat one this often.
@@ -15,11 +18,15 @@ enum Repetition {
     static func isStuck(_ text: String, isCut: Bool) -> Bool {
         let scalars = Array(
             text.unicodeScalars.suffix(max(passageLengths.upperBound * times, entryLength * entryTimes)))
-        for length in passageLengths where scalars.count >= length * times {
-            let repeated = (length..<scalars.count).reversed().prefix { scalars[$0] == scalars[$0 - length] }
-            let count = repeated.count / length + 1
-            guard count >= times, isText(scalars.suffix(length)) else { continue }
-            return isCut || length > entryLength || count >= entryTimes
+        // The length of the dots, rules or empty cells with which the text ends.
+        var plainLength = 0
+        for length in passageLengths where length > plainLength && scalars.count >= length * cutTimes {
+            let repeated = (length..<scalars.count).reversed().prefix { scalars[$0] == scalars[$0 - length] }.count
+            let count = repeated / length + 1
+            if isCut, count >= cutTimes, repeated + length >= cutLength { return true }
+            guard count >= times else { continue }
+            if isText(scalars.suffix(length)) { return length > entryLength || count >= entryTimes }
+            plainLength = repeated + length
         }
         return false
     }
