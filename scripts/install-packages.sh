@@ -23,6 +23,7 @@ test | test-system)
         wanted+=("${portable[@]}" openssl)
         wanted+=(chromium clang-format-19 clang-tidy-19 g++-aarch64-linux-gnu iproute2 nftables python3-yaml qemu-user-static
             shellcheck systemd)
+        command -v java >/dev/null || wanted+=(default-jre-headless)
     fi
     # The optional formats: their libraries come with the programs that write the tests' inputs.
     wanted+=(djvulibre-bin fonts-urw-base35 libavif-bin libheif-examples libjxl-tools tesseract-ocr)
@@ -71,6 +72,17 @@ unpack() {
         echo "install-packages: $package cannot be had here; $consequence" >&2
     fi
     rm -rf "$scratch"
+}
+
+# Puts veraPDF, which neither Debian nor PyPI has, into .build/verapdf. It runs on the system's Java.
+install_verapdf() {
+    local target=$root/.build/verapdf package=verapdf=1.31.79
+    if compgen -G "$target/conda-meta/${package/=/-}-*" >/dev/null; then return 0; fi
+    echo "install-packages: installing $package from conda-forge into $target" >&2
+    rm -rf "$target"
+    if ! micromamba create --quiet --yes --no-deps --prefix "$target" --channel conda-forge "$package" >&2; then
+        echo "install-packages: veraPDF needs micromamba and conda-forge; the tests of PDF/A will fail" >&2
+    fi
 }
 
 # Puts pip and uv into .build/installers. uv takes a tenth of pip's CPU time, but would ignore a mirror that pip is told to use.
@@ -133,6 +145,7 @@ finish() {
     if [ "$group" = test-system ]; then
         unpack prometheus promtool "the tests of metrics and alerts will fail"
         unpack nginx nginx "the tests of the reverse proxy will fail"
+        install_verapdf
         install_from_pypi moto
         install_from_pypi tesseract-clients
     fi

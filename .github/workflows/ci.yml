@@ -34,6 +34,11 @@ jobs:
         if: github.ref_type == 'tag'
         run: test "$GITHUB_REF_NAME" = "v$(scripts/version.sh release)"
       - run: apt-get update && apt-get install -y --no-install-recommends make
+      # It installs veraPDF.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       - run: .ci/run
 
   # A package depends on the shared libraries of the system that built it, so each Debian release gets its own.

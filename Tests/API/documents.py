@@ -43,14 +43,14 @@ def pdf(
     return assembled(objects)
 
 
-def assembled(objects: list[bytes]) -> bytes:
+def assembled(objects: list[bytes], header: bytes = b"%PDF-1.7\n", trailer_keys: bytes = b"") -> bytes:
     """A PDF of objects numbered from 1, the catalogue first."""
-    file, table = b"%PDF-1.7\n", b"0000000000 65535 f \n"
+    file, table = header, b"0000000000 65535 f \n"
     for number, body in enumerate(objects, 1):
         table += b"%010d 00000 n \n" % len(file)
         file += b"%d 0 obj\n%s\nendobj\n" % (number, body)
     count = len(objects) + 1
-    trailer = b"trailer\n<</Size %d/Root 1 0 R>>\nstartxref\n%d\n%%%%EOF\n" % (count, len(file))
+    trailer = b"trailer\n<</Size %d/Root 1 0 R%s>>\nstartxref\n%d\n%%%%EOF\n" % (count, trailer_keys, len(file))
     return file + b"xref\n0 %d\n" % count + table + trailer
 
 

@@ -1,6 +1,9 @@
 // The font of text layers. Every code is a unit of UTF-16 and shows the same glyph, half as wide as high. PDF/A wants a font
 // program, so a TrueType file with that one glyph is put together here.
 
+#include <cstdio>
+
+#include "conformance.h"
 #include "writing.h"
 
 namespace {
@@ -50,6 +53,28 @@ std::string font_program() {
     return file.replace(adjustment, 4, word32(0xB1B0AFBA - checksum(file)));
 }
 
+// The entries of /ToUnicode. The codes of a range may differ only in their last byte, and a block has at most 100 ranges.
+std::string ranges(bool allows_private_use) {
+    constexpr int block_size = 64;
+    std::string text;
+    for (int row = 0; row < 256; row++) {
+        // PDF/A forbids U+0000, U+FEFF and U+FFFE, and level A also private use without an explanation.
+        const int first = row << 8, last = row == 0xFF ? 0xFFFD : row == 0xFE ? 0xFEFE : first + 0xFF;
+        char range[32];
+        std::snprintf(range, sizeof range, "<%04X> <%04X> ", std::max(first, 1), last);
+        text += (row % block_size == 0 ? std::to_string(block_size) + " beginbfrange\n" : "") + range;
+        if (row < 0xE0 || row > 0xF8 || allows_private_use) {
+            text.append(range, 6);
+        } else {
+            text += "[";
+            for (int code = first; code <= last; code++) text += "<FFFD>";
+            text += "]";
+        }
+        text += row % block_size == block_size - 1 ? "\nendbfrange\n" : "\n";
+    }
+    return text + "4 beginbfchar <0000> <FFFD> <FEFF> <2060> <FFFE> <FFFD> <FFFF> <FFFD> endbfchar\n";
+}
+
 } // namespace
 
 QPDFObjectHandle pdf::make_font(pdf_contents &contents) {
@@ -71,7 +96,7 @@ QPDFObjectHandle pdf::make_font(pdf_contents &contents) {
         contents,
         "/CIDInit /ProcSet findresource begin 12 dict begin begincmap\n"
         "/CIDSystemInfo << /Registry (Adobe) /Ordering (UCS) /Supplement 0 >> def /CMapName /OCRLayer def /CMapType 2 def\n"
-        "1 begincodespacerange <0000> <FFFF> endcodespacerange\n1 beginbfrange <0000> <FFFF> <0000> endbfrange\n"
+        "1 begincodespacerange <0000> <FFFF> endcodespacerange\n" + ranges(claim_of(contents.document).level != 'A') +
         "endcmap CMapName currentdict /CMap defineresource pop end end\n");
     return add_object(
         contents,

@@ -1,7 +1,7 @@
 // What a document says of itself: what it holds besides its pages, and whether it is signed or PDF/A.
 // No exception leaves this file.
 
-#include "contents.h"
+#include "conformance.h"
 
 #include <qpdf/QPDFEmbeddedFileDocumentHelper.hh>
 #include <qpdf/QPDFFormFieldObjectHelper.hh>
@@ -11,7 +11,6 @@
 namespace {
 
 constexpr size_t field_limit = 100000;
-constexpr size_t metadata_byte_limit = 4 << 20;
 
 } // namespace
 
@@ -78,17 +77,7 @@ bool pdf_contents_is_signed(pdf_contents *contents) {
     return false;
 }
 
-bool pdf_contents_is_archival(pdf_contents *contents) {
-    try {
-        std::string metadata;
-        pdf::Collector collector(metadata, metadata_byte_limit);
-        auto stream = contents->document.getRoot().getKey("/Metadata");
-        if (stream.isStream()) stream.pipeStreamData(&collector, nullptr, 0, qpdf_dl_specialized, true, false);
-        return metadata.find("pdfaid:part") != std::string::npos;
-    } catch (...) {
-        return false;
-    }
-}
+bool pdf_contents_is_archival(pdf_contents *contents) { return pdf::claim_of(contents->document).part != 0; }
 
 size_t pdf_contents_runs(pdf_contents *contents, int index, const pdf_run **runs) {
     try {

@@ -5,6 +5,7 @@
 
 #include <deque>
 
+#include "conformance.h"
 #include "ligatures.h"
 #include "shared_characters.h"
 #include "type3.h"
@@ -64,23 +65,15 @@ std::string srgb_profile() {
     return bytes.replace(24, 12, std::string("\x07\xD0\0\1\0\1\0\0\0\0\0\0", 12));
 }
 
-const char *const archival_metadata =
-    "<?xpacket begin=\"\xEF\xBB\xBF\" id=\"W5M0MpCehiHzreSzNTczkc9d\"?>\n"
-    "<x:xmpmeta xmlns:x=\"adobe:ns:meta/\"><rdf:RDF xmlns:rdf=\"http://www.w3.org/1999/02/22-rdf-syntax-ns#\">\n"
-    "<rdf:Description rdf:about=\"\" xmlns:pdfaid=\"http://www.aiim.org/pdfa/ns/id/\">\n"
-    "<pdfaid:part>2</pdfaid:part><pdfaid:conformance>B</pdfaid:conformance>\n"
-    "</rdf:Description></rdf:RDF></x:xmpmeta>\n<?xpacket end=\"w\"?>";
-
 } // namespace
 
 struct pdf_writer {
-    pdf_writer(pdf_sink sink, bool is_archival) : output(sink), is_archival(is_archival) {
-        output.write("%PDF-1.7\n%\xE2\xE3\xCF\xD3\n");
-    }
+    explicit pdf_writer(pdf_sink sink) : output(sink) {}
 
     void add_image(const pdf_image &image, const pdf_layer &layer) {
         pdf_contents contents;
         contents.document.emptyPDF();
+        conformance.add_image(image);
         use(contents);
         std::string resources, drawing;
         if (image.keys != nullptr) {
@@ -107,15 +100,14 @@ struct pdf_writer {
     }
 
     void copy_page(pdf_contents &contents, int index) {
+        const bool gives_intents = source != contents.document.getUniqueId() && conformance.add_document(contents.document, page_count);
         use(contents);
-        // Nobody has checked a foreign page against the standard.
-        is_archival = is_archival && pdf_contents_is_archival(&contents);
         Object page = contents.pages.at(static_cast<size_t>(index));
         // Some programs list the images of all pages in the resources of each.
         QPDFPageObjectHelper(page).removeUnreferencedResources();
         has_stale_form = pdf::needs_appearances(contents.document.getRoot().getKey("/AcroForm"));
         copy_fields(page, contents.document.getRoot().getKey("/AcroForm"));
-        if (page_count == 0) colour_intents = text_of(contents.document.getRoot().getKey("/OutputIntents"));
+        if (page_count == 0 || gives_intents) colour_intents = text_of(contents.document.getRoot().getKey("/OutputIntents"));
         write_page(page);
     }
 
@@ -163,6 +155,7 @@ struct pdf_writer {
     }
 
     void finish() {
+        if (page_count == 0) throw std::runtime_error("it has no pages");
         write_held_widgets();
         std::string keys = catalogue_keys;
         if (!layers.all.empty()) {
@@ -170,16 +163,14 @@ struct pdf_writer {
                     + layers.off + " ]" + (layers.automatic.empty() ? "" : " /AS [" + layers.automatic + " ]") + " >> >>";
         }
         if (form_count > 0) keys += " /AcroForm " + form_text();
-        // They would change the colours of other documents' pages.
-        if (source_count == 1 && !is_archival && colour_intents != "null") keys += " /OutputIntents " + colour_intents;
-        if (is_archival) {
-            const int profile = ++last_number, metadata = ++last_number;
-            output.write_stream(QPDFObjGen(profile, 0), " /N 3", srgb_profile());
-            output.write_stream(QPDFObjGen(metadata, 0), " /Type /Metadata /Subtype /XML", archival_metadata);
-            keys += " /Metadata " + reference(metadata)
-                   + " /OutputIntents [<< /Type /OutputIntent /S /GTS_PDFA1 /OutputConditionIdentifier (sRGB) /DestOutputProfile "
-                   + reference(profile) + " >>]";
+        const pdf::Claim claim = conformance.claim(page_count);
+        if (claim.part != 0) {
+            if (!conformance.has_intent()) colour_intents = claim.part == '1' ? "null" : write_srgb_intent();
+            output.write_stream(QPDFObjGen(++last_number, 0), " /Type /Metadata /Subtype /XML", pdf::metadata_of(claim));
+            keys += " /Metadata " + reference(last_number);
         }
+        // They would change the colours of other documents' pages.
+        if ((source_count == 1 || claim.part != 0) && colour_intents != "null") keys += " /OutputIntents " + colour_intents;
         output.write_object(
             QPDFObjGen(page_tree, 0), "<< /Type /Pages /Count " + std::to_string(page_count) + " /Kids [" + kids + " ] >>");
         output.write_object(QPDFObjGen(catalogue, 0), "<< /Type /Catalog /Pages " + reference(page_tree) + keys + " >>");
@@ -187,10 +178,18 @@ struct pdf_writer {
         output.finish(0, " /Root " + reference(catalogue) + " /ID [" + id + id + "]", false);
     }
 
+    bool lacks_conformance() const { return conformance.is_wanted() && conformance.claim(page_count).part == 0; }
+
   private:
+    std::string write_srgb_intent() {
+        output.write_stream(QPDFObjGen(++last_number, 0), " /N 3", srgb_profile());
+        return "[<< /Type /OutputIntent /S /GTS_PDFA1 /OutputConditionIdentifier (sRGB) /DestOutputProfile " + reference(last_number) + " >>]";
+    }
+
     // Objects of one document are copied once, however many of its pages have them.
     void use(pdf_contents &contents) {
         if (source == contents.document.getUniqueId()) return;
+        if (source_count == 0) output.write(conformance.claim(0).part == '4' ? "%PDF-2.0\n%\xE2\xE3\xCF\xD3\n" : "%PDF-1.7\n%\xE2\xE3\xCF\xD3\n");
         numbers.clear();
         source = contents.document.getUniqueId();
         source_count += 1;
@@ -364,6 +363,8 @@ struct pdf_writer {
             const bool is_value = ((key == "/V" || key == "/DV" || key == "/Opt") && !value.isName())
                                   || ((key == "/Contents" || key == "/RC" || key == "/CA") && value.isString());
             if (omits_redrawing && key == "/NeedAppearances") continue;
+            // It may use schemas that only the metadata of its own document declares.
+            if (key == "/Metadata" && value.isStream() && conformance.is_wanted()) continue;
             if (is_value && substitutes_values) value = pdf::drawable_value(value, dictionary);
             if (!(is_value && omits_values) && (!is_of_stream || key != "/Length")) text += " " + Object::newName(key).unparse() + " " + text_of(value);
         }
@@ -371,6 +372,7 @@ struct pdf_writer {
     }
 
     std::string value_of(Object object) {
+        conformance.add_object(object);
         if (object.isDictionary()) return "<<" + keys_of(draws_placeholders ? with_placeholders(object) : object, false) + " >>";
         if (!object.isArray()) return object.unparseResolved();
         std::string text = "[";
@@ -394,7 +396,7 @@ struct pdf_writer {
     }
 
     pdf::Output output;
-    bool is_archival;
+    pdf::Conformance conformance;
     int last_number = page_tree, font = 0, page_count = 0;
     std::string kids;
     std::pair<std::string, int> last_profile;
@@ -437,13 +439,15 @@ struct pdf_writer {
     bool separates_shared = false;
 };
 
-pdf_writer *pdf_writer_create(pdf_sink sink, bool is_archival) {
+pdf_writer *pdf_writer_create(pdf_sink sink) {
     pdf_writer *writer = nullptr;
-    pdf::attempt([&] { writer = new pdf_writer(sink, is_archival); });
+    pdf::attempt([&] { writer = new pdf_writer(sink); });
     return writer;
 }
 
 int pdf_writer_form_count(const pdf_writer *writer) { return writer->form_count + (writer->has_loose_fields ? 1 : 0); }
+
+bool pdf_writer_lacks_conformance(const pdf_writer *writer) { return writer->lacks_conformance(); }
 
 void pdf_writer_free(pdf_writer *writer) { delete writer; }
 
@@ -458,7 +462,7 @@ bool pdf_writer_copy_page(pdf_writer *writer, pdf_contents *contents, int index)
 bool pdf_contents_write_excerpt(
     pdf_contents *contents, int index, unsigned removed_text, const pdf_move *moves, size_t move_count, pdf_sink sink) {
     return pdf::attempt([&] {
-        pdf_writer writer(sink, false);
+        pdf_writer writer(sink);
         writer.copy_excerpt(*contents, index, removed_text, {moves, moves + move_count});
         writer.finish();
     });

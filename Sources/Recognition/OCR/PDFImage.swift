@@ -67,9 +67,20 @@ struct PDFImage {
         // A bare code stream has no colour space, readers disagree on alpha channels, and few know high-throughput blocks.
         guard let stream = ImageHeader.codeStream(view), stream.count < view.count,
             [1, 3].contains(stream.uint16(40, bigEndian: true)), (stream.uint16(6, bigEndian: true) ?? 0) & 0x4000 == 0,
-            !isArchival || view.starts(with: "jp2 ", at: 20)
+            !isArchival || isPlainJP2(view.part(0, view.count - stream.count))
         else { return nil }
         return PDFImage("/Filter /JPXDecode", Array(view.bytes), width: header.width, height: header.height)
+    }
+
+    /// Whether the boxes before a code stream give all channels one depth, and one colour space that PDF/A allows.
+    private static func isPlainJP2(_ boxes: ByteView) -> Bool {
+        let colours: [Int] = (0..<boxes.count).filter { boxes.starts(with: "colr", at: $0) }
+        guard boxes.starts(with: "jp2 ", at: 20), colours.count == 1, let colour = colours.first,
+            !(0..<boxes.count).contains(where: { boxes.starts(with: "bpcc", at: $0) })
+        else { return false }
+        // An ICC profile, or sRGB, grey or sYCC by number.
+        return boxes.byte(colour + 4) == 2
+            || boxes.byte(colour + 4) == 1 && [16, 17, 18].contains(boxes.uint32(colour + 7, bigEndian: true))
     }
 
     private static func png(_ view: ByteView, _ header: ImageHeader) -> PDFImage? {

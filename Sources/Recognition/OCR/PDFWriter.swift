@@ -30,15 +30,17 @@ private func require(_ isWritten: Bool) throws(Failure) {
 final class PDFWriter {
     /// A4, in points: the size of a page that has no picture and no known size.
     private static let sheet: (width: Double, height: Double) = (595.44, 841.68)
+    /// The sides of a page that PDF allows, in points.
+    private static let sides: ClosedRange<Double> = 3...14_400
 
     private let handle: OpaquePointer
     private let output: ByteSink
 
     /// - Parameter take: gets the bytes in order.
     /// - Throws: `outOfMemory`.
-    init(isArchival: Bool, take: @escaping (UnsafeRawBufferPointer) -> Void) throws(Failure) {
+    init(take: @escaping (UnsafeRawBufferPointer) -> Void) throws(Failure) {
         let output = ByteSink(take)
-        guard let handle = pdf_writer_create(output.sink, isArchival) else {
+        guard let handle = pdf_writer_create(output.sink) else {
             throw Failure(.outOfMemory, "no memory for a PDF")
         }
         (self.handle, self.output) = (handle, output)
@@ -46,6 +48,9 @@ final class PDFWriter {
 
     /// Documents whose form fields were copied. They share the defaults of the first.
     var formCount: Int { Int(pdf_writer_form_count(handle)) }
+
+    /// Whether the document is not PDF/A, although some page was, or asked for it.
+    var lacksConformance: Bool { pdf_writer_lacks_conformance(handle) }
 
     deinit { pdf_writer_free(handle) }
 
@@ -61,6 +66,8 @@ final class PDFWriter {
                     resolution: 0)
             }
         }
+        let scale: Double = max(Self.sides.lowerBound / min(layer.width, layer.height), 1)
+        func side(_ points: Double) -> Double { min(max(points * scale, Self.sides.lowerBound), Self.sides.upperBound) }
         // In a PDF y counts upward.
         let flip = PageMap(a: 1, b: 0, c: 0, d: -1, x: 0, y: 1)
         let map: PageMap = flip.then(.turn(image?.orientation ?? .upright, width: 1, height: 1)).then(flip)
@@ -69,11 +76,12 @@ final class PDFWriter {
             bytes.withUnsafeBufferPointer { bytes in
                 profile.withUnsafeBufferPointer { profile in
                     var page = pdf_image(
-                        page_width: layer.width, page_height: layer.height,
+                        page_width: side(layer.width), page_height: side(layer.height),
                         matrix: (map.a, map.b, map.c, map.d, map.x, map.y),
                         keys: image == nil ? nil : keys, bytes: bytes.baseAddress, byte_count: bytes.count,
                         profile: profile.baseAddress, profile_byte_count: profile.count,
-                        profile_component_count: Int32(image?.profile?.componentCount ?? 0))
+                        profile_component_count: Int32(image?.profile?.componentCount ?? 0),
+                        is_archival: layer.isArchival)
                     return layer.with(straightens: straightens) { pdf_writer_add_image(handle, &page, $0) }
                 }
             }

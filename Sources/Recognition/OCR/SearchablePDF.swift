@@ -14,12 +14,15 @@ package final class SearchablePDF {
     private static let leastSide: Int = 500
     /// Pages that get a warning of their own.
     private static let namedPageLimit: Int = 5
+    private static let notArchival: String = "the result is not PDF/A"
 
     private let limits: RecognitionLimits
     private let take: (UnsafeRawBufferPointer) -> Void
     /// Nil before the first page of a new document.
     private var writer: PDFWriter?
     private var straightens: Bool = false
+    /// Whether a layer has asked for PDF/A. That also holds for the pages that were not read.
+    private var isArchival: Bool = false
     /// Whether an update has given out bytes, which cannot be taken back.
     private var hasWritten: Bool = false
     private var rendersPages: Bool = false
@@ -48,6 +51,7 @@ package final class SearchablePDF {
         for line in lines.split(separator: 0x0A, omittingEmptySubsequences: false).dropLast() {
             layers.append(try PageLayer(line: line))
         }
+        isArchival = isArchival || layers.contains(where: \.isArchival)
         if let original {
             var decoder = try ImageDecoder(original, pages: .all, limits: limits)
             if layers.isEmpty { layers = Array(repeating: PageLayer(), count: decoder.pageCount) }
@@ -64,13 +68,13 @@ package final class SearchablePDF {
                 }
             }
             for (number, layer) in zip(decoder.pageNumbers, layers) {
-                try add(page: number, of: decoder, layer, to: try begun(layers), byteLimit: nil)
+                try add(page: number, of: decoder, layer, to: try begun(), byteLimit: nil)
             }
         } else {
-            for layer in layers { try begun(layers).add(nil, layer, straightens: false) }
+            for layer in layers { try begun().add(nil, layer, straightens: false) }
         }
         addedCount += layers.count
-        if isLast { try begun(layers).finish() }
+        if isLast { try finish() }
     }
 
     /// The output `pdf`: some pages of a file as a document of their own, straightened where they were deskewed.
@@ -88,7 +92,7 @@ package final class SearchablePDF {
                 isFull = isFull || piece.count > byteLimit - bytes.count
                 if !isFull { bytes += piece }
             }
-            document.straightens = true
+            (document.straightens, document.isArchival) = (true, layers.contains(where: \.isArchival))
             do throws(Failure) {
                 // A new decoder each time, because layers change a PDF's objects.
                 let decoder = try ImageDecoder(original, pages: .all, limits: limits, index: index)
@@ -96,13 +100,13 @@ package final class SearchablePDF {
                     guard let whole = decoder.document, pages.count == decoder.pageCount else { continue }
                     try document.update(whole, layers)
                 } else {
-                    let writer: PDFWriter = try document.begun(layers)
+                    let writer: PDFWriter = try document.begun()
                     for (number, layer) in zip(pages, layers) where !isFull {
                         let share: Int = (byteLimit - bytes.count) / (pages.upperBound - number + 1) * 9 / 10
                         try document.add(
                             page: number, of: decoder, layer, to: writer, byteLimit: way == .reduce ? share : nil)
                     }
-                    try writer.finish()
+                    try document.finish()
                 }
                 let reduced: [String] = ["pictures in the output pdf were reduced to fit; pdf-layer keeps them"]
                 if !isFull { return (bytes, (way == .reduce ? reduced : []) + document.warnings) }
@@ -113,18 +117,25 @@ package final class SearchablePDF {
         throw failure
     }
 
-    private func begun(_ layers: [PageLayer]) throws(Failure) -> PDFWriter {
+    private func begun() throws(Failure) -> PDFWriter {
         if let writer { return writer }
-        let made = try PDFWriter(isArchival: layers.contains(where: \.isArchival), take: take)
+        let made = try PDFWriter(take: take)
         writer = made
         return made
+    }
+
+    private func finish() throws(Failure) {
+        let writer: PDFWriter = try begun()
+        try writer.finish()
+        guard writer.lacksConformance, !warnings.contains(where: { $0.hasPrefix(Self.notArchival) }) else { return }
+        warn("\(Self.notArchival): its pages do not conform together (docs/guides/pdfs.md#pdfa)")
     }
 
     private func warn(_ text: String) { if !warnings.contains(text) { warnings.append(text) } }
 
     private func warnUnlessArchival(_ document: PDFDocument, _ layer: PageLayer) {
         guard layer.isArchival, !document.isArchival else { return }
-        warn("the result is not PDF/A: --pdfa applies to images, and a PDF is not converted")
+        warn("\(Self.notArchival): --pdfa applies to images, and a PDF is not converted")
     }
 
     /// - Parameter page: its number in the result, which may join several documents.
@@ -156,6 +167,7 @@ package final class SearchablePDF {
         throws(Failure)
     {
         var layer: PageLayer = given
+        layer.isArchival = isArchival
         var image: PDFImage?
         do throws(Failure) {
             let (decoder, number) = try file.source(ofPage: page)
@@ -181,6 +193,8 @@ package final class SearchablePDF {
                 } catch {
                     warn("page \(page) may have lost its own text: \(error.detail)")
                 }
+                // The picture of a page is fit for PDF/A.
+                layer.isArchival = isArchival || document.isArchival
                 let (pixels, rendering) = try document.picture(ofPage: number, limits: limits)
                 (layer.width, layer.height) = (72 * rendering.inches.width, 72 * rendering.inches.height)
                 image = try encoded(
@@ -199,7 +213,7 @@ package final class SearchablePDF {
     private func fits(page number: Int, of document: PDFDocument, in byteLimit: Int?) throws(Failure) -> Bool {
         guard let byteLimit else { return true }
         var count: Int = 0
-        let trial = try PDFWriter(isArchival: false) { count += $0.count }
+        let trial = try PDFWriter { count += $0.count }
         return (try? trial.copy(page: number, of: document)) != nil && count <= byteLimit
     }
 

@@ -266,8 +266,10 @@ bool pdf_contents_write_excerpt(
 /// A new document. Each page goes to the sink when it is added.
 typedef struct pdf_writer pdf_writer;
 
-/// Null if out of memory. With `is_archival` it becomes PDF/A-2b, unless a page of another PDF is copied into it.
-pdf_writer *pdf_writer_create(pdf_sink sink, bool is_archival);
+/// Null if out of memory. The document claims PDF/A if all its pages allow the same claim.
+pdf_writer *pdf_writer_create(pdf_sink sink);
+/// Whether it makes no claim, although some page was PDF/A or asked for it.
+bool pdf_writer_lacks_conformance(const pdf_writer *writer);
 void pdf_writer_free(pdf_writer *writer);
 // Documents whose form fields were copied. All those without a form count as one.
 int pdf_writer_form_count(const pdf_writer *writer);
@@ -286,6 +288,8 @@ typedef struct pdf_image {
     const uint8_t *profile;
     size_t profile_byte_count;
     int profile_component_count;
+    /// Asks for PDF/A. The image must be one that PDF/A-2 allows under an RGB output intent.
+    bool is_archival;
 } pdf_image;
 
 bool pdf_writer_add_image(pdf_writer *writer, const pdf_image *image, pdf_layer layer);
