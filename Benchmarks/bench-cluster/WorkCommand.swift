@@ -83,6 +83,7 @@ struct WorkCommand: AsyncParsableCommand {
             var message = Ocr_V1_SubmitMessage()
             message.header.batch = batch
             message.header.language = "eng"
+            message.header.recipe.readsInput = true
             try await writer.write(message)
             for start in stride(from: 0, to: jobs, by: Limits.submissionChunkCount) {
                 message.chunk.entries = (start..<min(jobs, start + Limits.submissionChunkCount)).map { number in
@@ -94,6 +95,8 @@ struct WorkCommand: AsyncParsableCommand {
                 }
                 try await writer.write(message)
             }
+            message.end = Ocr_V1_SubmitEnd()
+            try await writer.write(message)
         } onResponse: { response in
             var copies = UInt32.max
             var accepted: UInt64 = 0

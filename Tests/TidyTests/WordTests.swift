@@ -47,6 +47,7 @@ import Testing
         ("Sources/Node/NodeRuntime/Node.swift", "Task.sleep", "gives open streams a bounded time to end"),
         ("Sources/Node/NodeServices/Admin/AdminService+Watches.swift", "Task.sleep", "polls a watch on any node"),
         ("Sources/Node/NodeServices/Questions/ClusterQuestions+Watches.swift", "Task.sleep", "polls scans on any node"),
+        ("Sources/Node/NodeServices/Submissions/Admissions+Orders.swift", "Task.sleep", "polls work on any node"),
         ("Sources/Node/NodeServices/Submissions/SubmissionIntake.swift", "Task.sleep", "an idle client has no event"),
         ("Sources/Node/NodeServices/Admin/AdminService+Drain.swift", "Task.sleep", "rate of the progress messages"),
         (

@@ -163,7 +163,7 @@ package final class PeerCallGate: Sendable {
     private func addQuestions(to answers: inout PeerHandlers) {
         answers.answer(PeerMethod.Report.self) { [self] request, _ in
             let own = try service.own
-            try await own.watches.rescan(request.rescan, defersSinkCheck: request.defersSinkCheck)
+            try await own.watches.rescan(request)
             let none = ShardSet(layout: own.facts.layout)
             return try await own.ownReport(request.shards.isEmpty ? none : try own.shards(request.shards))
         }

@@ -37,6 +37,16 @@ extension SubmissionRecord {
 }
 
 extension LedgerReader {
+    /// The submissions of a batch's inventory, without the cost of reading its marks.
+    package func submissions(of batch: BatchID, layout: ShardLayout) throws(LedgerError) -> [UInt64: SubmissionRecord] {
+        try read { snapshot, names in
+            guard let index = names.index[batch] else { return [:] }
+            let row = try snapshot.prepare(
+                InventoryRows.inventoryQuery + " AND cell = \(InventoryRows.submissionsCell)")
+            return try InventoryRows.inventory(row, batch: index, layout: layout).submissions
+        }
+    }
+
     /// The open tasks of the live batches. Reads only the batches whose inventories have changed since `earlier`.
     package func openTasks(updating earlier: OpenTasks, layout: ShardLayout) throws(LedgerError) -> OpenTasks {
         try read { snapshot, names in

@@ -97,7 +97,10 @@ struct RunBatch: Sendable {
         case .listed: break
         }
         if line.firstPage ?? 1 <= 1, selection.isUnderWholePrefix(source) { changes.history.listedCount += 1 }
-        guard Self.hasEnded(line), ended.contains(Self.version(line)) else { return }
+        // The cancellation of an earlier run continues through its listing until this run has submitted.
+        guard line.part.outcome == .cancelled || Self.hasEnded(line) && ended.contains(Self.version(line)) else {
+            return
+        }
         if Self.deservesRetry(line) {
             changes.restarted.append(line.job)
         } else {

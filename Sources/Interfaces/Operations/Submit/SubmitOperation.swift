@@ -70,6 +70,13 @@ extension OperationContext {
             }
         }
         let header: SubmitHeader = try request.header()
+        // The node checks the folders of its own commands, but is not told those of other callers.
+        if server != nil || filter != nil, let first = header.sources.first.map(SourceReference.init(bytes:)) {
+            let isMistyped: Bool = await BlockingQueue("sources").run {
+                header.sources.allSatisfy { SourceAccess.isMissingFolder(SourceReference(bytes: $0)) }
+            }
+            if isMistyped { throw SourceAccess.refusal("\(first.text): does not exist") }
+        }
         return try await withNode { [feed] admin in
             let header: SubmitHeader = try await uploadModels(of: header, admin)
             let held: Set<SourceReference> = try await heldWitnesses(of: feed, header, filter: filter, admin)

@@ -65,8 +65,17 @@ extension AdminService {
         }
         let selection: ClusterModel.Operation.Selection
         var candidates: [(text: String, keys: [JobKey])] = []
+        var orders: [(id: UInt64, batch: BatchID)] = []
         if jobs.isEmpty, sources.isEmpty {
             if let name { selection = .batch(try await own.batch(named: name).id) } else { selection = .allBatches }
+            for batch in try await own.batches(named: name).map(\.id) {
+                do {
+                    if let record = try await admissions.order(kind, in: batch) { orders.append((record.id, batch)) }
+                    if kind != .cancel, orders.last?.batch == batch { try await sinks.openSink(of: batch) }
+                } catch let error as OperationError {
+                    response.warnings.append(error.message)
+                }
+            }
         } else {
             candidates = try await self.candidates(
                 jobs: jobs, sources: sources.map { SourceReference(bytes: Array($0)) }, batch: name)
@@ -86,6 +95,9 @@ extension AdminService {
         response.warnings += try await sinks.journalJobCommands(
             for: selection, hasRestarted: count > 0 && kind != .cancel)
         response.unrecorded = !response.warnings.isEmpty
+        for (id, batch) in orders where try await admissions.outlastsScans(id, in: batch) {
+            response.warnings.append("batch \(batch.name) is still being submitted; the rest will be changed as well")
+        }
         response.count = UInt64(count)
         if case .retry = kind { response.count += UInt64(try await sinks.retryPDFs(of: selection)) }
         response.unknownShards = UInt64(missing.count)

@@ -7,6 +7,7 @@ import FoundationEssentials
 import GRPCCore
 import Ledger
 import NodeSupport
+import SwiftProtobuf
 import Wire
 
 /// The validated parameters of a `redo` request: which results to recognise again, and with which options.
@@ -87,7 +88,7 @@ extension AdminService {
             }
         }
         let parameters = try RedoParameters(request)
-        guard request.jobs.isEmpty else { return try await redo(request.jobs, parameters, request.dryRun, response) }
+        guard request.jobs.isEmpty else { return try await redo(jobsOf: request, parameters, response) }
         if !request.hasBatch { try await own.requireMembership("nothing was changed") }
         let named = try await own.batches(named: request.hasBatch ? request.batch : nil)
         if request.hasBatch, let batch = named.first, let first = batch.improves {
@@ -114,27 +115,43 @@ extension AdminService {
         try await sinks.catchUp(firsts)
         let survey = try await questions.survey()
         guard survey.coversAllShards else { throw questions.incomplete(survey, "nothing was changed") }
-        for first in firsts {
-            var pass = try await SecondPass(of: first, parameters, isDryRun: request.dryRun, self)
-            var part = Ocr_V1_PeerExportRequest()
-            part.batch = first.id.name
-            part.generation = first.id.generation
-            part.outcomes = [Outcome.done.name]
-            part.belowConfidence = parameters.belowConfidence
-            var rows: [Ocr_V1_ExportRow] = []
-            func takeRows() async throws {
-                for row in try await questions.current(exchange(&rows, with: [])) where try await pass.take(row) {
-                    try await response.write(pass.progress)
-                }
-            }
-            try await questions.merged(part, questions.chosenNodes(survey)) { row in
-                rows.append(row)
-                if rows.count == Limits.lookupCount { try await takeRows() }
-            }
-            try await takeRows()
-            try await pass.finish()
-            try await response.write(pass.progress)
+        for first in firsts { try await redo(request, in: first, response) }
+    }
+
+    /// Records a second pass and submits the results that exist. The cluster does the same for the others when they are there.
+    func redo(
+        _ request: Ocr_V1_RedoRequest, in first: Batch,
+        _ response: GRPCCore.RPCWriter<Ocr_V1_RedoProgress>
+    ) async throws {
+        var pass = try await SecondPass(of: first, request, admissions)
+        guard !request.dryRun else {
+            try await pass.select(response.write)
+            return try await response.write(pass.progress)
         }
+        var (record, order, earlier) = try await admissions.draft(
+            .redo(request: request.serializedBytes()), in: first.id)
+        record.kind = .client
+        try await changes.announce(record, in: first.id)
+        var failure: (any Error)?
+        do { try await pass.select(response.write) } catch { failure = error }
+        let isSinkDown: Bool = (failure as? OperationError)?.kind == .incomplete && pass.hasQueued
+        let hasMore: Bool = request.jobs.isEmpty && (pass.hasPassedOverJobs || !order.covers.isEmpty)
+        if isSinkDown || failure == nil && (hasMore || pass.progress.unanswered > 0) {
+            (record.run, record.kind) = (record.nextRun, .listing)
+        } else if pass.hasQueued || failure == nil && earlier?.isUnfinished == true && pass.progress.skipped == 0 {
+            record.state = failure == nil ? .finished : .interrupted
+        } else {
+            record = record.withdrawn(after: earlier)
+        }
+        // In a task of its own: this one may be cancelled.
+        try await Task { [record] in try await changes.announce(record, in: first.id) }.value
+        if let failure { throw failure }
+        if record.state == .open {
+            admissions.tasks.wake()
+            try await sinks.reopenAfterChange(first.id)
+            _ = try await admissions.outlastsScans(record.id, in: first.id)
+        }
+        try await response.write(pass.progress)
     }
 
     /// Throws if this node lacks a model that the parameters need besides those of their languages, or if the batch
@@ -151,28 +168,72 @@ struct SecondPass {
     private let parameters: RedoParameters
     private let profile: Profile
     private let isDryRun: Bool
-    private let service: AdminService
+    /// The IDs of the selected jobs; empty if they are selected by confidence.
+    private let jobs: [String]
+    private let admissions: Admissions
     /// Made with the first job that is submitted; of a dry run, the one that is there.
     private var second: BatchID?
     private var submissions: [JobSpecification] = []
     private var complaints: [String: String] = [:]
     var progress = Ocr_V1_RedoProgress()
+    /// Whether some jobs had no first result yet when it selected.
+    private(set) var hasPassedOverJobs: Bool = false
 
-    init(of first: Batch, _ parameters: RedoParameters, isDryRun: Bool, _ service: AdminService) async throws {
-        self.first = first
-        self.parameters = parameters
-        self.isDryRun = isDryRun
-        self.service = service
-        profile = parameters.profile(of: first)
-        try await service.admissions.requireReleases(for: profile)
+    /// Whether it has added jobs, or may have.
+    var hasQueued: Bool { progress.newCount + progress.unanswered > 0 }
+
+    init(of first: Batch, _ request: Ocr_V1_RedoRequest, _ admissions: Admissions) async throws {
+        let parameters = try RedoParameters(request)
+        (self.first, self.parameters, self.admissions) = (first, parameters, admissions)
+        (isDryRun, jobs, profile) = (request.dryRun, request.jobs, parameters.profile(of: first))
         progress.batch = first.id.name
         progress.secondBatch = parameters.name(of: first)
-        second = try await service.own.secondPasses(of: [first.id]).last { $0.id.name == parameters.name(of: first) }?
-            .id
+        second = try await admissions.own.secondPasses(of: [first.id])
+            .last { $0.id.name == parameters.name(of: first) }?.id
+    }
+
+    /// Submits the selected jobs, and reopens a sink that an earlier command could not.
+    ///
+    /// - Parameter report: gets the progress after each chunk.
+    mutating func select(_ report: (Ocr_V1_RedoProgress) async throws -> Void) async throws {
+        if jobs.isEmpty { try await takeLowConfidence(report) }
+        for job in jobs {
+            let detail: Ocr_V1_JobDetail = try await admissions.questions.doneJob(job)
+            let result = try? ResultCodec.decode(Array(detail.result), withOutputs: false)
+            _ = try await take(JobSpecification(detail, batch: first.id), filePageCount: result?.filePageCount)
+        }
+        try await submit()
+        if !isDryRun, try await admissions.sinks.needsReopening(first, mayHaveRestarted: false) {
+            try await admissions.sinks.reopenAfterChange(first.id)
+        }
+        progress.finished = true
+    }
+
+    private mutating func takeLowConfidence(_ report: (Ocr_V1_RedoProgress) async throws -> Void) async throws {
+        let questions: ClusterQuestions = admissions.questions
+        let survey: ClusterSurvey = try await questions.survey()
+        guard survey.coversAllShards else { throw questions.incomplete(survey, "the second pass has not begun") }
+        hasPassedOverJobs = survey.counts[first.id]?.pending ?? 0 > 0
+        var part = Ocr_V1_PeerExportRequest()
+        part.batch = first.id.name
+        part.generation = first.id.generation
+        part.outcomes = [Outcome.done.name]
+        part.belowConfidence = parameters.belowConfidence
+        var rows: [Ocr_V1_ExportRow] = []
+        func takeRows() async throws {
+            for row in try await questions.current(exchange(&rows, with: [])) where try await take(row) {
+                try await report(progress)
+            }
+        }
+        try await questions.merged(part, questions.chosenNodes(survey)) { row in
+            rows.append(row)
+            if rows.count == Limits.lookupCount { try await takeRows() }
+        }
+        try await takeRows()
     }
 
     /// Takes a job; returns whether a chunk was submitted.
-    mutating func take(_ row: Ocr_V1_ExportRow) async throws -> Bool {
+    private mutating func take(_ row: Ocr_V1_ExportRow) async throws -> Bool {
         let specification: JobSpecification
         do throws(PacketError) {
             specification = try CoordinationCodec.decode(row.specification)
@@ -183,7 +244,7 @@ struct SecondPass {
     }
 
     /// - Parameter filePageCount: of a file whose result is that of its first pages.
-    mutating func take(_ job: JobSpecification, filePageCount: Int?) async throws -> Bool {
+    private mutating func take(_ job: JobSpecification, filePageCount: Int?) async throws -> Bool {
         var specification = job
         progress.found += 1
         let language = parameters.language ?? specification.language
@@ -193,7 +254,7 @@ struct SecondPass {
         }
         if complaints[language] == nil {
             complaints[language] =
-                try await service.admissions.complaint(about: language, models: profile.models)?.message ?? ""
+                try await admissions.complaint(about: language, models: profile.models)?.message ?? ""
         }
         if let complaint = complaints[language], !complaint.isEmpty {
             progress.skipped += 1
@@ -211,17 +272,8 @@ struct SecondPass {
         return true
     }
 
-    /// Submits the rest, and reopens a sink that an earlier command could not.
-    mutating func finish() async throws {
-        try await submit()
-        if !isDryRun, try await service.sinks.needsReopening(first, mayHaveRestarted: false) {
-            try await service.sinks.reopenAfterChange(first.id)
-        }
-        progress.finished = true
-    }
-
     /// Submits what was found; answered when it is committed.
-    mutating func submit() async throws {
+    private mutating func submit() async throws {
         guard !submissions.isEmpty else { return }
         defer { submissions = [] }
         if second == nil, isDryRun {
@@ -238,13 +290,13 @@ struct SecondPass {
                 specification: specification)
         }
         let admission =
-            isDryRun ? try await service.admissions.preview(entries) : try await service.changes.admission(of: entries)
+            isDryRun ? try await admissions.preview(entries) : try await admissions.changes.admission(of: entries)
         if let refusal = admission.refusal { throw OperationError(refusal, code: "batch-removed") }
         progress.newCount += UInt64(admission.new + admission.changed)
         progress.knownCount += UInt64(admission.known)
         progress.unanswered += UInt64(admission.unanswered)
         guard !isDryRun else { return }
-        if admission.new + admission.changed > 0 { try await service.sinks.reopenAfterChange(first.id) }
+        if admission.new + admission.changed > 0 { try await admissions.sinks.reopenAfterChange(first.id) }
         let copies = UInt32(admission.copies)
         progress.copies = progress.wantedCopies == 0 ? copies : min(progress.copies, copies)
         progress.wantedCopies = UInt32(admission.wantedCopies)
@@ -254,8 +306,8 @@ struct SecondPass {
         let draft = BatchDraft(
             name: parameters.name(of: first), profile: profile, language: parameters.language ?? first.language,
             createdSeconds: Int64(Date().timeIntervalSince1970), improves: first.id)
-        try await service.admissions.declareModels(of: [draft.language], in: first)
-        switch try await service.changes.reply({ .openBatch($0, draft) }) {
+        try await admissions.declareModels(of: [draft.language], in: first)
+        switch try await admissions.changes.reply({ .openBatch($0, draft) }) {
         case .batch(.opened(let batch, _)): return batch.id
         case .batch(.invalidName(let complaint)):
             throw OperationError.refused("batch-name", "the second pass cannot be called \(draft.name): \(complaint)")

@@ -9,41 +9,44 @@ import Wire
 extension AdminService {
     /// Has named jobs recognised again, whatever their confidence. Each joins the second pass of its batch that was made in the same
     /// way.
-    package func redo(
-        _ jobs: [String], _ parameters: RedoParameters, _ isDryRun: Bool,
+    func redo(
+        jobsOf request: Ocr_V1_RedoRequest, _ parameters: RedoParameters,
         _ response: GRPCCore.RPCWriter<Ocr_V1_RedoProgress>
     ) async throws {
-        guard jobs.count <= Limits.lookupCount else {
+        guard request.jobs.count <= Limits.lookupCount else {
             throw OperationError.badUsage("at most \(Limits.lookupCount) jobs can be specified at once")
         }
-        var byBatch: [String: [Ocr_V1_JobDetail]] = [:]
-        for job in jobs {
-            guard let bits = Bits128(hex: job),
-                let detail = try await questions.details(of: [JobKey(bits)], withResult: true).found[JobKey(bits)],
-                detail.line.outcome == Outcome.done.name
-            else { throw OperationError.notFound("there is no done job \(job)", hint: "see `node show`") }
-            byBatch[detail.line.batch, default: []].append(detail)
+        var byBatch: [String: [Ocr_V1_JobLine]] = [:]
+        for job in request.jobs {
+            let line: Ocr_V1_JobLine = try await questions.doneJob(job).line
+            byBatch[line.batch, default: []].append(line)
         }
-        for (name, details) in byBatch.sorted(by: { $0.key < $1.key }) {
+        for (name, lines) in byBatch.sorted(by: { $0.key < $1.key }) {
             let first = try await own.batch(named: name)
             guard first.improves == nil else {
                 throw OperationError.refused("second-pass", "the batch \(name) is a second pass itself")
             }
             try await checkModels(for: parameters, of: first)
-            let language = parameters.language ?? details[0].line.language
+            let language = parameters.language ?? lines[0].language
             if let complaint = try await admissions.complaint(
                 about: language, models: parameters.profile(of: first).models)
             {
                 throw OperationError.refused("language-not-installed", complaint.message, hint: complaint.hint)
             }
-            var pass = try await SecondPass(of: first, parameters, isDryRun: isDryRun, self)
-            for detail in details {
-                let result = try? ResultCodec.decode(Array(detail.result), withOutputs: false)
-                _ = try await pass.take(
-                    JobSpecification(detail, batch: first.id), filePageCount: result?.filePageCount)
-            }
-            try await pass.finish()
-            try await response.write(pass.progress)
+            var own: Ocr_V1_RedoRequest = request
+            own.jobs = lines.map(\.job)
+            try await redo(own, in: first, response)
         }
+    }
+}
+
+extension ClusterQuestions {
+    /// The job with an ID, and its result. Throws unless it is done.
+    func doneJob(_ job: String) async throws -> Ocr_V1_JobDetail {
+        guard let key = Bits128(hex: job).map(JobKey.init),
+            let detail = try await details(of: [key], withResult: true).found[key],
+            detail.line.outcome == Outcome.done.name
+        else { throw OperationError.notFound("there is no done job \(job)", hint: "see `node show`") }
+        return detail
     }
 }

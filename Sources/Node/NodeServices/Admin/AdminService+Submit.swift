@@ -74,6 +74,8 @@ extension AdminService {
         _ request: GRPCCore.RPCAsyncSequence<Ocr_V1_SubmitMessage, any Swift.Error>, _ call: SubmitCall
     ) async throws {
         var opened: (batch: Batch, header: Ocr_V1_SubmitHeader)?
+        // Stands in for the batch and the record while only the client can find out whether its sources exist.
+        var deferral: OpenStreams.Hold?
         var chunkNumber: UInt64 = 0
         var messages = request.makeAsyncIterator()
         while let message = try await messages.next() {
@@ -84,26 +86,35 @@ extension AdminService {
                     answer: { try await call.answers.send(SubmissionAnswer(told: $0)) })
             }
             guard !call.isComplete else { throw OperationError.badUsage("a submission continues after its end") }
+            if deferral != nil, var (batch, header) = opened {
+                if header.batch.isEmpty { header.batch = batch.id.name }
+                batch = try await record(header, call, canList: false)
+                (opened, deferral) = ((batch, header), nil)
+            }
             switch message.kind {
             case .header(let header):
                 guard opened == nil else { throw OperationError.badUsage("a submission has one header") }
                 if !header.recipe.hasManifest, !header.recipe.isList {
                     try await requireAccess(to: header.recipe.sources)
                 }
-                let batch = try await open(header)
+                let found: SourceProbe = header.dryRun ? SourceProbe() : try await admissions.probe(header)
+                var trial: Ocr_V1_SubmitHeader = header
+                trial.dryRun = true
+                if let absence = found.absence, try await !admissions.isRepeat(header, in: open(trial)) {
+                    throw SourceAccess.refusal(absence)
+                }
+                let isDeferred: Bool = !header.dryRun && !found.canList && header.recipe.split.rest == nil
+                let batch: Batch =
+                    header.dryRun || isDeferred
+                    ? try await open(trial) : try await record(header, call, canList: found.canList)
+                if isDeferred { deferral = own.watches.uploads.hold(batch: batch.id.selector) }
                 opened = (batch, header)
                 var progress = Ocr_V1_SubmitProgress()
                 progress.batch = batch.id.name
                 progress.copies = 1
                 progress.wantedCopies = 1
                 progress.recordsSubmissions = true
-                if !header.dryRun {
-                    if !header.recipe.live { call.running.withLock { $0 = departure.beginSubmission() } }
-                    let intake = SubmissionIntake(admissions, batch: batch)
-                    call.intake = intake
-                    try await intake.open(header)
-                    progress.listsPrefixes = await intake.listing != nil
-                }
+                progress.listsPrefixes = await call.intake?.listing != nil
                 try await call.answers.send(SubmissionAnswer(told: progress))
             case .chunk(let chunk):
                 guard let (batch, header) = opened else {
@@ -131,8 +142,16 @@ extension AdminService {
                 throw OperationError.badUsage("an empty submission message")
             }
         }
-        // A client before 0.2 ends by closing its stream in order; one that is killed breaks the stream.
-        if opened?.header.hasRecipe == false, !Task.isCancelled { call.isComplete = true }
+    }
+
+    /// Finds or makes the batch of a submission, and records the submission there.
+    private func record(_ header: Ocr_V1_SubmitHeader, _ call: SubmitCall, canList: Bool) async throws -> Batch {
+        if !header.recipe.live { call.running.withLock { $0 = departure.beginSubmission() } }
+        let batch: Batch = try await open(header)
+        let intake = SubmissionIntake(admissions, batch: batch)
+        call.intake = intake
+        try await intake.open(header, canList: canList)
+        return batch
     }
 
     private func requireAccess(to sources: [Data]) async throws {
@@ -178,8 +197,6 @@ extension AdminService {
             scope.declared += AdaptedModel.all(in: reading.specification)
         }
         let (language, models) = (languages[0], Set(languages.flatMap(AdaptedModel.all)).sorted())
-        try await admissions.requireReleases(
-            for: profile, language: language, isFromRemoteCaller: header.isFromRemoteCaller)
         let name = naming.name
         // Of a batch that is there its node may be away now.
         if let reader = profile.reader, existing?.profile.reader != reader {

@@ -57,9 +57,13 @@ extension AdminService {
                 let records = WatchRecords(watch, among: before)
                 return records.nextRun(after: stored[records.id], owner: facts.id, boot: facts.boot)
             }
-            if !opened.isEmpty { try await changes.announce(opened, in: batch.id) }
+            let ids: [UInt64] = started.flatMap { WatchRecords($0, among: before).coveredIDs }
+            let records: [SubmissionRecord] = try await opened + admissions.orders(resumedBy: ids, in: batch.id)
+            if !records.isEmpty { try await changes.announce(records, in: batch.id) }
             // Starting a running watch again changes nothing else, and is how a user has its sink checked.
             try await admissions.openingSink(forRecorded: "watch") { try await sinks.reopenSink(of: batch.id) }
+            let repeated: [Watch] = before.filter { watch in started.contains { $0.id == watch.id } }
+            _ = try await withTimeout(Self.stopTimeout) { try await questions.scan(repeated) }
             return try await questions.details(of: started.map(\.id))
         case .refused(let reason): throw OperationError.refused("watch-refused", reason)
         default: throw OperationError("the node did not confirm the watch", code: "internal")

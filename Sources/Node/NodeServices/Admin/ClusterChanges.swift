@@ -66,6 +66,12 @@ struct ClusterChanges: Sendable {
         return try await own.reads.run { try reader.inventory(of: batch) }
     }
 
+    /// The records of a batch's requests, as far as this node knows.
+    func submissions(of batch: BatchID) async throws -> [UInt64: SubmissionRecord] {
+        let (reader, layout) = (own.reader, own.facts.layout)
+        return try await own.reads.run { try reader.submissions(of: batch, layout: layout) }
+    }
+
     /// Merges an update into a batch's inventory. Returns when the live nodes have it.
     func announce(_ update: ClusterModel.Inventory, in batch: BatchID) async throws {
         if case .refused(let reason) = try await reply({ .announce($0, batch, update) }) {
@@ -81,7 +87,7 @@ struct ClusterChanges: Sendable {
     /// The same for several.
     func announce(_ records: [SubmissionRecord], in batch: BatchID) async throws {
         // An inventory forgets its oldest finished records, so due webhooks are written again with each new one.
-        let webhooks: [SubmissionRecord] = try await inventory(of: batch).submissions.values.filter(\.isDueWebhook)
+        let webhooks: [SubmissionRecord] = try await submissions(of: batch).values.filter(\.isDueWebhook)
         try await announce(ClusterModel.Inventory(submissions: webhooks + records), in: batch)
     }
 

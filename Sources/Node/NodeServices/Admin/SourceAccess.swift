@@ -5,7 +5,7 @@ import Glibc
 import SystemSupport
 
 /// Finds out at submission that every job would fail. All calls block.
-enum SourceAccess {
+package enum SourceAccess {
     /// Sources, and entries of a folder, that are tried.
     static let sampleCount: Int = 16
 
@@ -20,6 +20,17 @@ enum SourceAccess {
         throw .refused(
             "source-unreadable", "the node runs as the user \(user), who cannot read \(first.text): permission denied",
             hint: "give \(user) read access to the files and every folder above them, or use `node run`")
+    }
+
+    /// Whether a source is a path that names nothing, and is not named like an image.
+    package static func isMissingFolder(_ source: SourceReference) -> Bool {
+        source.isPath && !ImageFormat.hasExtension(source.bytes)
+            && CPath.with(source.bytes) { access($0, F_OK) != 0 && errno == ENOENT }
+    }
+
+    /// The refusal of a command whose sources are all missing.
+    package static func refusal(_ absence: String) -> OperationError {
+        OperationError(absence, hint: "nothing was submitted; check the name, and the mount", code: "unprocessable")
     }
 
     /// Whether a file cannot be read, or a folder, or any of its first entries.

@@ -28,6 +28,15 @@ extension ClusterQuestions {
         for name in request.outcomes { _ = try NodeAnswers.outcome(named: name) }
         if request.hasAfter { _ = try NodeAnswers.position(request.after) }
         var survey = try await survey()
+        let watches: [Watch] = request.records || request.hasFile ? [] : watches(of: [batch])
+        // Whatever is exported as complete includes the files that the watches have not seen yet.
+        while !watches.isEmpty, survey.completeness(of: batch.id) == .complete,
+            survey.counts[batch.id]?.pending ?? 0 == 0
+        {
+            let isScanned: Bool = try await scan(self.watches(of: [batch]))
+            survey = try await self.survey()
+            if isScanned { break }
+        }
         if request.records {
             // A backup has the running watches, which scan again after a restore.
             survey.evidence[batch.id]?.watches.activeCount = 0
@@ -39,6 +48,7 @@ extension ClusterQuestions {
         header.header.counts = Self.status(of: batch, survey)
         header.header.unknownShards = UInt64(survey.choice.unknown.count)
         header.header.generation = batch.id.generation
+        if let epochs = survey.epochs[batch.id, default: ReportedSum()].value { header.header.epochs = epochs }
         header.header.createdSeconds = batch.createdSeconds
         header.header.outputs = batch.profile.outputs.map(\.rawValue)
         if let sink = batch.sink, !request.hasFile, !request.readsSink { header.header.sink = sink }

@@ -22,10 +22,6 @@ extension ClusterQuestions {
     /// How long `wait` tries to check a sink, or to join a cluster, before it reports what it could not establish.
     private static let unknownTimeout: Duration = .seconds(30)
 
-    /// How often damaged jobs are listed again if there are fewer than were counted, and a node of an earlier release does not
-    /// report its epochs. Superseded parts are never listed.
-    private static let relistLimit: Int = 2
-
     /// How some work goes, until it has ended.
     ///
     /// - Parameter checkSinks: runs when only the sinks of the batches are left to prove.
@@ -37,7 +33,7 @@ extension ClusterQuestions {
         var last: Ocr_V1_WaitProgress?
         var lastWrite: ContinuousClock.Instant?
         var wasFinished = false
-        var relistCount: Int = 0
+        var isScanned: Bool = false
         var stalledSince: ContinuousClock.Instant?
         let begin = ContinuousClock.now
         while true {
@@ -50,6 +46,12 @@ extension ClusterQuestions {
             // A job that ended between two answers of one survey may be done at its primary and still owed by the node
             // that ran it, which was asked earlier. The second survey sees it.
             let isFinished: Bool = Verdict(claim).isProved(apartFrom: .sink)
+            // Only at the end, so that polling a running batch lists nothing.
+            if isFinished, !isScanned, case let watches = watches(of: batches), !watches.isEmpty {
+                isScanned = try await scan(watches)
+                if !isScanned { try await Task.sleep(for: Self.longestPollInterval) }
+                continue
+            }
             let checksSinks: Bool = isFinished && (wasFinished || !isShared)
             wasFinished = isFinished
             if checksSinks { claim.sink = await checkSinks(batches, survey) }
@@ -81,14 +83,6 @@ extension ClusterQuestions {
                 let files: BatchVerdict = try await .of(name, after: WaitProgress(progress), asking: self)
                 // A job that `retry` has restarted meanwhile is in no list of damaged jobs.
                 guard try await haveSameCounts(batches, as: survey) else { continue }
-                let damagedCount: Int = batches.filter { $0.improves == nil }.compactMap { survey.damaged[$0.id] }
-                    .reduce(0, +)
-                if survey.epochs.values.contains(where: { $0.value == nil }), files.count < damagedCount,
-                    files.verdict.shortfall == nil, relistCount < Self.relistLimit
-                {
-                    relistCount += 1
-                    continue
-                }
                 var closing = Ocr_V1_WaitProgress()
                 closing.files = files.message
                 try await response.write(closing)

@@ -1,4 +1,4 @@
-// The listing of S3 prefixes as a cluster task: starting or joining one, running it, and following it for a client.
+// The listing of S3 prefixes as a cluster task: starting one, running it, and following it for a client.
 
 import ClusterModel
 import Coordination
@@ -34,30 +34,27 @@ final class ListingFollower: Sendable {
 }
 
 extension Admissions {
-    /// How long the node tries to reach a bucket before it leaves the listing to the client.
-    private static let probeTimeout: Duration = .seconds(10)
     private static let firstFollowPause: Duration = .milliseconds(10)
     private static let longestFollowPause: Duration = .milliseconds(250)
 
     var tasks: SubmissionTasks { own.watches.tasks }
 
-    /// Starts the listing of prefixes, or joins the one in progress. Returns nil when the client must list them.
+    /// Starts the listing of prefixes. One that is in progress restarts, because objects may have arrived behind its cursor.
+    /// Returns nil when the client must list them.
     func startListing(_ recipe: Ocr_V1_SubmitRecipe, in batch: BatchID) async throws -> ListingFollower? {
         let bytes = recipe.bytes
-        guard SubmissionCodec.recipe(bytes) == recipe, loop.snapshot?.servingNodes.contains(facts.id) == true,
-            await canList(recipe.named)
+        guard SubmissionCodec.recipe(bytes) == recipe, loop.snapshot?.servingNodes.contains(facts.id) == true
         else { return nil }
         let follower = ListingFollower(SubmissionTasks.Key(batch: batch, id: recipe.id()))
         tasks.add(follower)
-        let earlier = try await changes.inventory(of: batch).submissions[follower.key.id]
-        if let earlier, earlier.kind == .listing, earlier.state == .open, earlier.position.totals.error.isEmpty {
-            return follower
-        }
+        let earlier = try await changes.submissions(of: batch)[follower.key.id]
         var record = changes.nextRun(follower.key.id, after: earlier, kind: .listing)
+        // A node that takes the earlier run over at this moment keeps its cursor, and must lose the merge.
+        if earlier?.state == .open { record.run = record.nextRun }
         record.command = recipe.command(batch: batch.name)
         record.recipe = bytes
         record.position.mayHaveFailures = try await history(of: record.id, after: earlier, in: batch).mayHaveFailures
-        try await openingSink(forRecorded: "submission") { try await announce(record, in: batch) }
+        try await openingSink(forRecorded: "submission") { try await announce(beginning: record, in: batch) }
         tasks.wake()
         return follower
     }
@@ -71,35 +68,13 @@ extension Admissions {
         }
     }
 
-    /// Whether this node can list the first prefix of each bucket.
-    private func canList(_ prefixes: [SourceReference]) async -> Bool {
-        let locations = prefixes.compactMap { S3Location($0) }
-        guard locations.count == prefixes.count else { return false }
-        let firsts = Dictionary(locations.map { ($0.bucket, $0) }) { first, _ in first }
-        let s3 = stores.s3
-        return await withTaskGroup(of: Bool.self) { group in
-            group.addTask {
-                for location in firsts.values {
-                    if (try? await s3.page(location, limit: 1)) == nil { return false }
-                }
-                return true
-            }
-            group.addTask {
-                try? await Task.sleep(for: Self.probeTimeout)
-                return false
-            }
-            defer { group.cancelAll() }
-            return await group.next() ?? false
-        }
-    }
-
     /// Reports a listing to the client until it ends or meets an error, whichever node runs it.
     func follow(_ follower: ListingFollower, _ response: GRPCCore.RPCWriter<Ocr_V1_SubmitProgress>) async throws {
         let key = follower.key
         var pause = Self.firstFollowPause
         var last: Ocr_V1_ListingTotals?
         while true {
-            guard let record = try await changes.inventory(of: key.batch).submissions[key.id] else {
+            guard let record = try await changes.submissions(of: key.batch)[key.id] else {
                 throw OperationError("the batch \(key.batch.name) was removed", code: "batch-removed")
             }
             var progress = Ocr_V1_SubmitProgress()

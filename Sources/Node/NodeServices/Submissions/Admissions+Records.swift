@@ -101,6 +101,20 @@ extension SubmissionRecord {
     /// The number of the run that supersedes this one.
     var nextRun: UInt32 { min(run, .max - 1) + 1 }
 
+    /// The record of a request that has left nothing to do. Verdicts, repairs and sinks ignore it.
+    var retired: SubmissionRecord {
+        var record: SubmissionRecord = self
+        (record.state, record.kind, record.recipe) = (.accepted, .repair, [])
+        return record
+    }
+
+    /// The record that leaves a batch as it was before this run, which has changed nothing.
+    func withdrawn(after earlier: SubmissionRecord?) -> SubmissionRecord {
+        guard var record = earlier else { return retired }
+        record.run = nextRun
+        return record
+    }
+
     /// The decoded `cursor`.
     var position: Ocr_V1_SubmissionCursor {
         get { SubmissionCodec.cursor(cursor) }

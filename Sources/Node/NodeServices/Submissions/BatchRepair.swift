@@ -81,10 +81,15 @@ extension ClusterQuestions {
 
     /// Has a repair that is due start now, rather than at the auditor's next survey.
     func promptRepairs(_ survey: ClusterSurvey) {
-        let isDue = survey.repairs.contains {
-            $0.value.stage == .due && survey.evidence[$0.key]?.activeSubmissions == 0
-        }
-        if isDue { own.watches.tasks.prompt() }
+        if survey.repairs.keys.contains(where: survey.mayRepair) { own.watches.tasks.prompt() }
+    }
+}
+
+extension ClusterSurvey {
+    /// Whether a repair is due, and no submission is adding jobs. A second pass that waits for the repair does not count.
+    fileprivate func mayRepair(_ batch: BatchID) -> Bool {
+        repairs[batch]?.stage == .due
+            && !submissions[batch, default: []].contains { $0.order == nil && $0.isActive(ownerBoot: boots[$0.owner]) }
     }
 }
 
@@ -104,7 +109,7 @@ extension Admissions {
             if evidence.unknownShards + evidence.unconfirmed > 0 || evidence.missing > 0 && stage != .exhausted {
                 isSettled = false
             }
-            guard stage == .due, evidence.activeSubmissions == 0 else { continue }
+            guard survey.mayRepair(batch.id) else { continue }
             let inventory = try await changes.inventory(of: batch.id)
             let earlier = inventory.submissions[BatchRepair.id]
             guard earlier?.state != .open else { continue }

@@ -23,7 +23,7 @@ extension ClusterQuestions {
                 continue
             }
             if record.state == .finished {
-                // A runner of an earlier release leaves this to others. A record that is absent may have been forgotten.
+                // Its runner may die before it has written this. A record that is absent may have been forgotten.
                 guard known != nil else { continue }
                 own.changes.checkpoint(record, in: watch.batch)
             }

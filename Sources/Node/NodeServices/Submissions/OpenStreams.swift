@@ -7,7 +7,7 @@ import Wire
 
 /// One node's streams of one kind.
 package final class OpenStreams: Sendable {
-    /// A node reports streams among its watches, under IDs with these prefixes, which earlier releases never ask for.
+    /// A node reports streams among its watches, under IDs with these prefixes.
     enum Kind: String {
         /// It keeps its batch incomplete.
         case upload = "upload:"

@@ -29,7 +29,7 @@ struct RecordedSource: Sendable {
     /// The recorded submissions of a batch, oldest first, then its watches.
     static func all(of batch: BatchID, _ inventory: ClusterModel.Inventory, watches: [Watch]) -> [RecordedSource] {
         let submissions = inventory.orderedSubmissions.filter {
-            $0.kind != .repair && !$0.command.isEmpty && !$0.isWatch
+            $0.kind != .repair && !$0.command.isEmpty && !$0.isWatch && $0.order == nil
         }
         .map { record in
             let recipe = SubmissionCodec.recipe(record.recipe)

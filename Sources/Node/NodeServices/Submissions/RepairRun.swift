@@ -255,9 +255,6 @@ struct RepairRun: Sendable {
     }
 
     private static func furtherParts(of row: Ocr_V1_ExportRow) throws -> [Submission] {
-        guard row.hasSpecification else {
-            throw OperationError("a node runs an older version", hint: "upgrade it", code: "older-node")
-        }
         let first = try CoordinationCodec.decode(row.specification)
         return PageSplit.furtherParts(pageCount: Int(row.filePages)).map { pages in
             var part = first

@@ -1,7 +1,10 @@
 // The record of one client's submission, from its header to its end.
 //
-//     (header, or first entry of a list) ──▶ open ──end, all accepted──▶ finished
-//                                              └──anything else────────▶ interrupted
+//     (header) ──▶ open ──end, all accepted──▶ finished
+//                   ├──the client gives up before its first entry──▶ as it was before
+//                   └──anything else──▶ interrupted
+//
+// The first entry identifies a list. Until it arrives, a provisional record stands in for the list's own.
 //
 // The record of `submit --watch -` is also finished whenever its client is idle, and each later chunk opens it again.
 //
@@ -21,6 +24,8 @@ actor SubmissionIntake {
     private static let checkpointInterval: Duration = .seconds(2)
     /// Rejected inputs that are remembered. Beyond this, a rerun withdraws no failures.
     private static let rejectedLimit: Int = 1_000_000
+    /// Lists of one batch that have a provisional record each. Further ones share the first.
+    private static let provisionalLimit: UInt64 = 16
     /// The client of `submit --watch -` sends the lines that it has read twice a second, so after this long it has none.
     private static let idleTime: Duration = .seconds(1)
 
@@ -31,6 +36,7 @@ actor SubmissionIntake {
         let hadFailures: Bool
         /// Whether it supersedes a run that did not finish.
         let isResumed: Bool
+        let earlier: SubmissionRecord?
     }
 
     private let admissions: Admissions
@@ -40,7 +46,7 @@ actor SubmissionIntake {
     private var unidentified: Ocr_V1_SubmitRecipe?
     /// The sources that the header names and its recipe omits, sorted. They tell apart requests with the same first input.
     private var omitted: [SourceReference] = []
-    /// Stands in for the record of such a list, whose client may be uploading the first files.
+    /// Reports such a list as well, because two that begin at the same moment may choose the same provisional record.
     private var hold: OpenStreams.Hold?
     /// Lasts as long as `submit --watch -` is connected.
     private var connection: OpenStreams.Hold?
@@ -58,8 +64,8 @@ actor SubmissionIntake {
         self.batch = batch
     }
 
-    /// Records the submission, and starts or joins the listing of its prefixes.
-    func open(_ header: Ocr_V1_SubmitHeader) async throws {
+    /// Records the submission, and starts the listing of its prefixes if this node can list them.
+    func open(_ header: Ocr_V1_SubmitHeader, canList: Bool) async throws {
         let (prefixes, rest) = Ocr_V1_SubmitRecipe(header, language: batch.language, origin: admissions.facts.id).split
         if header.recipe.omitsSources {
             omitted = header.sources.map { SourceReference(bytes: Array($0)).withoutSecrets }.sorted()
@@ -73,24 +79,41 @@ actor SubmissionIntake {
             try await open(rest, first: first, command: command)
         } else if let rest, rest.isList {
             unidentified = rest
-            if !rest.live { hold = admissions.own.watches.uploads.hold(batch: batch.id.selector) }
+            if !rest.live {
+                hold = admissions.own.watches.uploads.hold(batch: batch.id.selector)
+                try await open(rest, first: nil, as: try await provisionalID(of: rest))
+            }
         } else if let rest {
             // `run` mirrors its sources as they are now, and its temporary node could never accept a gap.
             try await open(rest, first: nil, mayShrink: header.exactOptions)
         }
         guard let prefixes else { return }
-        if header.hasRecipe { listing = try await admissions.startListing(prefixes, in: batch.id) }
+        if canList { listing = try await admissions.startListing(prefixes, in: batch.id) }
         if listing == nil { try await open(prefixes, first: nil, mayShrink: true) }
     }
 
+    /// An ID that no running list has. A list that was cut before its first entry is repeated by the next one.
+    private func provisionalID(of recipe: Ocr_V1_SubmitRecipe) async throws -> UInt64 {
+        let ids: [UInt64] = (0..<Self.provisionalLimit).map {
+            Ocr_V1_SubmitRecipe.id(InventoryHash.of(recipe.id(), $0))
+        }
+        let known: [UInt64: SubmissionRecord] = try await admissions.changes.submissions(of: batch.id)
+        let unfinished: [SubmissionRecord] = ids.compactMap { known[$0] }.filter(\.isUnfinished)
+        guard !unfinished.isEmpty else { return ids[0] }
+        let boots: [NodeID: Boot] = try await admissions.questions.survey().boots
+        return unfinished.first { !$0.isActive(ownerBoot: boots[$0.owner]) }?.id
+            ?? ids.first { known[$0]?.isUnfinished != true } ?? ids[0]
+    }
+
     /// - Parameter mayShrink: whether this run finishes an interrupted one whatever inputs it has.
-    private func open(_ given: Ocr_V1_SubmitRecipe, first: Data?, command: String? = nil, mayShrink: Bool = false)
-        async throws
-    {
+    private func open(
+        _ given: Ocr_V1_SubmitRecipe, first: Data?, as provisional: UInt64? = nil, command: String? = nil,
+        mayShrink: Bool = false
+    ) async throws {
         let node = admissions.facts.id
-        let known = try await admissions.changes.inventory(of: batch.id).submissions
-        var shared = given.id(first: first)
-        // Earlier releases know a request by its first input alone.
+        let known = try await admissions.changes.submissions(of: batch.id)
+        var shared = provisional ?? given.id(first: first)
+        // Records of earlier releases know a request by its first input alone.
         if first != nil, known[shared] == nil {
             shared = Ocr_V1_SubmitRecipe.id(omitted.reduce(shared) { InventoryHash.of($1.bytes, seed: $0) })
         }
@@ -117,8 +140,8 @@ actor SubmissionIntake {
         parts.append(
             Part(
                 record: record, recipe: recipe, required: required, hadFailures: hadFailures,
-                isResumed: earlier?.isUnfinished == true))
-        try await admissions.announce(record, in: batch.id)
+                isResumed: isUnfinished, earlier: earlier))
+        try await admissions.announce(beginning: record, in: batch.id)
     }
 
     /// Counts a chunk before it is admitted.
@@ -128,7 +151,9 @@ actor SubmissionIntake {
         if let recipe = unidentified, let first = chunk.entries.first {
             unidentified = nil
             try await open(recipe, first: first.source)
-            hold = nil
+            if hold.take() != nil, !parts.isEmpty {
+                try await admissions.changes.announce(parts.removeFirst().record.retired, in: batch.id)
+            }
         }
         received += UInt64(chunk.entries.count)
         if let idle = parts.first?.record, idle.state == .finished {
@@ -175,7 +200,7 @@ actor SubmissionIntake {
         idleTimer?.cancel()
         (hold, connection) = (nil, nil)
         guard isComplete, accepted == received else {
-            await interrupt()
+            await interrupt(isRefused: !Task.isCancelled)
             return nil
         }
         var problem: String?
@@ -205,14 +230,19 @@ actor SubmissionIntake {
     }
 
     /// Marks whatever has not ended as interrupted.
-    func interrupt() async {
+    ///
+    /// - Parameter isRefused: whether the client has ended the call in order, and so reports the failure itself.
+    func interrupt(isRefused: Bool = false) async {
         let open = parts
         (parts, hold, connection) = ([], nil, nil)
         for part in open {
             var record = part.record
             if record.state == .open {
-                // The caller of an upload that was refused as a whole has been told so, and the batch is as it was.
-                record.state = record.isUpload && received == 0 && !part.isResumed ? .accepted : .interrupted
+                record.state = .interrupted
+                // The caller of a request that was refused as a whole has been told so, and the batch is as it was.
+                if isRefused && listing == nil || record.isUpload, received == 0, !part.isResumed {
+                    record = record.withdrawn(after: part.earlier)
+                }
             } else if accepted < received {
                 (record.run, record.state) = (record.nextRun, .interrupted)
             }

@@ -1,5 +1,5 @@
-// Runs the listings and repairs that this node owns, takes over those whose owner is gone, and looks for lost jobs.
-// `WatchSupervisor` drives it.
+// Runs the listings, orders and repairs that this node owns, takes over those whose owner is gone, and looks for lost
+// jobs. `WatchSupervisor` drives it.
 //
 // There is no leader. A node claims a task by writing its record with a higher run. If two claim at once, the merge keeps
 // one record and the other node stops; what both did meanwhile is harmless, because admission is idempotent.
@@ -208,7 +208,8 @@ final class SubmissionTasks: Sendable {
     }
 
     private func run(_ record: SubmissionRecord, _ key: Key, _ admissions: Admissions) async {
-        let name = "\(record.kind == .repair ? "the repair" : "a listing") of batch \(key.batch)"
+        let task: String = record.kind == .repair ? "the repair" : record.order == nil ? "a listing" : "a job command"
+        let name = "\(task) of batch \(key.batch)"
         logger.info("\(name) runs here")
         do {
             if record.kind == .repair {
@@ -216,6 +217,8 @@ final class SubmissionTasks: Sendable {
                 let missing = try await repair.run()
                 let text = "\(name) has restored \(repair.restoredCount) jobs"
                 if missing { logger.warning("\(text); others are still missing") } else { logger.notice("\(text)") }
+            } else if record.order != nil {
+                try await admissions.runOrder(record, in: key.batch)
             } else if record.isWatch {
                 try await admissions.checkSink(forStopped: record, in: key.batch)
             } else {

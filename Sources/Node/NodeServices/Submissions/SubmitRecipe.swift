@@ -12,14 +12,9 @@ extension Ocr_V1_SubmitRecipe {
     /// Bytes of a command that its sources may take.
     private static let shownSourceByteLimit: Int = 512
 
-    /// The recipe of a header. A released client sends none, and does not say which of its sources is a manifest.
+    /// The recipe of a header.
     init(_ header: Ocr_V1_SubmitHeader, language: String, origin: NodeID) {
         self = header.recipe
-        if !header.hasRecipe {
-            sources = header.sources
-            readsInput = header.sources.isEmpty
-            unspecified = true
-        }
         self.language = language
         priority = header.priority
         self.origin = Data(origin.bits.bytes)

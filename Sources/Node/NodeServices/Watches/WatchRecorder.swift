@@ -109,7 +109,7 @@ final class WatchRecorder: ClusterUser {
         }
     }
 
-    /// Closes an open record of a watch that was stopped, perhaps through a node of an earlier release.
+    /// Closes an open record of a watch that was stopped.
     ///
     /// - Parameter metrics: the runner's before it was stopped.
     func close(_ metrics: WatchMetrics) {

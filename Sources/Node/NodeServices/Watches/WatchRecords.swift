@@ -7,8 +7,8 @@
 //
 // A watch that is stopped while its sink is down leaves an open listing, which the cluster ends (`Admissions.checkSink`).
 //
-// The node that runs the watch writes the record (`WatchRecorder`). A node that has died, or that runs an earlier release,
-// writes nothing, so a stored record proves nothing by itself: `current` also requires a report from that node.
+// The node that runs the watch writes the record (`WatchRecorder`). A node that has died writes nothing, so a stored
+// record proves nothing by itself: `current` also requires a report from that node.
 
 import ClusterModel
 import Coordination
@@ -42,6 +42,9 @@ struct WatchRecords: Sendable {
         }
         id = hasEarlier ? Ocr_V1_SubmitRecipe.id(watch.id.bits.high) : Self.id(of: watch.source)
     }
+
+    /// How a `JobOrder` names the watch: by its record, and by the label with which it admits jobs.
+    var coveredIDs: [UInt64] { [id, watch.id.bits.high] }
 
     /// The same in every cluster, so that a watch resumes the one that a sink has recorded.
     static func id(of source: SourceReference) -> UInt64 {

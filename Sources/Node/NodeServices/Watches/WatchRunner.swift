@@ -66,7 +66,8 @@ struct WatchMetrics: Sendable {
         return isCaughtUp && !isWaiting ? .finished : .open
     }
 
-    func message(_ id: WatchID) -> Ocr_V1_WatchProgress {
+    /// - Parameter awaiting: the request whose scan must end before the watch counts as caught up.
+    func message(_ id: WatchID, awaiting: Int = 0) -> Ocr_V1_WatchProgress {
         var message = Ocr_V1_WatchProgress()
         message.id = id.description
         message.looks = UInt64(scanCount)
@@ -80,7 +81,8 @@ struct WatchMetrics: Sendable {
         message.error = Self.cut([error, submissionError].filter { !$0.isEmpty }.joined(separator: "; "))
         message.note = Self.cut(note)
         message.messageCount = UInt64(messages)
-        message.rescanning = isRescanning
+        message.rescanning = servedRescan < awaiting && error.isEmpty
+        (message.requestedScans, message.servedScans) = (UInt64(requestedRescan), UInt64(servedRescan))
         return message
     }
 

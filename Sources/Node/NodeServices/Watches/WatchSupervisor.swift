@@ -23,6 +23,8 @@ package final class WatchSupervisor: Sendable {
         let watch: Watch
         let runner: any WatchRunner
         let recorder: WatchRecorder
+        /// The latest request for a scan during which the watch does not count as caught up.
+        var awaitedRescan: Int = 0
     }
 
     private struct State {
@@ -93,7 +95,8 @@ package final class WatchSupervisor: Sendable {
             return metrics.message(id)
         }
         return
-            (running.map { $0.value.runner.metrics.message($0.key) } + failed + uploads.progress + liveInputs.progress)
+            (running.map { $0.value.runner.metrics.message($0.key, awaiting: $0.value.awaitedRescan) } + failed
+            + uploads.progress + liveInputs.progress)
             .sorted {
                 $0.id < $1.id
             }
@@ -102,10 +105,18 @@ package final class WatchSupervisor: Sendable {
     // MARK: Last scans
 
     /// Has some of the watches that run here scan their sources again.
-    func rescan(_ ids: [String], defersSinkCheck: Bool) async throws {
-        for (id, running) in state.withLock({ $0.running }) where ids.contains(id.description) {
+    func rescan(_ request: Ocr_V1_ReportRequest) async throws {
+        for (id, running) in state.withLock({ $0.running }) where request.rescan.contains(id.description) {
+            guard !request.isQuietRescan else {
+                running.runner.rescan(offersAll: false)
+                continue
+            }
             running.runner.rescan(
-                offersAll: try await running.recorder.haveOthersSubmitted(checksSink: !defersSinkCheck))
+                offersAll: try await running.recorder.haveOthersSubmitted(checksSink: !request.defersSinkCheck))
+            let ticket: Int = running.runner.metrics.requestedRescan
+            state.withLock {
+                if $0.running[id]?.recorder === running.recorder { $0.running[id]?.awaitedRescan = ticket }
+            }
         }
     }
 
