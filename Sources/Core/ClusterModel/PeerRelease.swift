@@ -16,11 +16,6 @@ package enum PeerRelease {
         "older-command", "the command is of a release before \(oldest), which this node does not serve",
         hint: "upgrade the command to the release of the node")
 
-    /// The refusal of a node whose version is too old.
-    package static func refusal(of node: String, running version: String) -> OperationError {
-        .refused("older-node", "\(node) runs release \(version), which does not mix with this one", hint: upgradeStep)
-    }
-
     /// Whether a version, such as "0.3.0+1a2b3c4", precedes `oldest`. False for text that is no version.
     package static func isTooOld(_ version: String) -> Bool {
         let numbers = version.split(separator: ".").prefix(oldestNumbers.count).compactMap { Int($0) }

@@ -28,7 +28,9 @@ final class ReleaseCheck: ClientInterceptor {
         if context.descriptor != Ocr_V1_Admin.Method.Ping.descriptor, let client = unchecked.withLock({ $0 }) {
             let version = try await Ocr_V1_Admin.Client(wrapping: client).ping(.init()).version
             guard !PeerRelease.isTooOld(version) else {
-                let refusal = PeerRelease.refusal(of: "the node", running: version)
+                let refusal = OperationError.refused(
+                    "older-node", "the node runs release \(version), which does not mix with this one",
+                    hint: PeerRelease.upgradeStep)
                 throw RPCError(code: refusal.rpcErrorCode, message: refusal.message, metadata: refusal.rpcErrorMetadata)
             }
             unchecked.withLock { $0 = nil }

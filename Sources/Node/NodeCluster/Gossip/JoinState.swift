@@ -78,8 +78,8 @@ final class JoinState: Sendable {
             }
             guard case .mismatch(let mismatch) = refusal, !hasJoined else { return }
             let failure: OperationError =
-                if case .release(let version) = mismatch {
-                    PeerRelease.refusal(of: "the node at \(endpoint)", running: version)
+                if case .release = mismatch {
+                    OperationError("the node at \(endpoint) is refused: \(mismatch)", kind: .refused)
                 } else {
                     OperationError(
                         "the node at \(endpoint) belongs to another cluster: \(mismatch)",
