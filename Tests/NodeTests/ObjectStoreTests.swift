@@ -37,8 +37,8 @@ struct ObjectStoreTests {
         try moto.aws("s3", "cp", "--recursive", "--quiet", Self.images, "s3://scans/in/")
         try moto.aws("s3", "cp", "--quiet", TestPaths.repository + "/Tests/Fixtures/README.md", "s3://scans/in/")
         let node = try node(moto)
-        // Without a slash: moto computes another signature than botocore does for a query with an encoded one.
-        let result = submit(node, "--batch", "cloud", "s3://scans/in")
+        // The whole bucket: moto computes another signature than botocore does for a query with an encoded slash.
+        let result = submit(node, "--batch", "cloud", "s3://scans")
         #expect(result.exitCode == 0, "\(result.errors)")
         #expect(result.output == "batch cloud: 6 submitted (6 new, 0 changed), 0 already submitted, 1 skipped\n")
         #expect(result.errors.contains("skipped s3://scans/in/README.md: not named like an image\n"))
@@ -56,7 +56,7 @@ struct ObjectStoreTests {
         #expect(gets.count == 6 && Set(gets).count == 6, "\(gets)")
         // Nothing is new, and nothing is asked for but the listing.
         #expect(
-            submit(node, "--batch", "cloud", "s3://scans/in").output.contains(
+            submit(node, "--batch", "cloud", "s3://scans").output.contains(
                 "0 submitted (0 new, 0 changed), 6 already submitted")
         )
         #expect(moto.requests.filter { $0.hasPrefix("GET /scans/in/") }.count == 6)

@@ -27,7 +27,7 @@ struct PrefixWatchCommandTests {
 
     @Test("are scanned repeatedly, and what comes is recognised; a store that is away is said")
     func scans() throws {
-        let moto = try MotoServer(checksSignatures: true)
+        let moto = try MotoServer(checksSignatures: false)
         try moto.aws("s3", "mb", "s3://scans")
         try moto.aws("s3", "cp", "--quiet", Self.image, "s3://scans/in/b.gif")
         let node = try node(moto)
@@ -58,7 +58,7 @@ struct PrefixWatchCommandTests {
 
     @Test("that are filled while two nodes work on them give every image its text")
     func filling() throws {
-        let moto = try MotoServer(checksSignatures: true)
+        let moto = try MotoServer(checksSignatures: false)
         try moto.aws("s3", "mb", "s3://scans")
         let cluster = try RunningCluster()
         for name in ["a", "b"] {

@@ -60,6 +60,10 @@ private final class ScriptedPrefix: PrefixLister {
         return try result.get()
     }
 
+    func scope() -> S3Location { prefix }
+
+    func beginnings(of sources: [SourceReference]) -> [[UInt8]?] { sources.map { _ in [] } }
+
     var requests: [String] { state.withLock { $0.requests } }
 }
 

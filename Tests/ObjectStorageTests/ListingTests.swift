@@ -58,17 +58,11 @@ struct ListingTests {
         }
         let s3 = Store.stores(server).s3
         let prefix = S3Location(bucket: "bucket", key: Array("scans/ü".utf8))
-        var iterator = S3Listing(s3, prefix).makeAsyncIterator()
-        var counts: [Int] = []
-        var resumePoints: [String] = []
-        while let page = try await iterator.next() {
-            counts.append(page.objects.count)
-            resumePoints.append(String(decoding: iterator.resumePoint ?? [], as: UTF8.self))
-        }
-        #expect(counts == [2, 1, 1] && resumePoints == ["scans/ü2", "scans/ü3", "scans/ü4"])
-        #expect(try await iterator.next() == nil)
-        var later = S3Listing(s3, prefix, startAfter: Array("scans/ü3".utf8)).makeAsyncIterator()
-        #expect(try await later.next()?.objects.map(\.key) == [Array("scans/ü4".utf8)])
+        let first: ListedPage = try await s3.page(prefix)
+        let second: ListedPage = try await s3.page(prefix, token: first.continuationToken)
+        let last: ListedPage = try await s3.page(prefix, token: second.continuationToken)
+        #expect([first, second, last].map(\.objects.count) == [2, 1, 1] && last.continuationToken == nil)
+        #expect(try await s3.page(prefix, startAfter: Array("scans/ü3".utf8)) == last)
     }
 
     private func failure(_ reply: ScriptedServer.Reply) async throws -> StoreError? {
@@ -128,9 +122,9 @@ struct ListingTests {
     @Test("that turns in a circle ends")
     func circle() async throws {
         let server = try ScriptedServer { _, _ in .init(body: Self.page(["a"], next: "same")) }
-        let listing = S3Listing(Store.stores(server).s3, S3Location(bucket: "bucket", key: []))
+        let (s3, bucket) = (Store.stores(server).s3, S3Location(bucket: "bucket", key: []))
         await #expect(throws: StoreError(.unusable, "the listing of s3://bucket/ repeats itself")) {
-            for try await _ in listing {}
+            try await s3.page(bucket, token: s3.page(bucket).continuationToken)
         }
         #expect(server.requests.count == 2)
     }

@@ -39,6 +39,23 @@ struct QueueTests {
         #expect(throws: (any Error).self) { try QueueClient.messages(xml: Array("<html>back soon</html>".utf8)) }
     }
 
+    @Test("reports a message that it has not deleted, although the status is 200")
+    func undeleted() async throws {
+        let service = try await FakeService { _ in
+            FakeAnswer(
+                200,
+                "<DeleteMessageBatchResponse><DeleteMessageBatchResult><BatchResultErrorEntry><Id>m0</Id>"
+                    + "<Code>ReceiptHandleIsInvalid</Code></BatchResultErrorEntry></DeleteMessageBatchResult>"
+                    + "</DeleteMessageBatchResponse>")
+        }
+        let queue = try QueueClient(
+            StoreClient(), url: service.endpoint + "/1/scans", region: "us-east-1", credentials: StaticCredentials(nil))
+        let error = await #expect(throws: StoreError.self) {
+            try await queue.delete([QueueMessage(receipt: "r", body: [])])
+        }
+        #expect(error?.text.contains("did not delete a message: ReceiptHandleIsInvalid") == true)
+    }
+
     @Test("answers before the connection is given up", arguments: [(30, "10"), (10, "7"), (4, "3"), (1, "0")])
     func waits(stallSeconds: Int, wait: String) async throws {
         let service = try await FakeService { _ in

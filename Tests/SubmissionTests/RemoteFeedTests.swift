@@ -35,6 +35,8 @@ private final class FakeListing: RemoteListing {
         guard let bytes = objects[source.text] else { throw SubmissionError("there is no \(source.text)") }
         return ByteSource(bytes: bytes, pieceSize: 100)
     }
+
+    func beginnings(of sources: [SourceReference]) -> [[UInt8]?] { sources.map { objects[$0.text] } }
 }
 
 @Suite(.computes) struct RemoteFeedTests {
@@ -82,6 +84,17 @@ private final class FakeListing: RemoteListing {
             ])
         // Neighbours are listed together, so that several can be at once.
         #expect(listing.listed.withLock { $0 } == [["s3://b/in/", "s3://b/scan", "s3://b/none"]])
+    }
+
+    @Test func `an object with an unknown extension is identified by its content`() throws {
+        let scan: [UInt8] = Array("GIF89a".utf8)
+        let listing = FakeListing([
+            "s3://b/in/1": scan, "s3://b/in/2": [1], "s3://b/in/3.dat": scan, "s3://b/4.gif": scan,
+            "s3://b/4.gif.bak": scan,
+        ])
+        let (entries, skipped) = try read(["s3://b/in/", "s3://b/4.gif"], listing)
+        #expect(entries.map(\.source.text) == ["s3://b/4.gif", "s3://b/in/1", "s3://b/in/3.dat"])
+        #expect(skipped == ["s3://b/4.gif.bak: not named like an image", "s3://b/in/2: not an image"])
     }
 
     @Test func `a listing that fails ends the submission with what to do`() throws {

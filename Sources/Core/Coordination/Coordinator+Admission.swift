@@ -250,13 +250,12 @@ extension Coordinator {
                     }
                     continue
                 }
-                if entry.keepsOtherOrigin, existing.specification.fingerprint != nil || existing.outcome == .failed,
-                    existing.specification.origin != entry.specification.origin
-                {
+                if entry.keepsOtherOrigin, Self.isFromElsewhere(existing, than: entry.specification) {
                     admission.known += 1
                     admission.otherOrigin += 1
                     continue
                 }
+                if entry.specification.source.isPath { record.specification.sender = entry.specification.sender }
                 record.epoch = epoch
                 record.cohorts = existing.cohorts
                 if entry.isBeyondEnd { withdraw(&record) }
@@ -302,9 +301,19 @@ extension Coordinator {
         return now.isOther(than: then) && now.modifiedNanoseconds > then.modifiedNanoseconds
     }
 
-    /// The signature that a known job has after a submission: a new one replaces it, and none leaves it.
+    /// Whether a job may be that of another machine's file with the same path.
+    private static func isFromElsewhere(_ existing: Record, than submitted: JobSpecification) -> Bool {
+        let known: JobSpecification = existing.specification
+        guard known.fingerprint != submitted.fingerprint, known.fingerprint != nil || existing.outcome == .failed
+        else { return false }
+        return known.origin != submitted.origin || known.sender != nil && known.sender != submitted.sender
+    }
+
+    /// The signature that a known job has after a submission: a new one replaces it, and none leaves it. An upload keeps
+    /// its first sender.
     private static func signedURL(of existing: Record, after entry: Submission) -> SignedURL? {
         let known: SignedURL? = existing.specification.signedURL
+        if existing.specification.source.isPath { return known ?? entry.specification.signedURL }
         guard let url = entry.specification.signedURL?.url, url != known?.url else { return known }
         return SignedURL(url, renewal: (known?.renewal ?? 0) &+ 1)
     }
@@ -320,19 +329,23 @@ extension Coordinator {
         }
         if entry.rejection != nil { return nil }
         // The old signature may be why it failed.
-        if existing.outcome == .failed || existing.reason?.isDismissed == true,
+        if existing.outcome == .failed || existing.reason?.isDismissed == true, !entry.specification.source.isPath,
             signedURL(of: existing, after: entry) != existing.specification.signedURL
         {
             return max(NextEpoch.changedFile(after: existing.epoch), entry.fileEpoch)
         }
-        if let before = existing.specification.fingerprint, let after = entry.specification.fingerprint,
-            after.isOther(than: before)
+        let (before, after) = (existing.specification.fingerprint, entry.specification.fingerprint)
+        // A sink or the file's first part has found that a job without a version is outdated.
+        let isOvertaken: Bool = before == nil && after != nil && entry.fileEpoch > existing.epoch
+        let failure: Failure? = existing.outcome == .pending ? nil : existing.reason
+        if isOvertaken
+            || existing.specification.isOutdated(by: after, failure: failure, createdSeconds: batch.createdSeconds)
         {
             // A run of the file's earlier version may count its pages after the run of the present one.
             let isStalePart: Bool =
                 entry.specification.pages != .all && batch.improves == nil
                 && NextEpoch.changedFile(after: entry.fileEpoch) <= existing.epoch
-                && after.modifiedNanoseconds < before.modifiedNanoseconds
+                && after?.modifiedNanoseconds ?? 0 < before?.modifiedNanoseconds ?? .min
             return isStalePart ? nil : max(NextEpoch.changedFile(after: existing.epoch), entry.fileEpoch)
         }
         // A part that was made of the file as it was before somebody gave it another language.

@@ -14,10 +14,11 @@ enum BookManifest {
     ///
     /// - Parameters:
     ///   - fileGroup: as `--file-group` names it.
+    ///   - remotes: tells whether a static IIIF service has its images in full size.
     ///   - resolve: the source that a row with this location would submit.
     static func read(
         _ source: inout ByteSource, name: String, at location: ManifestLocation, fileGroup: String?,
-        resolve: ([UInt8]) -> SourceReference
+        remotes: any RemoteListing, resolve: ([UInt8]) -> SourceReference
     ) throws(SubmissionError) -> BookPages? {
         let head: Substring = try head(&source)
         if isMETS(head) || head.first == "<" && head.contains("loc.gov/METS") {
@@ -32,8 +33,17 @@ enum BookManifest {
             throw SubmissionError("the manifest \(name) is not a METS file", hint: "leave out --file-group")
         }
         guard head.first == "{", let manifest = try iiif(&source, head: head, name: name) else { return nil }
+        // An outage says nothing, and leaves the URLs of the full size.
+        let offered = manifest.substitutes.filter { SourceFeed.isRemote($0.url) }
+        let starts: [[UInt8]?] =
+            offered.isEmpty ? [] : (try? remotes.beginnings(of: offered.map { resolve($0.url) })) ?? []
+        let lacking = zip(offered, starts).filter { $1?.withUnsafeBytes(ImageFormat.sniff) == nil }
+        let substitutes = Dictionary(lacking.map { ($0.0.url, $0.0.own) }) { first, _ in first }
         let pages: [BookPages.Versions] = manifest.pages.map { urls in
-            urls.isEmpty ? [:] : [0: urls.map { BookPages.Image(location: $0, source: resolve($0), isReachable: true) }]
+            let images: [BookPages.Image] = urls.map { substitutes[$0] ?? $0 }.map {
+                BookPages.Image(location: $0, source: resolve($0), isReachable: true)
+            }
+            return images.isEmpty ? [:] : [0: images]
         }
         var book = BookPages(name: name, pages: pages)
         book.unreadParts = manifest.unreadParts

@@ -123,7 +123,7 @@ package struct DirectoryWalk {
                 let hasOtherExtension = RawPath.name(of: name).contains(RawPath.dot)
                 return hasOtherExtension ? skip(FileSystem.reason(code)) : fail(code: code)
             }
-            if let reason = SkipReason.of(start: start) { return skip(reason) }
+            if let reason = SkipReason.of(name, start: start) { return skip(reason) }
         }
         return found(.file(path: full, fingerprint: facts.fingerprint))
     }

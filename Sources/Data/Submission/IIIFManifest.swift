@@ -80,6 +80,8 @@ struct IIIFManifest {
     let pages: [[[UInt8]]]
     /// For `BookPages.unreadParts`.
     let unreadParts: [String]
+    /// The manifest's own image for each URL of a static image service, which may lack the full size.
+    let substitutes: [(url: [UInt8], own: [UInt8])]
 
     static func read(_ document: [UInt8], name: String) throws(SubmissionError) -> IIIFManifest {
         guard let manifest = try readAnyJSON(document, name: name) else {
@@ -106,7 +108,19 @@ struct IIIFManifest {
         }
         return IIIFManifest(
             pages: canvases.map { images(on: $0).map { Array($0.utf8) } },
-            unreadParts: unreadParts(of: manifest, besides: canvases))
+            unreadParts: unreadParts(of: manifest, besides: canvases),
+            substitutes: canvases.flatMap { canvas in bodies(on: canvas).flatMap { substitutes(for: $0, on: canvas) } })
+    }
+
+    private static func substitutes(for body: Node, on canvas: Node) -> [(url: [UInt8], own: [UInt8])] {
+        guard body.inner.isEmpty else { return body.inner.flatMap { substitutes(for: $0, on: canvas) } }
+        let side: Double = ["width", "height"].compactMap { body.text($0).flatMap(Double.init) }.max() ?? .infinity
+        let isThumbnail: Bool = side <= Double(BookPages.thumbnailPixels) && side < canvas.side ?? 0
+        let isStatic: Bool = body["service"].flatMap { $0["profile"] }.contains {
+            $0.string?.contains("level0") == true
+        }
+        guard isStatic, !isThumbnail, let own = body.text("id"), let url = url(of: body), url != own else { return [] }
+        return [(Array(url.utf8), Array(own.utf8))]
     }
 
     /// Every image or document anywhere in a manifest that is not read, and every part that it only refers to.
@@ -133,10 +147,10 @@ struct IIIFManifest {
 
     private static func identity(_ canvas: Node) -> [String] { [canvas.text("id") ?? ""] + images(on: canvas) }
 
-    private static func images(on canvas: Node) -> [String] {
-        let bodies: [Node] =
-            canvas["images"].flatMap { $0["resource"] } + canvas["items"].flatMap { $0["items"] }.flatMap { $0["body"] }
-        return bodies.flatMap(urls)
+    private static func images(on canvas: Node) -> [String] { bodies(on: canvas).flatMap(urls) }
+
+    private static func bodies(on canvas: Node) -> [Node] {
+        canvas["images"].flatMap { $0["resource"] } + canvas["items"].flatMap { $0["items"] }.flatMap { $0["body"] }
     }
 
     /// One alternative of a choice, and all images of anything else.

@@ -17,13 +17,15 @@ package struct RemoteObject: Hashable, Sendable {
 
 /// Calls block, on the thread that reads the sources.
 package protocol RemoteListing: Sendable {
-    /// Calls `body` with all objects whose keys begin with one of the `s3://bucket/prefix`, and the index of that; several
+    /// Calls `body` with all objects that one of the `s3://bucket/prefix` stands for, and the index of that; several
     /// are listed at once, so their objects come mixed. `body` returns false to end. Throws where a listing fails.
     func list(
         _ prefixes: [SourceReference], _ body: (RemoteObject, Int) -> Bool
     ) throws(SubmissionError)
     /// The bytes of an object or a file, as a manifest is read.
     func bytes(of source: SourceReference) throws(SubmissionError) -> ByteSource
+    /// The first bytes of each source: none of one that is missing, and nil for one that its server refuses.
+    func beginnings(of sources: [SourceReference]) throws(SubmissionError) -> [[UInt8]?]
 }
 
 /// A submission that names no such source.
@@ -40,4 +42,6 @@ package struct NoRemoteListing: RemoteListing {
     package func bytes(of source: SourceReference) throws(SubmissionError) -> ByteSource {
         throw SubmissionError("\(source.text) cannot be read here")
     }
+
+    package func beginnings(of sources: [SourceReference]) -> [[UInt8]?] { sources.map { _ in nil } }
 }

@@ -43,7 +43,8 @@ extension SourceFeed {
     /// The pages of a METS file or a IIIF manifest; nil for another kind of list.
     func pages(_ source: inout ByteSource, of manifest: [UInt8]) throws(SubmissionError) -> BookPages? {
         let (location, name) = (ManifestLocation(manifest, base: base), Self.name(ofManifest: manifest))
-        return try BookManifest.read(&source, name: name, at: location, fileGroup: filter.fileGroup) { row in
+        return try BookManifest.read(&source, name: name, at: location, fileGroup: filter.fileGroup, remotes: remotes) {
+            row in
             var source = SourceReference(bytes: row)
             let listed = ListedSource(source: row, language: nil, priority: nil, line: 0)
             _ = give(row: listed, of: name, in: location.folder, isRemote: location.isRemote) { item in

@@ -64,34 +64,24 @@ extension SourceFeed {
     }
 
     /// Gives out the objects below prefixes. One that is named as it is is taken whatever its name ends with; of the others,
-    /// those that are named like images.
+    /// those that are named like images or begin like one.
     /// - Returns: false if `body` ended it.
     func list(_ prefixes: [SourceReference], _ body: (FeedItem) -> Bool) throws(SubmissionError) -> Bool {
         var goesOn = true
         var hasObjects = prefixes.map { _ in false }
-        var (archivedCount, hasNeighbours) = (0, prefixes.map { _ in false })
+        var archivedCount: Int = 0
         try remotes.list(prefixes) { object, index in
             hasObjects[index] = true
             let prefix: SourceReference = prefixes[index]
             guard let item = Self.item(for: object, below: prefix, rules: rules, filter: filter) else { return true }
-            if case .entry = item {
-                if object.storageClass.isArchived { archivedCount += 1 }
-                let rest: ArraySlice<UInt8> = object.source.bytes.dropFirst(prefix.bytes.count)
-                if prefix.bytes.last != RawPath.slash, rest.first != RawPath.slash, rest.contains(RawPath.slash) {
-                    hasNeighbours[index] = true
-                }
-            }
+            if case .entry = item, object.storageClass.isArchived { archivedCount += 1 }
             goesOn = body(item)
             return goesOn
         }
         guard goesOn else { return false }
-        var notes: [String] = zip(prefixes, hasNeighbours).filter(\.1).map { prefix, _ in
-            "\(prefix.text) also takes other folders that begin so; end it with / for that folder alone"
-        }
-        if archivedCount > 0 {
-            notes.append("objects in Glacier or Deep Archive: \(archivedCount); they fail unless they were restored")
-        }
-        guard notes.allSatisfy({ body(.note($0)) }) else { return false }
+        let archived: String =
+            "objects in Glacier or Deep Archive: \(archivedCount); they fail unless they were restored"
+        guard archivedCount == 0 || body(.note(archived)) else { return false }
         for (prefix, found) in zip(prefixes, hasObjects) where !found {
             guard body(Self.item(forEmptyPrefix: prefix)) else { return false }
         }
@@ -105,21 +95,36 @@ extension SourceFeed {
     ) -> FeedItem? {
         let bytes = object.source.bytes
         if bytes.last == RawPath.slash { return nil }
-        if object.source != prefix {
-            // The folders that were named are wanted, whatever they are called.
-            if SideFile.kind(inKey: bytes.dropFirst(prefix.bytes.count)) != nil
-                || SideFile.kind(RawPath.name(of: bytes)) != nil
-            {
-                return .skipped(source: object.source, reason: SkipReason.sideFile)
-            }
-            guard ImageFormat.hasExtension(RawPath.name(of: bytes)) || filter.names(object.source) else {
-                return .skipped(source: object.source, reason: SkipReason.noImageName)
-            }
+        // The folders that were named are wanted, whatever they are called.
+        let rest: ArraySlice<UInt8> = bytes.dropFirst(prefix.bytes.count)
+        if !rest.isEmpty, SideFile.kind(inKey: rest) != nil || SideFile.kind(RawPath.name(of: bytes)) != nil {
+            return .skipped(source: object.source, reason: SkipReason.sideFile)
         }
-        let entry = SourceEntry(
-            source: object.source, language: rules.language(for: bytes), priority: nil, fingerprint: object.fingerprint,
-            storageClass: object.storageClass)
-        return filter.applied(to: .entry(entry))
+        let item: FeedItem = item(
+            object.source, object.fingerprint, object.storageClass,
+            isNamed: rest.isEmpty || filter.names(object.source),
+            rules: rules)
+        // Whoever names `1.png` does not mean `1.png.bak`.
+        if item.unidentified != nil, !rest.contains(RawPath.slash), ImageFormat.hasExtension(prefix.bytes) {
+            return .skipped(source: object.source, reason: SkipReason.noImageName)
+        }
+        return filter.applied(to: item)
+    }
+
+    /// - Parameter isNamed: whether the object is wanted whatever it is.
+    private static func item(
+        _ source: SourceReference, _ fingerprint: SourceFingerprint?, _ storageClass: StorageClass?, isNamed: Bool,
+        rules: LanguageRules
+    ) -> FeedItem {
+        let bytes: [UInt8] = source.bytes
+        var entry = SourceEntry(
+            source: source, language: rules.language(for: bytes), priority: nil, fingerprint: fingerprint,
+            storageClass: storageClass)
+        entry.isUnidentified = !isNamed && !ImageFormat.hasExtension(RawPath.name(of: bytes))
+        guard entry.isUnidentified, fingerprint?.byteCount == 0 || SkipReason.isNamedLikeText(bytes) else {
+            return .entry(entry)
+        }
+        return .skipped(source: source, reason: SkipReason.noImageName)
     }
 
     /// The failure of a prefix whose listing has no objects.
@@ -141,16 +146,11 @@ extension SourceFeed {
                 case .skipped(let row, let reason):
                     return body(.failed(source: row, Failure(.sourceUnreadable, reason)))
                 case .object(let source, let fingerprint, let storageClass):
-                    guard ImageFormat.hasExtension(RawPath.name(of: source.bytes)) || filter.names(source) else {
-                        return body(.skipped(source: source, reason: SkipReason.noImageName))
-                    }
                     guard source.bytes.count <= Limits.sourceByteCount, !source.bytes.contains(0) else {
                         return body(.failed(source: source, Failure(.objectMissing, "not the name of an object")))
                     }
-                    let found = SourceEntry(
-                        source: source, language: rules.language(for: source.bytes), priority: nil,
-                        fingerprint: fingerprint, storageClass: storageClass)
-                    return body(.entry(found))
+                    return body(
+                        Self.item(source, fingerprint, storageClass, isNamed: filter.names(source), rules: rules))
                 }
             }
             while true {

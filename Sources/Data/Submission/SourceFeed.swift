@@ -13,6 +13,8 @@ package struct SourceEntry: Hashable, Sendable {
     package let fingerprint: SourceFingerprint?
     /// Nil unless a listing or an inventory has named it.
     package let storageClass: StorageClass?
+    /// Whether it is an object whose name does not tell whether it is an image.
+    package internal(set) var isUnidentified: Bool = false
 
     package init(
         source: SourceReference, language: String?, priority: Int?, fingerprint: SourceFingerprint?,
@@ -35,6 +37,19 @@ package enum FeedItem: Hashable, Sendable {
     case failed(source: SourceReference, Failure)
     /// A problem that does not prevent an input from being processed.
     case note(String)
+
+    /// The object whose first bytes must tell whether it is an input, if any.
+    package var unidentified: SourceReference? {
+        if case .entry(let entry) = self, entry.isUnidentified { entry.source } else { nil }
+    }
+
+    /// What such an object is, given its first bytes. One that cannot be read stays an input, so that its job says why.
+    package func identified(by start: [UInt8]?) -> FeedItem {
+        guard let source = unidentified, let reason = start.flatMap({ SkipReason.of(source.bytes, start: $0) }) else {
+            return self
+        }
+        return .skipped(source: source, reason: reason)
+    }
 
     /// The input that becomes a job, if any.
     package var source: SourceReference? {
@@ -136,11 +151,31 @@ package struct SourceFeed: Sendable {
     package func read(_ body: (FeedItem) -> Bool) throws(SubmissionError) -> [String] {
         var unused: [PatternOption] = filter.options + rules.options
         var hasReadAll: Bool = false
-        try readAll { item in
-            unused.removeAll { $0.applies(item) }
-            hasReadAll = body(filter.applied(to: item))
+        // These wait for each other, so that their requests run at the same time.
+        var objects: [FeedItem] = []
+        func identify() throws(SubmissionError) -> Bool {
+            defer { objects = [] }
+            let starts: [[UInt8]?] = try remotes.beginnings(of: objects.compactMap(\.unidentified))
+            return zip(objects, starts).allSatisfy { body($0.identified(by: $1)) }
+        }
+        var problem: SubmissionError?
+        try readAll { found in
+            unused.removeAll { $0.applies(found) }
+            let item: FeedItem = filter.applied(to: found)
+            guard item.unidentified != nil else {
+                hasReadAll = body(item)
+                return hasReadAll
+            }
+            objects.append(item)
+            do throws(SubmissionError) {
+                hasReadAll = objects.count < Limits.lookupCount ? true : try identify()
+            } catch {
+                (problem, hasReadAll) = (error, false)
+            }
             return hasReadAll
         }
+        if let problem { throw problem }
+        if hasReadAll, !objects.isEmpty { hasReadAll = try identify() }
         return hasReadAll ? unused.map(\.warning) : []
     }
 

@@ -21,7 +21,9 @@ package struct RemoteStores: Sendable {
 
     /// The object that a source names, to be opened and read.
     ///
-    /// - Parameter isConfined: as in `StoreClient.file`.
+    /// - Parameters:
+    ///   - expected: binds only objects, because a web server may stamp each download.
+    ///   - isConfined: as in `StoreClient.file`.
     package func transfer(
         _ source: SourceReference, expected: SourceFingerprint?, isConfined: Bool = false
     ) throws(StoreError) -> ObjectTransfer {
@@ -31,7 +33,7 @@ package struct RemoteStores: Sendable {
                 throw StoreError(.unusable, "\(source.text) has no object key (s3://bucket/key)")
             }
             return s3.object(location, expected: expected)
-        case .http, .https: return try client.file(source, expected: expected, isConfined: isConfined)
+        case .http, .https: return try client.file(source, expected: nil, isConfined: isConfined)
         case nil: throw StoreError(.unusable, "\(source.text) is not an object store or web server URL")
         }
     }

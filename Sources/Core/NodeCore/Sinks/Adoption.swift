@@ -88,8 +88,10 @@ package struct Adoption: Sendable {
         func isCurrent(_ job: Known) -> Bool {
             // A rejected input restarts when it is submitted in a form that can run.
             if job.record.isRejected, entry.rejection == nil, !entry.isRestored { return false }
-            guard let now = submitted.fingerprint, let then = job.record.specification.fingerprint else { return true }
-            return !now.isOther(than: then)
+            if entry.isRestored, job.record.specification.fingerprint == nil { return true }
+            let failure: Failure? = entry.isRestored || job.record.outcome == .pending ? nil : job.record.reason
+            return !job.record.specification.isOutdated(
+                by: submitted.fingerprint, failure: failure, createdSeconds: createdSeconds)
         }
         let head = known.first { $0.record.specification.pages == .all }
         var further = known.filter { $0.record.specification.pages != .all }
@@ -182,6 +184,7 @@ package struct Adoption: Sendable {
         var specification = submitted
         specification.pages = old.specification.pages
         specification.language = old.specification.language
+        if let sender = old.specification.sender { specification.sender = sender }
         specification.fingerprint =
             job.kind == .unversioned
             ? assumedVersion(submitted.fingerprint, created) : old.specification.fingerprint

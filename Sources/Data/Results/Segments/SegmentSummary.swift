@@ -88,7 +88,8 @@ package struct SegmentSummary: Sendable {
     package mutating func add(_ job: SinkEntry) throws(ExportError) {
         var job: SinkEntry = job
         // Others can read a sink. The submission that resumes from it brings its own signature.
-        job.record.specification.signedURL = nil
+        // For an upload the field has no secret, but its sender.
+        if !job.record.specification.source.isPath { job.record.specification.signedURL = nil }
         let bytes = try job.bytes
         withUnsafeBytes(of: UInt32(bytes.count).bigEndian) { entries += $0 }
         entries += bytes

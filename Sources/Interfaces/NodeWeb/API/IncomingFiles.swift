@@ -52,12 +52,11 @@ final class IncomingFile: Sendable {
 
     var isEmpty: Bool { state.withLock { $0.room.isEmpty } }
 
-    /// Why a folder submission would skip the file. One without a name, or an archive without an extension, is meant as a scan.
+    /// Why a folder submission would skip the file. One without a name is meant as a scan.
     var skipReason: String? {
         if SideFile.kind(inKey: givenName) != nil { return SkipReason.sideFile }
         guard !givenName.isEmpty, !ImageFormat.hasExtension(givenName) else { return nil }
-        let start: [UInt8] = start.withLock { $0 }
-        return name.contains(".") || start.withUnsafeBytes(ImageFormat.sniff) == nil ? SkipReason.of(start: start) : nil
+        return SkipReason.of(Array(name.utf8), start: start.withLock { $0 })
     }
 
     fileprivate func append(_ bytes: [UInt8], room: Permits.Permit) throws(Errno) {

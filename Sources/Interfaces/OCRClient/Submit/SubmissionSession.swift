@@ -8,6 +8,7 @@ import ClusterModel
 import Dispatch
 import FoundationEssentials
 import GRPCCore
+import ImageSources
 import Results
 import Submission
 import Synchronization
@@ -164,6 +165,7 @@ package final class SubmissionSession: Sendable {
         filter?.adjust(&header)
         var message: Ocr_V1_SubmitHeader = header.message
         message.recipe = try Self.recipe(of: feed, isLive: isLive)
+        if filter is FileUploader { message.sender = Sender.current }
         if let paths = header.remotePaths { message.confine(namesLocalFiles: paths == .checkedFiles) }
         self.filter = filter
         self.header = message

@@ -77,7 +77,7 @@ enum StoreChecks {
                 guard let location = S3Location(source) else {
                     return DoctorFinding("source", .fail, "\(text) is not an s3://bucket/prefix")
                 }
-                let page = try await stores.s3.page(location)
+                let page = try await stores.s3.page(stores.s3.scope(of: location))
                 // A folder marker is empty, so it needs no key and proves nothing about the scans.
                 guard let first = page.objects.first(where: { $0.fingerprint.byteCount > 0 }) else {
                     let found: String = page.objects.isEmpty ? "no object has this prefix" : "its objects are empty"

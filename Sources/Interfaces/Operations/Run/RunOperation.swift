@@ -5,6 +5,7 @@ import ClusterModel
 import FoundationEssentials
 import Glibc
 import OCRClient
+import ObjectStorage
 import Reports
 import Results
 import Submission
@@ -250,9 +251,10 @@ private final class RunOperation: Sendable {
                 summary.quality = await admin.qualityOfLowConfidencePages(in: tally.batch)
             }
             if obstacle == nil {
+                let prefixes: [[UInt8]] = await scopes(of: input.prefixes)
                 // The queue's thread must not be the last owner: the writer cleans up when it is released.
                 try await BlockingQueue("run-stale").run { [unowned writer, prunes = request.prunes] in
-                    try writer.findStale(prunes: prunes, prefixes: input.prefixes)
+                    try writer.findStale(prunes: prunes, prefixes: prefixes)
                 }
             }
             return RunResult(
@@ -261,6 +263,18 @@ private final class RunOperation: Sendable {
                 markdownNotes: request.kinds.contains(.markdown) ? writer.markdownNotes : [],
                 obstacle: obstacle.map { failure($0, pending: summary.pending) })
         }
+    }
+
+    /// What the sources under S3 prefixes begin with. The results of `scans-closed/` are not stale to a run of `scans`.
+    private func scopes(of prefixes: [[UInt8]]) async -> [[UInt8]] {
+        guard request.folder != nil, !prefixes.isEmpty, let s3 = try? context.stores(attemptLimit: .max).s3 else {
+            return []
+        }
+        var scopes: [[UInt8]] = []
+        for prefix in prefixes.compactMap({ S3Location(SourceReference(bytes: $0)) }) {
+            if let scope = try? await s3.scope(of: prefix) { scopes.append(scope.source.bytes) }
+        }
+        return scopes
     }
 
     /// Nil for a node on this machine.

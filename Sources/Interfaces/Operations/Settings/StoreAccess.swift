@@ -194,4 +194,8 @@ struct ConfiguredListing: RemoteListing {
     func bytes(of source: SourceReference) throws(SubmissionError) -> ByteSource {
         try listing().bytes(of: source)
     }
+
+    func beginnings(of sources: [SourceReference]) throws(SubmissionError) -> [[UInt8]?] {
+        try listing().beginnings(of: sources)
+    }
 }

@@ -39,6 +39,11 @@ package struct StoreError: Error, Hashable, Sendable, CustomStringConvertible {
 
     package var description: String { text }
 
+    /// Whether the server has answered about this one object, so that asking again would not help.
+    package var concernsObject: Bool {
+        kind == .unavailable ? reply.map { $0.needsControl && !$0.isRetried } ?? false : kind != .cancelled
+    }
+
     /// How the job's attempt ends.
     package var failure: Failure {
         switch kind {

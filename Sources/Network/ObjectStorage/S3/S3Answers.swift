@@ -123,8 +123,9 @@ package struct S3ErrorBody: Hashable, Sendable {
                 let value = StoreText.plain(text)
                 // Queues put it into an envelope of its own.
                 switch path.suffix(2) {
-                case ["Error", "Code"]: code = value
-                case ["Error", "Message"]: message = StoreText.plain(text, limit: Self.messageByteLimit)
+                case ["Error", "Code"], ["BatchResultErrorEntry", "Code"]: code = value
+                case ["Error", "Message"], ["BatchResultErrorEntry", "Message"]:
+                    message = StoreText.plain(text, limit: Self.messageByteLimit)
                 case ["Error", "Region"]: region = value
                 default: break
                 }

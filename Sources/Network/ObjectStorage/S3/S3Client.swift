@@ -56,6 +56,9 @@ package final class S3Client: Sendable {
         var token: String? = token
         for _ in 0..<Self.emptyPageCount {
             let page: ListedPage = try await onePage(prefix, token: token, startAfter: startAfter, limit: limit)
+            if !page.objects.isEmpty, token != nil, page.continuationToken == token {
+                throw StoreError(.unusable, "the listing of \(prefix.source.text) repeats itself")
+            }
             guard page.objects.isEmpty, let next = page.continuationToken else { return page }
             guard next != token else { break }
             token = next
@@ -169,12 +172,14 @@ final class S3Request: RequestOrigin {
     let name: String
     private let method: String
     private let body: [UInt8]
+    /// How many of an object's first bytes are wanted; nil for all.
+    private let byteLimit: Int?
     /// With what it was asked last.
     private let asked: Mutex<(region: String, signer: Credentials?)>
 
     init(
         _ s3: S3Client, _ location: S3Location, query: [(name: String, value: String)], name: String,
-        method: String = "GET", body: [UInt8] = []
+        method: String = "GET", body: [UInt8] = [], byteLimit: Int? = nil
     ) {
         self.s3 = s3
         self.location = location
@@ -182,6 +187,7 @@ final class S3Request: RequestOrigin {
         self.name = name
         self.method = method
         self.body = body
+        self.byteLimit = byteLimit
         asked = Mutex((s3.addressing.region, nil))
     }
 
@@ -190,7 +196,9 @@ final class S3Request: RequestOrigin {
         if let validator {
             headers.append((name: "If-Match", value: validator.hasSuffix("\"") ? validator : "\"\(validator)\""))
         }
-        if offset > 0 { headers.append((name: "Range", value: "bytes=\(offset)-")) }
+        if offset > 0 || byteLimit != nil {
+            headers.append((name: "Range", value: "bytes=\(offset)-\(byteLimit.map { "\($0 - 1)" } ?? "")"))
+        }
         let beginsObject: Bool = method == "PUT" ? query.isEmpty : method == "POST" && query.first?.name == "uploads"
         if beginsObject, location.key.suffix(4).elementsEqual(".pdf".utf8) {
             headers.append((name: "Content-Type", value: "application/pdf"))
@@ -282,52 +290,4 @@ final class S3Request: RequestOrigin {
         return "s3:GetObject, and s3:ListBucket to list; a Requester Pays bucket needs requester_pays"
             + (operation == .list ? "" : "; or it does not exist, which S3 reveals only with s3:ListBucket")
     }
-}
-
-// MARK: Listing
-
-/// All keys that begin with a prefix, page by page: no more than one page is in memory. `resumePoint` says where an
-/// iteration that was left can be taken up again.
-package struct S3Listing: AsyncSequence, Sendable {
-    package typealias Element = ListedPage
-
-    private let s3: S3Client
-    private let prefix: S3Location
-    private let startAfter: [UInt8]?
-    private let pageLimit: Int
-
-    package init(_ s3: S3Client, _ prefix: S3Location, startAfter: [UInt8]? = nil, pageLimit: Int = 1_000) {
-        self.s3 = s3
-        self.prefix = prefix
-        self.startAfter = startAfter
-        self.pageLimit = pageLimit
-    }
-
-    package struct AsyncIterator: AsyncIteratorProtocol {
-        fileprivate let listing: S3Listing
-        private var token: String?
-        private var isFirst = true
-        /// The last key that was given out: `startAfter` of a listing that goes on from here.
-        package private(set) var resumePoint: [UInt8]?
-
-        fileprivate init(_ listing: S3Listing) {
-            self.listing = listing
-            resumePoint = listing.startAfter
-        }
-
-        package mutating func next() async throws(StoreError) -> ListedPage? {
-            guard isFirst || token != nil else { return nil }
-            let page = try await listing.s3.page(
-                listing.prefix, token: token, startAfter: listing.startAfter, limit: listing.pageLimit)
-            if let next = page.continuationToken, next == token {
-                throw StoreError(.unusable, "the listing of \(listing.prefix.source.text) repeats itself")
-            }
-            isFirst = false
-            token = page.continuationToken
-            if let last = page.objects.last { resumePoint = last.key }
-            return page
-        }
-    }
-
-    package func makeAsyncIterator() -> AsyncIterator { AsyncIterator(self) }
 }

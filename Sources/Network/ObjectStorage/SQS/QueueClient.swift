@@ -81,7 +81,7 @@ package struct QueueClient: Sendable {
         return messages
     }
 
-    /// Deletes messages, at most `messageCount`.
+    /// Deletes messages, at most `messageCount`. Throws if the queue keeps any, which it reports with status 200.
     package func delete(_ messages: [QueueMessage]) async throws(StoreError) {
         guard !messages.isEmpty else { return }
         precondition(messages.count <= Self.messageCount, "too many messages for one request")
@@ -90,7 +90,10 @@ package struct QueueClient: Sendable {
             query.append(("DeleteMessageBatchRequestEntry.\(number + 1).Id", "m\(number)"))
             query.append(("DeleteMessageBatchRequestEntry.\(number + 1).ReceiptHandle", message.receipt))
         }
-        _ = try await ask(query)
+        let error = S3ErrorBody(xml: try await ask(query))
+        guard error.code.isEmpty else {
+            throw StoreError(.unavailable, "the queue \(text) did not delete a message: \(error.code) \(error.message)")
+        }
     }
 
     /// Reads the answer to ReceiveMessage.

@@ -55,14 +55,16 @@ struct BucketRegistry: SeedRegistry {
 
     func list(prefix: String) async throws -> [RegistryFile] {
         var files: [RegistryFile] = []
-        var pages = S3Listing(s3, location(prefix)).makeAsyncIterator()
-        while files.count < Limits.memberCount, let page = try await pages.next() {
+        var token: String?
+        repeat {
+            let page: ListedPage = try await s3.page(location(prefix), token: token)
+            token = page.continuationToken
             files += page.objects.map { object in
                 RegistryFile(
                     name: String(decoding: object.key.dropFirst(folder.key.count), as: UTF8.self),
                     writtenSeconds: object.fingerprint.modifiedNanoseconds / 1_000_000_000)
             }
-        }
+        } while token != nil && files.count < Limits.memberCount
         return files
     }
 

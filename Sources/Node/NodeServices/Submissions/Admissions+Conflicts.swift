@@ -1,14 +1,16 @@
 // Tells a new version of a file from another machine's file with the same path. A job is named by its path, so the second
 // machine's file would replace the text of the first.
 //
-// A primary restarts no job for a file from another origin (`Submission.keepsOtherOrigin`). The submitting node then compares
-// the files, and submits each again: as a new version, or as a rejected input.
+// A primary restarts no job for a file from another origin or sender (`Submission.keepsOtherOrigin`). The submitting node
+// then compares the files, and submits each again: as a new version, or as a rejected input.
 
 import ClusterModel
+import Coordination
 import FoundationEssentials
 import ImageSources
 import Membership
 import NodeCluster
+import NodeEngine
 import NodeSupport
 import enum Submission.FolderFacts
 import Synchronization
@@ -16,69 +18,108 @@ import SystemSupport
 import Transport
 import Wire
 
-/// What a local file is to a job that has its path, but another origin and fingerprint.
+/// What a local or uploaded file is to a job that has its path, but comes from elsewhere and has another fingerprint.
 enum PathClash: Sendable {
     case newVersion
-    /// The job's file is on the node with this name.
-    case otherFile(node: String)
+    /// Says where the job's file is, such as "on node ocr-1".
+    case otherFile(String)
 }
 
 extension Admissions {
     /// The clashes of some entries. One whose job cannot be looked up is left out.
-    func clashes(of entries: [Ocr_V1_SubmitEntry], in batch: BatchID) async throws -> [SourceReference: PathClash] {
+    func clashes(of entries: [Ocr_V1_SubmitEntry], in batch: Batch, _ header: Ocr_V1_SubmitHeader) async throws
+        -> [SourceReference: PathClash]
+    {
         let files: [SourceRequest] = entries.compactMap { entry in
             let source = SourceReference(bytes: Array(entry.source))
             guard source.isPath, entry.hasByteCount, !entry.hasTag else { return nil }
             return SourceRequest(
-                key: JobKeys.key(batch: batch, source: source, pages: .all), batch: batch, source: source, pages: .all,
+                key: JobKeys.key(batch: batch.id, source: source, pages: .all), batch: batch.id, source: source,
+                pages: .all,
                 fingerprint: entry.fingerprint,
                 isDigestOnly: true)
         }
         guard !files.isEmpty else { return [:] }
-        let jobs: [JobKey: Ocr_V1_JobDetail] = try await questions.details(of: files.map(\.key)).found
+        let jobs: [SourceReference: KnownJob] = try await knownJobs(of: files.map(\.source), in: batch).jobs
         let members: [MemberView] = await questions.cluster.value?.loop.inspect { core, _ in core.members } ?? []
-        let ownID: String = facts.id.description
+        let origin: NodeID = header.isFromRemoteCaller ? .remoteCaller : facts.id
+        let sender: String? = header.isFromRemoteCaller ? Sender.stated(header.sender) : Sender.current
+        var recipes: [Ocr_V1_SubmitRecipe]?
         var clashes: [SourceReference: PathClash] = [:]
         for file in files {
-            guard let job = jobs[file.key], job.originID != ownID, job.fingerprint != file.fingerprint,
-                job.fingerprint != nil || job.line.hasFailure
+            guard let job = jobs[file.source], case let known = job.specification,
+                known.origin != origin || known.sender != nil && known.sender != sender,
+                known.fingerprint != file.fingerprint, known.fingerprint != nil || job.part.failure != nil
             else { continue }
             clashes[file.source] = .newVersion
-            if let origin = members.first(where: { $0.identity.id.description == job.originID && $0.status != .left }),
-                try await !isVersion(file, of: job, at: origin, among: members)
-            {
-                clashes[file.source] = .otherFile(node: job.origin)
+            if job.part.outcome == .cancelled, job.part.failure?.isDismissed != true { continue }
+            let member: MemberView? = members.first { $0.identity.id == known.origin && $0.status != .left }
+            if known.isUpload {
+                if known.fingerprint == nil || known.sender != nil && known.sender == sender { continue }
+            } else if member == nil, !header.isFromRemoteCaller {
+                if recipes == nil { recipes = try await self.recipes(of: batch.id) }
+                guard await isElsewhere(job, than: file, recipes ?? []) else { continue }
+            }
+            if try await !isVersion(file, of: job, at: member, among: members) {
+                let node: String = job.originName.map { "on node \($0)" } ?? "from an earlier cluster"
+                clashes[file.source] = .otherFile(known.isUpload ? "from another client" : node)
             }
         }
         return clashes
     }
 
-    /// Whether a local file is shared, has the bytes that the job's origin has now or that were recognised, or displaces nothing.
+    private func recipes(of batch: BatchID) async throws -> [Ocr_V1_SubmitRecipe] {
+        RecordedSource.all(of: batch, try await changes.inventory(of: batch), watches: loop.snapshot?.watches ?? [])
+            .compactMap(\.recipe)
+    }
+
+    /// Whether a node that has left submitted a job from another folder than this node has at that path.
+    private func isElsewhere(_ job: KnownJob, than file: SourceRequest, _ recipes: [Ocr_V1_SubmitRecipe]) async -> Bool
+    {
+        // Without a result, only the size tells a copy from another file.
+        guard job.part.outcome == .done || job.specification.fingerprint?.byteCount != file.fingerprint?.byteCount,
+            job.specification.fingerprint != nil
+        else { return false }
+        let own: [Ocr_V1_SubmitRecipe] = recipes.filter {
+            $0.originID == job.specification.origin && $0.named.contains { file.source.bytes.starts(with: $0.bytes) }
+        }
+        return await tasks.files.run { !own.isEmpty && own.allSatisfy { $0.displacedSource() != nil } }
+    }
+
+    /// Whether a file is shared, has the bytes that the job's origin has now or that were recognised, or displaces nothing.
     private func isVersion(
-        _ file: SourceRequest, of job: Ocr_V1_JobDetail, at origin: MemberView, among members: [MemberView]
+        _ file: SourceRequest, of job: KnownJob, at origin: MemberView?, among members: [MemberView]
     ) async throws -> Bool {
-        if job.line.part.outcome == .cancelled, job.line.part.failure?.isDismissed != true { return true }
-        // A member that is down cannot say whether it shares the file.
-        if !origin.status.isPresent, await tasks.files.run({ FolderFacts.isOnNetwork(file.source.bytes) }) {
+        let (known, isUpload): (JobSpecification, Bool) = (job.specification, file.fingerprint?.isUpload == true)
+        let isPresent: Bool = origin?.status.isPresent == true
+        // A node that is down or gone cannot say whether it shares the file.
+        if !isUpload, !known.isUpload, !isPresent, await tasks.files.run({ FolderFacts.isOnNetwork(file.source.bytes) })
+        {
             return true
         }
-        let digest: SourceDigest? = try? await tasks.files.run {
-            try SourceDigest.compute(FileSource.openFile(file.source, maximumBytes: .max).get(), of: file.source)
+        let content: SourceFingerprint? =
+            isUpload
+            ? file.fingerprint
+            : try? await tasks.files.run {
+                try FileSource.openFile(file.source, maximumBytes: .max).get().uploadFingerprint(name: file.source)
+            }
+        guard let content else { return false }
+        if known.isUpload { return known.fingerprint == content }
+        func matches(_ digest: [UInt8]?) -> Bool {
+            digest.flatMap(SourceDigest.init).map { SourceFingerprint(uploadOf: content.byteCount, digest: $0) }
+                == content
         }
-        guard let own = digest?.bytes else { return false }
-        let theirs: [UInt8]? = origin.status.isPresent ? await self.digest(of: file, at: origin) : nil
+        var theirs: [UInt8]?
+        let request: SourceRequest = isUpload ? SourceRequest(key: job.key, known, isDigestOnly: true) : file
+        if isPresent, let origin { theirs = await digest(of: request, at: origin) }
         // A rejected input has no fingerprint, and its origin may never have had the file.
-        if theirs == own || job.fingerprint == nil && (theirs == [] || job.line.part.failure?.code == .sourceMissing) {
+        if matches(theirs) || known.fingerprint == nil && (theirs == [] || job.part.failure?.code == .sourceMissing) {
             return true
         }
-        guard let done = try await questions.answered([file.key], withResult: true).first, done.hasResult else {
-            return false
-        }
-        let result: JobResult = try ResultCodec.decode(Array(done.result), withOutputs: false)
+        guard let result = try await result(of: job) else { return false }
         // The node that restores the job of an earlier cluster becomes its origin, even without the file.
-        let isStandIn: Bool =
-            theirs == [] && !members.contains { $0.identity.id == result.node }
-        return isStandIn || result.sourceSHA256 == own
+        let isStandIn: Bool = !isUpload && theirs == [] && !members.contains { $0.identity.id == result.node }
+        return isStandIn || matches(result.sourceSHA256)
     }
 
     /// A failed job for each rejected input that is another version of a known file. The file's own job keeps its text, so
@@ -108,15 +149,14 @@ extension Admissions {
         }
     }
 
-    /// Whether clashes must be found before the primaries see the entries: the journal of a sink gets a new version first,
-    /// and a primary of an earlier release restarts any job.
-    func comparesInAdvance(for batch: Batch) async -> Bool {
-        if batch.sink != nil { return true }
-        return await questions.otherNodes().contains { $0.member.facts.version != NodeFacts.version }
-    }
-
-    /// The SHA-256 of a job's file on another node. Empty if that says the file is missing, nil if it does not say.
+    /// The SHA-256 of a job's file on its origin. Empty if that says the file is missing, nil if it does not say.
     private func digest(of file: SourceRequest, at origin: MemberView) async -> [UInt8]? {
+        if origin.identity.id == facts.id {
+            return try? await tasks.files.run {
+                try SourceDigest.compute(FileSource.openFile(file.source, maximumBytes: .max).get(), of: file.source)
+                    .bytes
+            }
+        }
         guard let clients = questions.cluster.value?.clients else { return nil }
         let digest = Mutex<[UInt8]?>(nil)
         do {

@@ -9,7 +9,9 @@ import Wire
 extension Admissions {
     /// Gives the signatures of submitted files to the parts that earlier submissions made of them.
     func renewParts(of submissions: [Submission]) async throws {
-        let signed: [Submission] = submissions.filter { $0.specification.signedURL != nil }
+        let signed: [Submission] = submissions.filter {
+            $0.specification.signedURL != nil && !$0.specification.source.isPath
+        }
         guard !signed.isEmpty else { return }
         let (known, _) = try await questions.details(of: signed.map(\.key))
         for submission in signed {

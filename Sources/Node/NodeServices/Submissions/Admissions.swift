@@ -1,5 +1,6 @@
 // From the entries of a submission to jobs. Commands, watches, listings and repairs all come this way.
 
+import AdminCodec
 import ClusterModel
 import Coordination
 import FoundationEssentials
@@ -16,6 +17,7 @@ import Wire
 package struct Admissions: ClusterUser {
     package let sinks: BatchSinks
     let foreignLanguages = PeerLanguageCache()
+    let silentBuckets = SilentBuckets()
 
     package init(sinks: BatchSinks) { self.sinks = sinks }
 
@@ -39,24 +41,28 @@ package struct Admissions: ClusterUser {
     /// Hands a chunk to the step loop, in the order of the calls. An entry that cannot be processed becomes a failed job.
     /// - Parameter compared: the clashes of the entries, if these are known.
     func begin(
-        _ entries: [Ocr_V1_SubmitEntry], to batch: Batch, _ header: Ocr_V1_SubmitHeader, submission: UInt64,
+        _ sent: [Ocr_V1_SubmitEntry], to batch: Batch, _ header: Ocr_V1_SubmitHeader, submission: UInt64,
         holdsDrain: Bool = false, compared: [SourceReference: PathClash]? = nil
     ) async throws -> SubmissionAnswer {
-        guard entries.count <= Limits.submissionChunkCount else {
+        guard sent.count <= Limits.submissionChunkCount else {
             throw OperationError.badUsage("a chunk has at most \(Limits.submissionChunkCount) entries")
         }
+        let (found, unchecked) = try await versioned(sent, in: batch, header, isRepair: submission == BatchRepair.id)
+        let entries: [Ocr_V1_SubmitEntry] = found + unchecked.map { Ocr_V1_SubmitEntry($0.name, $0.failure) }
         var progress = Ocr_V1_SubmitProgress()
+        progress.rejected = unchecked.map { Ocr_V1_SubmitRejection($0.name, $0.failure.detail) }
         var submissions: [Submission] = []
         submissions.reserveCapacity(entries.count)
         var rejections: [Submission] = []
         var readings: [String: (specification: String, complaint: String?)] = [:]
         // Not asked of self for each entry, which would copy all of it.
         let origin: NodeID = header.isFromRemoteCaller ? .remoteCaller : facts.id
-        var olderNode: String??
+        let sender: String? = header.isFromRemoteCaller ? Sender.stated(header.sender) : nil
         let outputs: Set<[UInt8]> = try await sinkOutputs(among: entries, for: batch, header)
-        let isComparedNow: Bool = await comparesInAdvance(for: batch) || header.dryRun
+        // The journal of a sink gets a new version before the primary does, and a primary of 0.4.0 ignores senders.
+        let isComparedNow: Bool = batch.sink != nil || header.dryRun || header.isFromRemoteCaller
         let clashes: [SourceReference: PathClash] =
-            compared == nil && isComparedNow ? try await self.clashes(of: entries, in: batch.id) : compared ?? [:]
+            compared == nil && isComparedNow ? try await self.clashes(of: entries, in: batch, header) : compared ?? [:]
         for entry in entries {
             let given = SourceReference(bytes: Array(entry.source))
             if outputs.contains(given.bytes) {
@@ -64,11 +70,6 @@ package struct Admissions: ClusterUser {
                 continue
             }
             var source: SourceReference = given.withoutSecrets
-            if source != given || given.remoteScheme == .gs, olderNode == nil {
-                olderNode = .some(await firstReleaseMember())
-            }
-            // Release 0.1 fetches a job from its name.
-            if case .some(.some) = olderNode { source = given }
             let written = entry.hasLanguage && !entry.language.isEmpty ? entry.language : batch.language
             let priority = min(
                 max(Int(entry.hasPriority ? entry.priority : header.priority), Limits.priorityRange.lowerBound),
@@ -104,16 +105,13 @@ package struct Admissions: ClusterUser {
             }
             if case .otherFile(let other) = clashes[source] {
                 // The failure needs a job of its own, or `wait` would not see it.
-                source = SourceReference(bytes: source.bytes + " (on \(facts.name))".utf8)
+                let machine: String = header.isFromRemoteCaller ? "client \(sender ?? "unknown")" : facts.name
+                source = SourceReference(bytes: source.bytes + " (on \(machine))".utf8)
                 reject(
                     Failure(
                         .sourceChanged,
-                        "the batch has another file with this path, on node \(other); "
+                        "the batch has another file with this path, \(other); "
                             + "submit this one under another name or to another batch, and cancel this job"))
-                continue
-            }
-            if source.remoteScheme == .gs, case .some(let name?) = olderNode {
-                reject(Failure(.sourceUnreadable, "node \(name) runs release 0.1, which cannot read gs://"))
                 continue
             }
             if readings[written] == nil {
@@ -126,19 +124,18 @@ package struct Admissions: ClusterUser {
                 reject(Failure(.languageUnavailable, complaint))
                 continue
             }
+            var job = JobSpecification(
+                batch: batch.id, source: source, language: language, priority: priority, fingerprint: entry.fingerprint,
+                origin: origin, signedURL: source == given ? nil : SignedURL(given))
+            if source.isPath { job.sender = sender }
             submissions.append(
-                Submission(
-                    key: JobKeys.key(batch: batch.id, source: source, pages: .all),
-                    specification: JobSpecification(
-                        batch: batch.id, source: source, language: language, priority: priority,
-                        fingerprint: entry.fingerprint, origin: origin,
-                        signedURL: source == given ? nil : SignedURL(given))))
+                Submission(key: JobKeys.key(batch: batch.id, source: source, pages: .all), specification: job))
         }
         if !header.dryRun { try await renewParts(of: submissions) }
         if !header.dryRun, batch.sink != nil { try await sinks.openSink(of: batch.id) }
         let adopted = try await sinks.adopt(submissions, of: batch, isDryRun: header.dryRun)
         submissions = adopted.entries
-        for index in submissions.indices where !header.isFromRemoteCaller {
+        for index in submissions.indices {
             let job: JobSpecification = submissions[index].specification
             submissions[index].keepsOtherOrigin =
                 job.source.isPath && job.fingerprint != nil && job.fingerprint?.tag == nil && clashes[job.source] == nil
@@ -148,12 +145,12 @@ package struct Admissions: ClusterUser {
         let versions: [Submission] = try await rejectedVersions(among: rejections, of: entries)
         rejections += try await sinks.adopt(versions, of: batch, isDryRun: header.dryRun).entries
         progress.sunkCount = UInt64(adopted.deliveredCount)
-        var answer = SubmissionAnswer(told: progress, entryCount: entries.count, rejectedKeys: rejections.map(\.key))
+        var answer = SubmissionAnswer(told: progress, entryCount: sent.count, rejectedKeys: rejections.map(\.key))
         for index in rejections.indices { rejections[index].holdsDrain = holdsDrain }
         // Apart from the others, whose counts the client is told.
         if !header.dryRun, !rejections.isEmpty { answer.rejectionReply = loop.enqueue { .submit($0, rejections) } }
         if header.dryRun {
-            var admission = try await preview(submissions)
+            var admission = try await preview(submissions, createdSeconds: batch.createdSeconds)
             admission.copies = 0
             answer.told.note(admission)
         } else if submissions.isEmpty {
@@ -166,7 +163,7 @@ package struct Admissions: ClusterUser {
             let kept: [UInt8] = try Ocr_V1_SubmitChunk.with { $0.entries = entries }.serializedBytes()
             answer.resubmitClashes = { [self] in
                 let entries: [Ocr_V1_SubmitEntry] = try Ocr_V1_SubmitChunk(serializedBytes: kept).entries
-                let found = try await self.clashes(of: entries, in: batch.id).filter { clashes[$0.key] == nil }
+                let found = try await self.clashes(of: entries, in: batch, header).filter { clashes[$0.key] == nil }
                 let clashing = entries.filter { found[SourceReference(bytes: Array($0.source))] != nil }
                 return try await begin(
                     clashing, to: batch, header, submission: submission, holdsDrain: holdsDrain, compared: found)
@@ -176,7 +173,8 @@ package struct Admissions: ClusterUser {
     }
 
     /// What an admission would count, from the ledgers as they are.
-    func preview(_ submissions: [Submission]) async throws -> Admission {
+    /// - Parameter createdSeconds: as in `JobSpecification.isOutdated`.
+    func preview(_ submissions: [Submission], createdSeconds: Int64 = .max) async throws -> Admission {
         let (found, missing) = try await questions.details(of: submissions.map(\.key))
         var admission = Admission()
         for submission in submissions {
@@ -191,11 +189,12 @@ package struct Admissions: ClusterUser {
             }
             // An admission would first adopt a later state from the sink.
             let later = submission.sinkEntry.flatMap { $0.record.epoch > detail?.line.epoch ?? 0 ? $0.record : nil }
-            let before =
-                later?.specification.fingerprint ?? detail?.fingerprint
-                ?? submission.sinkEntry?.record.specification.fingerprint
-            let after = submission.specification.fingerprint
-            if let before, let after, after.isOther(than: before) {
+            let before: JobSpecification? =
+                later?.specification ?? detail.map { JobSpecification($0, batch: submission.specification.batch) }
+                ?? submission.sinkEntry?.record.specification
+            let failure: Failure? = detail?.line.part.outcome == .pending ? nil : detail?.line.part.failure
+            let after: SourceFingerprint? = submission.specification.fingerprint
+            if before?.isOutdated(by: after, failure: failure, createdSeconds: createdSeconds) == true {
                 admission.changed += 1
             } else {
                 admission.known += 1
@@ -252,9 +251,16 @@ struct SubmissionAnswer: Sendable {
 extension Ocr_V1_SubmitEntry {
     /// Nil if the client does not know the version of the source.
     var fingerprint: SourceFingerprint? {
-        guard hasByteCount, hasModifiedNanoseconds else { return nil }
-        return SourceFingerprint(
-            byteCount: byteCount, modifiedNanoseconds: modifiedNanoseconds, tag: hasTag ? Array(tag) : nil)
+        get {
+            guard hasByteCount, hasModifiedNanoseconds else { return nil }
+            return SourceFingerprint(
+                byteCount: byteCount, modifiedNanoseconds: modifiedNanoseconds, tag: hasTag ? Array(tag) : nil)
+        }
+        set {
+            guard let newValue else { return }
+            (byteCount, modifiedNanoseconds) = (newValue.byteCount, newValue.modifiedNanoseconds)
+            if let bytes = newValue.tag { tag = Data(bytes) }
+        }
     }
 }
 

@@ -106,7 +106,7 @@ actor PrefixListing {
                     for: RemoteObject(source: source, fingerprint: object.fingerprint), below: prefix, rules: rules,
                     filter: filter)
             }
-            try await take(items)
+            try await take(lister.identified(items))
             if let last = page.objects.last { cursor.lanes[lane].lastKey = Data(last.key) }
             checkpoint(isUrgent: errors.removeValue(forKey: lane) != nil)
             current = try await next
@@ -118,11 +118,7 @@ actor PrefixListing {
 
     private static func page(after page: ListedPage, from lister: any PrefixLister) async throws -> ListedPage? {
         guard let token = page.continuationToken else { return nil }
-        let next = try await lister.page(token: token, startAfter: nil)
-        guard next.continuationToken != token else {
-            throw StoreError(.unusable, "the listing of \(lister.prefix.source.text) repeats itself")
-        }
-        return next
+        return try await lister.page(token: token, startAfter: nil)
     }
 
     /// Submits the inputs of one page, and counts them once all are committed.

@@ -56,7 +56,13 @@ package struct StoreListing: RemoteListing {
         let pages = BoundedChannel<ListedPage>(limit: Self.aheadPageCount)
         Task {
             do {
-                for try await page in S3Listing(stores.s3, location) { try await pages.send(page) }
+                let prefix = StorePrefix(s3: stores.s3, prefix: location)
+                var token: String?
+                repeat {
+                    let page: ListedPage = try await prefix.page(token: token, startAfter: nil)
+                    try await pages.send(page)
+                    token = page.continuationToken
+                } while token != nil
                 pages.finish(.success(()))
             } catch {
                 pages.finish(.failure(error))
@@ -82,18 +88,21 @@ package struct StoreListing: RemoteListing {
         } catch {
             throw SubmissionError(error.text)
         }
-        func waited<Value: Sendable>(
-            _ call: @escaping @Sendable () async -> Result<Value, StoreError>
-        ) throws(SubmissionError) -> Value {
-            switch BlockingCall.wait(call) {
-            case .success(let value): return value
-            case .failure(let error): throw SubmissionError(error.text)
-            }
-        }
-        _ = try waited { await Result.catching { () async throws(StoreError) in try await transfer.open() } }
+        _ = try Self.waited { () throws(StoreError) in try await transfer.open() }
         return ByteSource { () throws(SubmissionError) in
-            try waited { await Result.catching { () async throws(StoreError) in try await transfer.next() } } ?? []
+            try Self.waited { () throws(StoreError) in try await transfer.next() } ?? []
         }
+    }
+
+    package func beginnings(of sources: [SourceReference]) throws(SubmissionError) -> [[UInt8]?] {
+        try Self.waited { () throws(StoreError) in try await stores.s3.beginnings(of: sources) }
+    }
+
+    private static func waited<Value: Sendable>(
+        _ call: @escaping @Sendable () async throws(StoreError) -> Value
+    ) throws(SubmissionError) -> Value {
+        try BlockingCall.wait { await Result<Value, StoreError>.catching(call) }
+            .mapError { SubmissionError($0.text) }.get()
     }
 }
 

@@ -23,6 +23,18 @@ protocol PrefixLister: Sendable {
     func page(token: String?, startAfter: [UInt8]?) async throws(StoreError) -> ListedPage
     /// The object of that very key as it is now; nil when there is none.
     func object(_ key: [UInt8]) async throws(StoreError) -> ListedObject?
+    /// What the keys of the prefix begin with; see `S3Client.scope`.
+    func scope() async throws(StoreError) -> S3Location
+    /// See `S3Client.beginnings`.
+    func beginnings(of sources: [SourceReference]) async throws(StoreError) -> [[UInt8]?]
+}
+
+extension PrefixLister {
+    /// The items, after the objects with unknown extensions were identified by their content.
+    func identified(_ items: [FeedItem]) async throws(StoreError) -> [FeedItem] {
+        var starts: ArraySlice<[UInt8]?> = try await beginnings(of: items.compactMap(\.unidentified))[...]
+        return items.map { $0.unidentified == nil ? $0 : $0.identified(by: starts.removeFirst()) }
+    }
 }
 
 /// A queue with messages of a store.
@@ -34,12 +46,30 @@ protocol EventQueue: Sendable {
 
 extension QueueClient: EventQueue {}
 
-struct StorePrefix: PrefixLister {
-    let s3: S3Client
+final class StorePrefix: PrefixLister {
     let prefix: S3Location
+    private let s3: S3Client
+    /// Once it is a folder it stays one, even when that is emptied.
+    private let latestScope: Mutex<S3Location>
+
+    init(s3: S3Client, prefix: S3Location) {
+        (self.s3, self.prefix) = (s3, prefix)
+        latestScope = Mutex(prefix)
+    }
+
+    func scope() async throws(StoreError) -> S3Location {
+        let scope: S3Location = try await s3.scope(of: latestScope.withLock { $0 })
+        if scope != prefix { latestScope.withLock { $0 = scope } }
+        return scope
+    }
 
     func page(token: String?, startAfter: [UInt8]?) async throws(StoreError) -> ListedPage {
-        try await s3.page(prefix, token: token, startAfter: startAfter, limit: Limits.submissionChunkCount)
+        let scope: S3Location = token == nil ? try await scope() : latestScope.withLock { $0 }
+        return try await s3.page(scope, token: token, startAfter: startAfter, limit: Limits.submissionChunkCount)
+    }
+
+    func beginnings(of sources: [SourceReference]) async throws(StoreError) -> [[UInt8]?] {
+        try await s3.beginnings(of: sources)
     }
 
     func object(_ key: [UInt8]) async throws(StoreError) -> ListedObject? {
@@ -205,9 +235,6 @@ final class PrefixRunner: WatchRunner {
         blocks.begin(restarted: state.withLock { exchange(&$0.restarted, with: []) })
         repeat {
             let page = try await lister.page(token: token, startAfter: nil)
-            if let next = page.continuationToken, next == token {
-                throw StoreError(.unusable, "the listing of \(watch.source.text) repeats itself")
-            }
             token = page.continuationToken
             scan.pages += 1
             for object in page.objects {
@@ -256,31 +283,30 @@ final class PrefixRunner: WatchRunner {
         }
     }
 
-    /// The object, where it is named like an image.
+    /// The object, if it may be an image.
     private func entry(_ object: ListedObject) -> KnownBlocks.Entry? {
-        guard isImage(object.key) else { return nil }
-        return KnownBlocks.Entry(
-            source: lister.prefix.with(key: object.key).source,
-            fingerprint: object.fingerprint)
+        let entry = KnownBlocks.Entry(
+            source: lister.prefix.with(key: object.key).source, fingerprint: object.fingerprint)
+        return item(entry) == nil ? nil : entry
     }
 
-    /// Whether a key is named like an image; the one that the watch names is whatever it ends with.
-    private func isImage(_ key: [UInt8]) -> Bool {
-        if key.last == UInt8(ascii: "/") { return false }
-        let name = key[(key.lastIndex(of: UInt8(ascii: "/")).map { $0 + 1 } ?? 0)...]
-        if key == lister.prefix.key { return true }
-        return ImageFormat.hasExtension(name) && SideFile.kind(name) == nil
-            && SideFile.kind(inKey: key.dropFirst(lister.prefix.key.count)) == nil
+    private func item(_ entry: KnownBlocks.Entry) -> FeedItem? {
+        let (object, root) = (RemoteObject(source: entry.source, fingerprint: entry.fingerprint), lister.prefix.source)
+        guard let item = SourceFeed.item(for: object, below: root, rules: rules), case .entry = item else { return nil }
+        return item.unidentified != nil && FolderWatch.isTemporary(entry.source.bytes, below: root.bytes) ? nil : item
     }
 
+    /// Objects are identified only here, so that a scan of known blocks reads none.
     private func submitted(_ entries: [KnownBlocks.Entry]) async -> WatchSubmission {
-        let messages = entries.map { entry in
-            Ocr_V1_SubmitEntry(
-                SourceEntry(
-                    source: entry.source, language: rules.language(for: entry.source.bytes), priority: nil,
-                    fingerprint: entry.fingerprint))
+        var outcome = WatchSubmission()
+        do throws(StoreError) {
+            let messages: [Ocr_V1_SubmitEntry] = try await lister.identified(entries.compactMap(item)).compactMap {
+                if case .entry(let entry) = $0 { Ocr_V1_SubmitEntry(entry) } else { nil }
+            }
+            if !messages.isEmpty { outcome = await submit(messages) }
+        } catch {
+            outcome.error = error.text
         }
-        let outcome = await submit(messages)
         state.withLock { state in
             state.add(outcome)
             if outcome.changed > 0 || !outcome.isSafe, state.restarted.count < KnownBlocks.restartedLimit {
@@ -327,15 +353,15 @@ final class PrefixRunner: WatchRunner {
     private func handled(_ messages: [QueueMessage]) async throws(StoreError) -> [QueueMessage] {
         var done: [QueueMessage] = []
         var keys: Set<[UInt8]> = []
+        let scope: S3Location = messages.isEmpty ? lister.prefix : try await lister.scope()
+        let anyVersion = SourceFingerprint(byteCount: 1, modifiedNanoseconds: 0)
         for message in messages {
             guard let objects = StoreEvents.read(message.body) else { continue }
-            let own = objects.filter {
-                $0.bucket == lister.prefix.bucket && $0.key.starts(with: lister.prefix.key)
-            }
+            let own = objects.filter { $0.bucket == scope.bucket && $0.key.starts(with: scope.key) }
             // A message about another bucket or prefix may be needed by another consumer.
             guard own.count == objects.count else { continue }
             done.append(message)
-            keys.formUnion(own.map(\.key).filter { isImage($0) })
+            keys.formUnion(own.map(\.key).filter { entry(ListedObject(key: $0, fingerprint: anyVersion)) != nil })
         }
         var rest = keys.sorted { $0.lexicographicallyPrecedes($1) }[...]
         state.withLock { [count = keys.count] in $0.metrics.unsettled = count }

@@ -1,0 +1,27 @@
+// Decides whether submitting a known file again reruns its job. The primary, a sink's adoption and a dry run all ask here.
+
+import ClusterModel
+
+extension JobSpecification {
+    /// Whether the job was made for something else than the file that is there now.
+    ///
+    /// - Parameters:
+    ///   - present: nil if the file was not examined.
+    ///   - failure: why the job has ended without a result, even if that was dismissed.
+    ///   - createdSeconds: when the batch was created. A job without a version has read any object that is older.
+    package func isOutdated(by present: SourceFingerprint?, failure: Failure?, createdSeconds: Int64) -> Bool {
+        guard let present else { return false }
+        if pages == .all, failure?.code == .objectMissing || failure?.code == .sourceMissing { return true }
+        if let fingerprint { return present.isOther(than: fingerprint) }
+        return pages == .all && !source.isPath
+            && (present.modifiedNanoseconds == 0 || present.modifiedNanoseconds / 1_000_000_000 >= createdSeconds)
+    }
+
+    /// The machine that has uploaded the file; nil for other files and for uploads of release 0.4.0 and earlier.
+    ///
+    /// An upload has no URL to sign, so this takes that field, which every release stores and replicates.
+    package var sender: String? {
+        get { source.isPath ? signedURL?.url.text : nil }
+        set { signedURL = newValue.map { SignedURL(SourceReference(path: $0)) } }
+    }
+}
