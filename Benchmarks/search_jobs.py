@@ -1,5 +1,5 @@
 """`node search` over four nodes with a million synthetic texts, beside SQLite's own full text over an export of a
-tenth, and near searches beside exact ones.
+tenth, and near searches beside exact ones; and `search_sink`.
 
 Words are those of BENCH_CORPUS, or else of the manual, by their frequency there, and made-up ones behind them: a few
 words are in nearly every text and most are in a handful, as in natural ones.
@@ -15,6 +15,7 @@ from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path
 
+import search_sink
 from cluster_jobs import Cluster
 from harness import (
     ROOT,
@@ -174,9 +175,18 @@ def measure(settings: Settings, report: Report) -> None:
             f"({max(sizes) / (records * COPIES / NODES):,.0f} bytes a text)")
 
 
+def measure_sink(settings: Settings, report: Report) -> None:
+    pages = int(environment_number("BENCH_SEARCH_SINK_PAGES", settings.search_records))
+    words = vocabulary(settings)
+    queries = {question.what: question.query for question in questions(words, pages) if not question.flags}
+    what, _, near = near_questions(words, pages)[1]
+    search_sink.measure(settings, report, words, queries | {what: near, "no hit": "zzqqzzqq"}, pages)
+
+
 def add_rows(settings: Settings, report: Report) -> None:
-    try:
-        measure(settings, report)
-    except (Unavailable, Failed, OSError, sqlite3.Error) as error:
-        say(str(error))
-        report.unmeasured("search", "≤", 1, str(error))
+    for part in measure, measure_sink:
+        try:
+            part(settings, report)
+        except (Unavailable, Failed, OSError, sqlite3.Error) as error:
+            say(str(error))
+            report.unmeasured("search", "≤", 1, str(error))

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import json
+import signal
 import stat
+import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from api_nodes import command, until
+from api_nodes import BINARY, ENVIRONMENT, command, until
 from documents import WORDS, DocumentTest, archive, typeset
 
 EVERY_WORD = " OR ".join(WORDS)
@@ -107,6 +109,10 @@ class Search(DocumentTest):
         self.assertEqual(self.found("--from", self.sink), (0, ["a.pdf 1 anchor", "b.pdf 1 barrel"]))
         self.assertEqual(self.found("--from", self.sink, *self.batch), (0, ["b.pdf 1 barrel"]))
         self.assertEqual(self.found("--from", self.sink, "--batch", "third"), (2, []))
+        self.write("sink/notes/readme.txt", b"no batch")
+        self.assertEqual(self.found("--from", self.sink, query="cargo"), (1, []))
+        (self.sink / "second/batch.json").unlink()
+        self.assertEqual(self.found("--from", self.sink), (2, ["a.pdf 1 anchor"]))
 
     def test_an_output_folder_is_searched_as_it_is_now(self) -> None:
         self.write("scans/a.zip", archive({"1.pdf": typeset("anchor"), "2.pdf": typeset("barrel")}))
@@ -118,3 +124,30 @@ class Search(DocumentTest):
         (self.folder / "out/a.zip.txt").unlink()
         self.assertEqual(self.found("--from", "out"), (2, ["b.pdf 1 ferry"]))
         self.assertEqual(self.found("--from", "scans"), (2, []))
+
+    def test_a_folder_without_text_files_is_searched_too(self) -> None:
+        self.write("scans/b.pdf", typeset("cargo"))
+        for word, formats in ("anchor", "text"), ("barrel", "pdf"), ("dinghy", "text"), ("ensign", "hocr"):
+            self.write("scans/a.pdf", typeset(word))
+            self.ocr("run", "scans", "--to", "out", "--format", formats)
+            self.assertEqual(self.found("--from", "out"), (0, [f"a.pdf 1 {word}", "b.pdf 1 cargo"]))
+        (self.folder / "scans/a.pdf").unlink()
+        self.ocr("run", "scans", "--to", "out", "--format", "hocr", "--prune")
+        self.assertEqual(self.found("--from", "out"), (0, ["b.pdf 1 cargo"]))
+        self.assertEqual(len(list((self.folder / "out/.ocr-text").iterdir())), 1)
+
+    def test_the_folder_of_an_interrupted_run_is_incomplete(self) -> None:
+        self.write("scans/a.pdf", typeset("anchor"))
+        self.ocr("run", "scans", "--to", "out")
+        self.write("scans/b.pdf", typeset("barrel"))
+        self.ocr("pause")
+        self.addCleanup(self.ocr, "resume")
+        arguments = [BINARY, "run", "scans", "--to", "out", "--data-dir", str(self.node.data)]
+        with subprocess.Popen(arguments, cwd=self.folder, env=ENVIRONMENT, stderr=subprocess.DEVNULL) as run:
+            self.addCleanup(run.kill)
+            until("the run has opened the folder", (self.folder / "out/.ocr-unfinished/text").exists)
+            run.send_signal(signal.SIGINT)
+        self.assertEqual(self.found("--from", "out"), (2, ["a.pdf 1 anchor"]))
+        self.ocr("resume")
+        self.ocr("run", "scans", "--to", "out")
+        self.assertEqual(self.found("--from", "out"), (0, ["a.pdf 1 anchor", "b.pdf 1 barrel"]))

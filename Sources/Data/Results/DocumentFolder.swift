@@ -42,6 +42,7 @@ package final class DocumentFolder {
     private var joined: [UInt64: Bool] = [:]
     /// Whether an input of the current pass was not found, so that others may be missing only for a while too.
     private var lacksSources: Bool = false
+    private var hasFinished: Bool = false
     package private(set) var report = FolderReport()
 
     /// Opens the folder for this writer alone, and makes it where it is missing.
@@ -78,7 +79,8 @@ package final class DocumentFolder {
             let folder = CPath.with(work) { Glibc.open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
             guard folder >= 0 else { throw .system("\(name) cannot be written") }
             defer { close(folder) }
-            documents = try SourceDocuments(kinds, style: style, work: folder, name: path)
+            let made: [TreeKind] = kinds.contains(.text) ? kinds : kinds + [.text]
+            documents = try SourceDocuments(made, style: style, work: folder, name: path)
             origins = try DocumentOrigins(in: path)
             written = try WrittenDocuments(in: root)
         } catch {
@@ -103,6 +105,8 @@ package final class DocumentFolder {
         try? save()
         if let cached { close(cached.descriptor) }
         TemporaryTree.remove(work)
+        // It tells a search that documents may be missing.
+        if !hasFinished { _ = CPath.with(work) { mkdir($0, 0o700) } }
         OutputFile.release(root)
     }
 
@@ -191,6 +195,8 @@ package final class DocumentFolder {
             }
         }
         try save()
+        FolderTexts.removeHiddenTexts(in: path, except: origins.byDocument.values.lazy.map(\.source))
+        hasFinished = true
     }
 
     /// Removes a document, and the folders that this leaves empty. Returns false, and keeps it, if it was edited.
@@ -229,12 +235,30 @@ package final class DocumentFolder {
 
     /// Installs all finished documents of a source in the output folder.
     private func install(_ finished: SourceDocuments.Finished) throws(ExportError) {
+        if finished.kind == .text {
+            guard kinds.contains(.text) else { return try hide(finished) }
+            unlinkat(root, FolderTexts.hiddenText(of: finished.source), 0)
+        }
         // A source without tables is delivered too: those that an earlier run wrote for it are stale.
         if finished.pieces.isEmpty {
             statuses[InventoryHash.of(finished.source.bytes)] = .delivered(
                 finished.content, first: finished.firstContent)
         }
         for piece in finished.pieces { try install(piece, of: finished) }
+    }
+
+    /// Keeps a text that nobody has asked for, so that the folder can be searched.
+    private func hide(_ finished: SourceDocuments.Finished) throws(ExportError) {
+        let name: String = FolderTexts.hiddenText(of: finished.source)
+        guard let piece = finished.pieces.first, Self.digest(of: Array(name.utf8), in: root) != piece.digest.prefix
+        else {
+            return
+        }
+        let folder: CInt = try open([Array(FolderTexts.hiddenFolder.utf8)])
+        let file = String(name.dropFirst(FolderTexts.hiddenFolder.count + 1))
+        guard renameat(finished.folder, piece.file, folder, file) == 0 else {
+            throw .system("\(text(Array(name.utf8))) cannot be written")
+        }
     }
 
     /// Moves one finished document to its path in the output folder, unless it is already there or conflicts with the

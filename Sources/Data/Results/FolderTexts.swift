@@ -47,6 +47,17 @@ package struct FolderTexts: Sendable {
         "\(hiddenFolder)/.\(String(InventoryHash.of(source.bytes), radix: 16))"
     }
 
+    /// Removes the hidden texts of the sources that have no document any more.
+    static func removeHiddenTexts(in folder: [UInt8], except sources: some Sequence<SourceReference>) {
+        let root = String(decoding: folder, as: UTF8.self)
+        guard FileStatus(folder + "/\(hiddenFolder)".utf8, followsLinks: false)?.isFolder == true,
+            let names = try? Files.names(in: "\(root)/\(hiddenFolder)")
+        else { return }
+        for path in Set(names.map { "\(hiddenFolder)/\($0)" }).subtracting(sources.map(hiddenText)) {
+            unlink("\(root)/\(path)")
+        }
+    }
+
     /// Nil for a folder that `run` has not written.
     package init?(in folder: String) throws(ExportError) {
         guard FileStatus(folder + "/.ocr-documents") != nil || FileStatus(folder + "/.ocr-sources") != nil else {

@@ -66,10 +66,23 @@ extension OperationContext {
 
     /// The named batch of a sink, or all of them.
     private static func batches(_ name: String?, in root: any SinkStorage) async throws -> [any SinkStorage] {
-        if name == nil, try await root.label() == nil, case let names = try await root.children(limit: .max),
-            !names.isEmpty
-        {
-            return try names.map { try root.child($0) }
+        if name == nil, try await root.label() == nil {
+            // The children of a folder omit a batch that this user cannot read, or that has lost its label.
+            let names: [String] =
+                root.text.hasPrefix("/")
+                ? (try? Files.names(in: root.text))?.filter { FileStatus("\(root.text)/\($0)")?.isFolder == true } ?? []
+                : try await root.children(limit: .max)
+            var batches: [any SinkStorage] = []
+            for child in try names.filter({ $0 != "lost+found" }).sorted().map({ try root.child($0) }) {
+                do {
+                    let none = SinkProof(opening: nil, inventory: nil)
+                    if try await child.label() == nil, try await child.proof() == none { continue }
+                } catch {
+                    // Its search reports the error.
+                }
+                batches.append(child)
+            }
+            if !batches.isEmpty { return batches }
         }
         return [try await SinkResults.find(name, in: root).0]
     }

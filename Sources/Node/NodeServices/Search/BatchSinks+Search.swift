@@ -66,8 +66,10 @@ extension BatchSinks {
         let counts: OutcomeCounts = survey.counts[batch.id] ?? OutcomeCounts()
         let undelivered: Int = survey.undelivered[batch.id] ?? 0
         let loss: String = skipped.first.map { "\(storage.text)/\($0)" } ?? "\(storage.text) has lost results"
-        // Epochs only rise, so an earlier inventory gives a lower bound.
-        guard doneCount >= counts.done - undelivered, held.epochs >= inventory?.epochs ?? 0 else { return loss }
+        // Jobs and epochs only grow, so an earlier inventory gives lower bounds.
+        guard doneCount >= counts.done - undelivered, held.keys.count >= inventory?.jobs ?? 0,
+            held.epochs >= inventory?.epochs ?? 0
+        else { return loss }
         guard counts.pending + undelivered == 0 else { return skipped.isEmpty ? nil : loss }
         let epochs: UInt64? = (survey.epochs[batch.id] ?? ReportedSum()).value
         if held.keys.count == counts.total, UInt64(held.epochs) == epochs { return nil }
