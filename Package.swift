@@ -274,7 +274,7 @@ let package = Package(
             "Sources/Node/NodeSupport",
             uses:
                 """
-                CShims CloudMetadata ClusterModel Coordination Logging ObjectStorage Readers ServiceLifecycle
+                CShims CloudMetadata ClusterModel Coordination Logging NodeCore ObjectStorage Readers ServiceLifecycle
                 SystemPackage SystemSupport WorkerPool
                 """),
         library(

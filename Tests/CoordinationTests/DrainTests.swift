@@ -135,21 +135,18 @@ struct DrainTests {
         #expect(leaving.core.snapshot.drain?.phase == .safe)
     }
 
-    @Test("Further copies are waited for while the first ones are made, not for as long again")
-    func furtherCopies() throws {
-        let cluster = try filled(3)
-        let (leaving, near, far) = (cluster.members[2], cluster.members[0], cluster.members[1])
+    @Test func `a drain is not safe until every replica has confirmed its records`() throws {
+        let cluster = try filled(3, replicas: 2)
+        let (leaving, far) = (cluster.members[2], cluster.members[1])
         cluster.cuts = [[leaving.id, far.id]]
         try drain(leaving, in: cluster)
-        cluster.holds = { sender, receiver, _ in sender == leaving.id && receiver == near.id }
         for running in leaving.running { try cluster.end(running, at: leaving) }
-        try cluster.advance(.seconds(8))
-        #expect(leaving.core.snapshot.drain?.phase == .pushing)
-        cluster.holds = nil
-        cluster.release()
-        try cluster.advance(.seconds(2))
+        try cluster.advance(.seconds(20))
         let progress = try #require(leaving.core.snapshot.drain)
-        #expect(progress.phase == .safe && progress.outboxLeft > 0)
+        #expect(progress.phase == .pushing && progress.jobsLeft + progress.resultsLeft == 0 && progress.outboxLeft > 0)
+        cluster.cuts = []
+        try cluster.advance(.seconds(20))
+        #expect(leaving.core.snapshot.drain?.phase == .safe)
     }
 
     @Test("Half of the nodes drain at once without handing data to each other")

@@ -33,7 +33,7 @@ import Testing
 
     private func send(
         _ candidates: [SpoolCandidate], to targets: [NodeID], page: Int = 10, until deadline: DispatchTime? = nil,
-        cancellation: SourceCancellation = SourceCancellation(), spool: Spool? = nil,
+        cancellation: SourceCancellation = SourceCancellation(), spool: Spool? = nil, replicas: Int = 1,
         progress: (SpoolReport) -> Void = { _ in }
     ) throws -> SpoolReport {
         let node = FakeNode(1, in: network, spool: spool, origins: Set(candidates.map(\.key)))
@@ -41,7 +41,7 @@ import Testing
             node.resolver, peers: network, targets: { _ in targets }, name: { "scan-\($0.bits.low)" })
         var rest = candidates[...]
         return try sender.run(
-            until: deadline, cancellation: cancellation,
+            until: deadline, cancellation: cancellation, replicas: replicas,
             page: {
                 defer { rest = rest.dropFirst(page) }
                 return Array(rest.prefix(page))
@@ -104,6 +104,24 @@ import Testing
         #expect(report.readable == 5 && report.stored == 0 && report.left == 0)
         #expect(network.written.isEmpty)
         #expect(network.fetches.isEmpty)
+    }
+
+    @Test func `a file is left until as many nodes have it as there are replicas`() throws {
+        let spools: [Spool] = [try spool("n2"), try spool("n3", 1), try spool("n4")]
+        for (number, spool) in zip([2, 3, 4] as [UInt64], spools) { _ = FakeNode(number, in: network, spool: spool) }
+        let jobs = try jobs(3)
+        #expect(try send(jobs, to: [2, 3].map(nodeID), replicas: 2).left == 3)
+        #expect(try send(jobs, to: [2, 3, 4].map(nodeID), replicas: 2).left == 0)
+        #expect(spools.map(\.usage.count) == [3, 0, 3])
+        #expect(try send(jobs, to: [nodeID(2)], replicas: 2).left == 0, "no further node exists")
+    }
+
+    @Test func `the file of a failed job is handed over, and holds nothing up if it is gone`() throws {
+        _ = FakeNode(2, in: network, spool: try spool("n2"))
+        let jobs = try jobs(2).map { SpoolCandidate(key: $0.key, specification: $0.specification, isSpare: true) }
+        unlink(jobs[1].specification.source.text)
+        let report = try send(jobs, to: [nodeID(2)])
+        #expect(report.stored == 1 && report.unreadable == 1 && report.left == 0)
     }
 
     @Test func `a missing file is left unless another node has it, because its mount may come back`() throws {

@@ -1,6 +1,7 @@
 // When a node may go, without a cluster: what the core, the files and the members say decides.
 
 import ClusterModel
+import NodeCore
 import TestHarness
 import Testing
 
@@ -41,6 +42,10 @@ import Testing
         #expect(departure.stage == .draining && departure.claim.originals.state == .refuted)
         try Self.pass(departure, begun, SpoolingProgress(uncounted: nil))
         #expect(departure.end == nil, "its models were not checked")
+        var short: SpoolingProgress = Self.noFiles
+        short.shortCount = 1
+        try Self.pass(departure, begun, short)
+        #expect(departure.stage == .draining && departure.claim.originals.state == .refuted)
         try Self.pass(departure, begun, SpoolingProgress(uncounted: "a replica is silent"))
         #expect(departure.stage == .draining && departure.claim.originals.state == .unknown)
         try Self.pass(departure, begun, Self.noFiles)
@@ -77,6 +82,18 @@ import Testing
         #expect(departure.stage == .draining && departure.claim.requests.state == .proved)
         try Self.pass(departure, begun, Self.noFiles)
         #expect(departure.end == .safe)
+    }
+
+    @Test func `before its cluster stops, a node counts the commands that it has admitted and refuses others`() throws {
+        let departure = Departure()
+        let earlier: Departure.RunningRequest = try departure.beginSubmission()
+        withExtendedLifetime(earlier) { #expect(departure.refuseWork(for: .seconds(3_600), by: "a") == 1) }
+        departure.refuseWork(for: .zero, by: "b")
+        #expect(departure.beginRequest() == nil, "another node cannot end the refusal")
+        #expect(throws: OperationError.self) { try departure.beginSubmission() }
+        departure.refuseWork(for: .zero, by: "a")
+        #expect(departure.beginRequest() != nil)
+        _ = try departure.beginSubmission()
     }
 
     @Test func `a deadline that comes before the counts proves nothing`() {

@@ -48,7 +48,7 @@ import Testing
     @Test func `without proof that the work is complete, as many nodes stay as there are replicas`() {
         let fleets = [
             Self.fleet { $0.work.accounting.isCurrent = false }, Self.fleet { $0.work.pendingCount = 1 },
-            Self.fleet { $0.nodes[4].holdings?.pendingCount = 1 },
+            Self.fleet { $0.nodes[4].holdings.pendingCount = 1 },
         ]
         #expect(fleets.map(Self.unproved) == [[.shards], [.jobs], [.disks]])
         for var fleet in fleets {
@@ -61,14 +61,75 @@ import Testing
         }
     }
 
-    @Test func `nobody exits while a node is silent, a watch runs or the work is paused`() {
+    @Test func `nobody exits while a watch runs or the work is paused`() {
         let fleets = [
-            Self.fleet { $0.unansweredCount = 1 }, Self.fleet { ($0.unansweredCount, $0.work.pendingCount) = (1, 1) },
             Self.fleet { $0.watchCount = 1 }, Self.fleet { ($0.isHeld, $0.work.pendingCount) = (true, 1) },
             Self.fleet { ($0.isHeld, $0.work.accounting.isCurrent) = (true, false) },
         ]
-        #expect(Verdict(fleets[0].shutdown)[.disks].state == .unknown)
         for fleet in fleets { #expect(Self.decision(fleet) == .stay) }
+    }
+
+    @Test func `a silent node keeps only the replicas, and none once the others have taken over its work`() {
+        var fleet = Self.fleet { $0.unansweredCount = 1 }
+        #expect(Self.decision(fleet) == .shrink([Self.id(4), Self.id(5)]))
+        fleet.passedOverCount = 1
+        #expect(Self.decision(fleet) == .stopCluster)
+        #expect(Verdict(fleet.shutdown)[.disks].state == .unknown, "its disk may not be deleted")
+        (fleet.nodes[0].isFrozen, fleet.nodes[0].requestCount) = (true, 1)
+        #expect(Self.decision(fleet) == .stopCluster)
+        fleet.nodes[1].holdings.sinklessCount = 1
+        #expect(Self.decision(fleet) == .drain([Self.id(5), Self.id(1)]), "a sick node keeps no replica")
+    }
+
+    @Test func `whatever is accepted during the check of the sinks prevents the stop`() {
+        let checked = Self.fleet { $0.work.sink = .proved("closed") }
+        #expect(IdleWatch.Decision.stopCluster.obstacle(in: Self.fleet().confirming(checked)) == nil)
+        let later = [
+            Self.fleet { $0.watchCount = 1 }, Self.fleet { $0.revision = 1 }, Self.fleet { $0.progress.jobCount = 101 },
+            Self.fleet { $0.progress.batchCount = 2 }, Self.fleet { $0.nodes[2].requestCount = 1 },
+            Self.fleet { $0.nodes.removeLast() },
+        ]
+        for fleet in later {
+            for decision: IdleWatch.Decision in [.stopCluster, .stopAlone, .giveUp] {
+                #expect(decision.obstacle(in: fleet.confirming(checked)) != nil)
+            }
+        }
+    }
+
+    /// A fleet that gives up after two hours.
+    private static func limited(_ change: (inout FleetState) -> Void) -> FleetState {
+        fleet { fleet in
+            for index in fleet.nodes.indices { fleet.nodes[index].policy?.stallTime = .seconds(7_200) }
+            change(&fleet)
+        }
+    }
+
+    @Test func `a fleet without progress gives up after the stall time, also under a watch or a pause`() {
+        let fleets = [
+            Self.limited { $0.work.pendingCount = 1 }, Self.limited { $0.watchCount = 1 },
+            Self.limited { ($0.isHeld, $0.work.pendingCount) = (true, 1) }, Self.limited { $0.unansweredCount = 1 },
+        ]
+        for fleet in fleets {
+            #expect(Self.decision(fleet, after: 7_199) != .giveUp)
+            #expect(Self.decision(fleet, after: 7_200) == .giveUp)
+        }
+        #expect(Self.decision(Self.limited { _ in }) == .stopCluster)
+        var watch = Self.watch()
+        #expect(watch.decide(fleets[1], at: Self.at(0)) == .stay)
+        #expect(watch.decide(Self.limited { _ in }, at: Self.at(9_000)) == .stay, "its watch has just been stopped")
+    }
+
+    @Test func `a stalled fleet that no sink can resume keeps its replicas`() {
+        let changes: [(inout FleetState) -> Void] = [
+            { $0.sinklessBatchCount = 1 }, { $0.nodes[0].holdings.sinklessCount = 1 }, { $0.webhookCount = 1 },
+            { $0.nodes[0].holdings.undeliveredCount = 1 }, { $0.nodes[0].fileCount = 1 }, { $0.nodes[0].policy = nil },
+        ]
+        for change in changes {
+            var (watch, fleet) = (Self.watch(), Self.limited { ($0.isHeld, $0.work.pendingCount) = (true, 1) })
+            change(&fleet)
+            for seconds in [0, 7_200] { #expect(watch.decide(fleet, at: Self.at(seconds)) == .stay) }
+            #expect(watch.decide(fleet, at: Self.at(7_800)) == .shrink([Self.id(4), Self.id(5)]))
+        }
     }
 
     @Test func `any progress restarts the time after which a fleet shrinks`() {
@@ -105,18 +166,13 @@ import Testing
         #expect(Self.decision(fleet) == .stay)
     }
 
-    @Test func `nodes without the setting stay and take over, also those of an older release`() {
+    @Test func `nodes without the setting stay and take over`() {
         let others = [1, 2, 4, 5].map(Self.id)
         #expect(Self.decision(Self.fleet { $0.nodes[2].policy = nil }) == .drain(others))
-        let mixed = Self.fleet {
-            $0.nodes[2] = FleetState.Node(id: Self.id(3), holdings: nil, requestCount: 0, policy: nil)
-        }
-        #expect(Verdict(mixed.shutdown)[.disks].state == .unknown)
-        #expect(Self.decision(mixed) == .drain(others))
     }
 
     @Test func `a fleet that delivers PDFs stays, and shrinks once its sink fails and nothing moves`() {
-        var (watch, fleet) = (Self.watch(), Self.fleet { $0.nodes[0].holdings?.undeliveredCount = 9 })
+        var (watch, fleet) = (Self.watch(), Self.fleet { $0.nodes[0].holdings.undeliveredCount = 9 })
         for index in fleet.nodes.indices { fleet.nodes[index].policy?.idleTime = .seconds(10) }
         #expect(watch.decide(fleet, at: Self.at(0)) == .stay)
         #expect(watch.decide(fleet, at: Self.at(500)) == .stay, "one PDF can take minutes")
@@ -130,7 +186,7 @@ import Testing
         #expect(Self.decision(fleet) == .shrink([Self.id(4), Self.id(5)]))
         fleet.nodes[4].isFrozen = true
         #expect(Self.decision(fleet) == .stopCluster)
-        fleet.nodes[4].holdings?.sinklessCount = 1
+        fleet.nodes[4].holdings.sinklessCount = 1
         #expect(Self.decision(fleet) == .drain([Self.id(4), Self.id(5)]))
     }
 
@@ -145,7 +201,7 @@ import Testing
         var alone = Self.fleet { $0.nodes.removeLast(4) }
         alone.work.accounting.membership = .unknown("no seed has answered")
         #expect(Self.decision(alone) == .stopAlone)
-        alone.nodes[0].holdings?.sinklessCount = 1
+        alone.nodes[0].holdings.sinklessCount = 1
         #expect(Self.decision(alone) == .shrink([]))
     }
 
@@ -153,8 +209,10 @@ import Testing
         #expect(Self.decision(Self.fleet { $0.webhookCount = 1 }) == .drain([Self.id(4), Self.id(5)]))
     }
 
-    @Test func `the stop waits for a node that is handing over`() {
-        #expect(Self.decision(Self.fleet { $0.nodes[0].isLeaving = true }) == .stay)
+    @Test func `the stop waits for a node that is handing over, but not for ever`() {
+        let fleet = Self.fleet { $0.nodes[0].isLeaving = true }
+        #expect(Self.decision(fleet, after: 1_199) == .stay)
+        #expect(Self.decision(fleet, after: 1_200) == .stopCluster)
     }
 
     @Test func `each node keeps its own idle time`() {

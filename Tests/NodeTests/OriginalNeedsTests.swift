@@ -54,7 +54,7 @@ import Wire
                         jobs: found.jobs.filter { keys.contains($0.key) }, unknown: found.unknown.intersection(keys))
                 }, batches: { [first, second] })
             return switch try needs.needs(ofCopies: [(key(), fingerprint)])[0] {
-            case .needed: "needed"
+            case .needed(let original): original.isSpare ? "spare" : "needed"
             case .ended: "ended"
             case .noJob: "no job"
             case .unknown: "unknown"
@@ -72,7 +72,7 @@ import Wire
         file.found.unknown = []
         for outcome in Outcome.allCases {
             file.set(outcome)
-            #expect(try file.need() == (outcome == .pending ? "needed" : "ended"))
+            #expect(try file.need() == (outcome == .pending ? "needed" : outcome == .failed ? "spare" : "ended"))
             #expect(try file.need(SourceFingerprint(byteCount: 1, modifiedNanoseconds: 3)) == "no job")
         }
     }
@@ -99,11 +99,20 @@ import Wire
         var file = File()
         file.set(first, pageCount: 10)
         file.set(.done, Self.parts[0])
-        #expect(try file.need() == (first == .done ? "needed" : "ended"), "a lost part comes back")
+        #expect(try file.need() == (first == .done ? "needed" : "spare"), "a lost part comes back")
         file.set(.pending, Self.parts[1])
         #expect(try file.need() == "needed")
         file.set(.done, Self.parts[1])
-        #expect(try file.need() == "ended")
+        #expect(try file.need() == (first == .done ? "ended" : "spare"))
+    }
+
+    @Test func `without a sink, a file is needed for as long as its PDF can be exported`() throws {
+        var file = File(outputs: [.text, .pdfLayer])
+        file.set(.done)
+        #expect(try file.need() == "needed")
+        file.origin = .remoteCaller
+        file.set(.done)
+        #expect(try file.need() == "spare", "its client has it too")
     }
 
     @Test func `a file is needed while a second pass over any part is pending or cannot be looked up`() throws {

@@ -121,6 +121,24 @@ struct WindDownTests {
         #expect(hasExited(0) != hasExited(1))
     }
 
+    @Test(.systemTier)
+    func `a stalled fleet runs its command, exits with status 2 and leaves the reason in its sink`() throws {
+        let cluster = try cluster { directory in
+            (0..<2).map { idle(marking: "\(directory)/off-\($0)") + "exit_when_stalled = \"1s\"\n" }
+        }
+        let sink: String = cluster.directory + "/sink"
+        try FileManager.default.createDirectory(atPath: sink, withIntermediateDirectories: true)
+        let submit = cluster.nodes[0].command("submit", "http://127.0.0.1:9/a.png", "--batch", "s", "--sink", sink)
+        try #require(submit.exitCode == 0, "\(submit.errors)")
+        for (index, node) in cluster.nodes.enumerated() {
+            #expect(node.exitCode() == 2 && node.log.contains("made no progress: batch s:"), "\(node.log)")
+            #expect(FileManager.default.fileExists(atPath: "\(cluster.directory)/off-\(index)"), "\(node.log)")
+        }
+        let export = CommandResult.run(
+            ["export", "--from", sink, "--batch", "s", "--format", "jsonl"], files: cluster.directory)
+        #expect(export.exitCode == 2 && export.errors.contains("127.0.0.1:9"), "\(export.errors)")
+    }
+
     @Test func `a machine that never gets work exits after wait_for_work`() throws {
         let node = try RunningNode(
             workers: 1, configuration: "[work]\nexit_when_idle = \"1h\"\nwait_for_work = \"1s\"\n",

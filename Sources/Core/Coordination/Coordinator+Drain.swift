@@ -1,6 +1,6 @@
 // Drains this node, so that it can stop without losing data (docs/internals/coordination.md#drain). The node takes no
-// new work and lets running jobs finish. It sends the records that only it holds to the remaining nodes, and counts
-// them until none is left.
+// new work and lets running jobs finish. It sends its records to their new replicas, and counts those that are
+// not confirmed until none is left.
 
 import ClusterModel
 
@@ -72,7 +72,7 @@ extension Coordinator {
             drain.phase = .safe
             step.report(.drainPhase(.safe))
         }
-        if drain.phase == .safe, !isIdle || drain.jobsLeft + drain.resultsLeft > 0 {
+        if drain.phase == .safe, !isIdle || drain.jobsLeft + drain.resultsLeft + drain.shortCount > 0 {
             // Somebody who did not know yet has sent something.
             drain.phase = .pushing
             timers[.handOver] = step.now
@@ -150,7 +150,9 @@ extension Coordinator {
     ) throws(LedgerError) -> Bool {
         let isSafe = isSafe(drain, at: step.now)
         guard drain.directive.mode == .leave, hasRecords, !isBroken(by: .drainWithoutProof) else { return isSafe }
-        guard isSafe || !drain.silent.isEmpty else {
+        // A replica that does not confirm may be gone, and then what it has confirmed earlier does not count either.
+        let isOverdue: Bool = drain.pushingSince.map { step.now - $0 >= timing.drainExtra } ?? false
+        guard isSafe || !drain.silent.isEmpty || isOverdue && drain.jobsLeft + drain.resultsLeft == 0 else {
             drain.finalConfirmation = nil
             return false
         }
@@ -189,43 +191,43 @@ extension Coordinator {
 
     private func isSafe(_ drain: Drain, at now: Instant) -> Bool {
         if isBroken(by: .drainWithoutProof) { return true }
-        guard claims.isEmpty, drain.jobsLeft == 0, drain.resultsLeft == 0, submissions.isEmpty,
+        guard claims.isEmpty, drain.jobsLeft == 0, drain.resultsLeft == 0, drain.shortCount == 0, submissions.isEmpty,
             inventories.announcements.isEmpty
         else { return false }
         if drain.directive.mode == .restart { return drain.outboxLeft == 0 }
         guard hasOtherHolders || !hasRecords else { return false }
         // One that has found nobody since its start may be the only one that knows of a batch, or of its removal.
         guard drain.confirmedCatalogue == catalogue.digest || (catalogue.isEmpty && !hasPeers) else { return false }
-        // All is held by somebody who stays. Further copies are worth some seconds in all: those who stay make them too.
+        // The replicas that stay have everything. Debts to other nodes are worth some seconds.
         return drain.outboxLeft == 0 || drain.pushingSince.map { now - $0 >= timing.drainExtra } ?? false
     }
 
     private var hasRecords: Bool { handOver.strays.count > 0 || outboxCount > 0 }
 
-    /// Counts records of which there is no proof that somebody who stays holds them, and copies that are still missing
-    /// of the R − 1 that others should have.
+    /// Counts records of which there is no proof that somebody who stays holds them, and those that lack a replica.
     private func countWhatIsLeft(_ drain: inout Drain, ledger: some Ledger) throws(LedgerError) {
         drain.jobsLeft = 0
         drain.resultsLeft = 0
         drain.outboxLeft = 0
+        drain.shortCount = 0
         for (target, count) in try ledger.outboxTargets() where members.isAlive(target) {
             drain.outboxLeft += count
         }
-        guard drain.directive.mode == .leave else { return }
+        guard drain.directive.mode == .leave, !isBroken(by: .drainWithoutProof) else { return }
         var counted = 0
         for index in 0..<layout.count {
             let shard = ShardIndex(index)
             let counts = try ledger.counts(shard)
             guard counts.total > 0 else { continue }
             let alive = receivers(of: shard)
-            let wanted = max(1, min(configuration.replicas - 1, alive.count))
+            let wanted = max(1, alive.count(where: members.isServing))
             let holders = alive.filter { !drain.silent.contains($0) }
             let digests = try ledger.digests(shard)
             var unproven: [Int] = []
             for bucket in digests.indices where digests[bucket].count > 0 {
                 let copies = holders.count { handOver.isConfirmed(shard, bucket, digests[bucket], by: $0) }
                 if copies == 0 { unproven.append(bucket) }
-                if copies < wanted { drain.outboxLeft += Int(digests[bucket].count) }
+                if copies < wanted { drain.shortCount += Int(digests[bucket].count) }
             }
             guard !unproven.isEmpty else { continue }
             let records = unproven.reduce(0) { $0 + Int(digests[$1].count) }
@@ -251,7 +253,7 @@ extension Coordinator {
             DrainProgress(
                 phase: drain.phase, mode: drain.directive.mode, deadline: drain.deadline,
                 running: busySlots, jobsLeft: drain.jobsLeft,
-                resultsLeft: drain.resultsLeft, outboxLeft: drain.outboxLeft,
+                resultsLeft: drain.resultsLeft, outboxLeft: drain.outboxLeft + drain.shortCount,
                 remainingNodes: members.staying.count)
         }
     }

@@ -44,19 +44,15 @@ extension Coordinator {
         drain != nil || handOver.moved.contains(shard) || now - state.since >= timing.strayTimeout
     }
 
-    /// Replicas of a shard that are there, in their order; its keeper if there are none.
+    /// Replicas of a shard that are there, in their order. A leaving node adds a *keeper* for each dead one, which holds the
+    /// records as strays until that replica returns or is replaced.
     func receivers(of shard: ShardIndex) -> [NodeID] {
         let replicas = placement.replicas(of: shard).filter { $0 != node && placement.alive.contains($0) }
-        return replicas.isEmpty ? keeper(of: shard).map { [$0] } ?? [] : replicas
-    }
-
-    /// The live node that takes a shard from a leaving one while all its replicas are dead. It holds the records as strays
-    /// until the replicas return or are replaced.
-    private func keeper(of shard: ShardIndex) -> NodeID? {
-        guard drain?.directive.mode == .leave else { return nil }
-        return servingNodes.filter { $0 != node }.max {
-            PlacementTable.weight(shard, $0) < PlacementTable.weight(shard, $1)
+        guard drain?.directive.mode == .leave, replicas.count < placement.replicaCount else { return replicas }
+        let keepers: [NodeID] = servingNodes.filter { $0 != node && !replicas.contains($0) }.sorted {
+            PlacementTable.weight(shard, $0) > PlacementTable.weight(shard, $1)
         }
+        return replicas + keepers.prefix(placement.replicaCount - replicas.count)
     }
 
     /// Sends a keeper what it has not confirmed. Only a replica compares digests, so each record is sent.
@@ -86,8 +82,8 @@ extension Coordinator {
 
     /// Whether what a replica lacks of a shard is sent to it now.
     ///
-    /// A drain ends when each record is held by one node that stays; when several nodes drain, the records of some shards
-    /// are held by none. Those go first, and to one replica, from which the others get them: what would only be one more
+    /// A drain may be cut short, and when several nodes drain, the records of some shards are held by no node that
+    /// stays. Those go first, and to one replica, from which the others get them: what would only be one more
     /// copy must not take the time of what would be the only one. Whether that is so is known when all replicas have
     /// compared.
     func handsOverNow(
@@ -96,8 +92,8 @@ extension Coordinator {
         guard drain != nil, handOver.hasUnproven, let state = handOver.shards[shard] else { return true }
         if try isProven(shard, ledger: step.ledger) { return false }
         if step.now - state.since >= Self.firstReplicaTimeout { return true }
-        let receivers = receivers(of: shard)
-        return receivers.first == peer && receivers.allSatisfy { state.answered.contains($0) }
+        let replicas = receivers(of: shard).filter(placement.replicas(of: shard).contains)
+        return replicas.first == peer && replicas.allSatisfy { state.answered.contains($0) }
     }
 
     /// Offers the digests to the replicas that have not confirmed everything; during a drain, of shards that are in danger

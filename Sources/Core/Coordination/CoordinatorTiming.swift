@@ -45,7 +45,7 @@ package struct CoordinatorTiming: Hashable, Sendable {
     package var deliveryStatusInterval = Duration.seconds(10)
     /// How long a drain waits for the sinks to take this node's results before it hands them over with their texts.
     package var sinkFlush = Duration.seconds(5)
-    /// How long a draining node whose jobs have ended waits for more copies than the one that makes all of it safe.
+    /// How long a draining node whose jobs have ended waits for its outbox, once the replicas have everything.
     package var drainExtra = Duration.seconds(5)
     /// How long a check of which peers hold this node's records waits for their answers.
     package var proof = Duration.seconds(2)

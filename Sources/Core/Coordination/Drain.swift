@@ -22,6 +22,8 @@ struct Drain: Sendable {
     var jobsLeft = 0
     var resultsLeft = 0
     var outboxLeft = 0
+    /// Records that some serving replica has not confirmed.
+    var shortCount: Int = 0
 }
 
 /// The last round of a drain, in which every remaining node is queried once more. Confirmations that arrived while

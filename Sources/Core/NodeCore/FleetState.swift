@@ -20,6 +20,14 @@ package struct NodeHoldings: Hashable, Sendable {
 
     /// Whether the disk holds no work and no result that a sink lacks.
     package var isEmpty: Bool { self == NodeHoldings() }
+
+    /// Without the jobs that have not ended.
+    package var results: NodeHoldings { NodeHoldings(sinklessCount: sinklessCount, undeliveredCount: undeliveredCount) }
+
+    /// For people.
+    package var text: String {
+        "\(pendingCount) unfinished jobs and \(sinklessCount &+ undeliveredCount) results that are in no sink"
+    }
 }
 
 /// When a node exits for lack of work.
@@ -28,10 +36,11 @@ package struct IdlePolicy: Hashable, Sendable {
     package var idleTime: Duration
     /// How long a cluster that has never had a batch waits for one; nil waits forever.
     package var firstWorkTime: Duration?
+    /// How long unfinished work may make no progress before the fleet leaves it to its sinks; nil waits forever.
+    package var stallTime: Duration?
 
-    package init(idleTime: Duration, firstWorkTime: Duration? = nil) {
-        self.idleTime = idleTime
-        self.firstWorkTime = firstWorkTime
+    package init(idleTime: Duration, firstWorkTime: Duration? = nil, stallTime: Duration? = nil) {
+        (self.idleTime, self.firstWorkTime, self.stallTime) = (idleTime, firstWorkTime, stallTime)
     }
 }
 
@@ -40,10 +49,11 @@ package struct FleetState: Hashable, Sendable {
     /// One node that answered.
     package struct Node: Hashable, Sendable {
         package var id: NodeID
-        /// Nil for a release that does not report them.
-        package var holdings: NodeHoldings?
-        /// The requests of clients that it is serving; nil if that is not known.
-        package var requestCount: UInt64?
+        package var holdings: NodeHoldings
+        /// The requests of clients that it is serving.
+        package var requestCount: UInt64
+        /// The source files that it has and that are still needed. Only the last survey of a stalled fleet counts them.
+        package var fileCount: UInt64 = 0
         /// Nil for a node that never exits by itself.
         package var policy: IdlePolicy?
         /// It is draining or stopping already.
@@ -51,7 +61,7 @@ package struct FleetState: Hashable, Sendable {
         /// Its ledger cannot be written, or the others have taken over its work.
         package var isFrozen: Bool = false
 
-        package init(id: NodeID, holdings: NodeHoldings?, requestCount: UInt64?, policy: IdlePolicy?) {
+        package init(id: NodeID, holdings: NodeHoldings, requestCount: UInt64, policy: IdlePolicy?) {
             (self.id, self.holdings, self.requestCount, self.policy) = (id, holdings, requestCount, policy)
         }
 
@@ -76,6 +86,8 @@ package struct FleetState: Hashable, Sendable {
     package var nodes: [Node]
     /// Live nodes that did not answer.
     package var unansweredCount: Int
+    /// Those of them whose work the others have taken over. As with dead nodes, the inventories reveal what only they have.
+    package var passedOverCount: Int = 0
     /// About all batches.
     package var work: BatchClaim
     /// Running watches: more work may come.
@@ -85,6 +97,10 @@ package struct FleetState: Hashable, Sendable {
     /// The replication factor.
     package var replicas: Int
     package var progress = Progress()
+    /// Changes with every accepted submission, watch and job command, even if that adds no job.
+    package var revision: UInt64 = 0
+    /// Batches without a sink that are unfinished or watched.
+    package var sinklessBatchCount: Int = 0
     /// Running jobs, without those that only retry a fallback engine that is failing.
     package var workingCount: Int = 0
     /// An operator has paused the work, or a repair is running: pending jobs that do not move are not stalled.
@@ -99,9 +115,9 @@ package struct FleetState: Hashable, Sendable {
         (self.watchCount, self.webhookCount, self.replicas) = (watchCount, webhookCount, replicas)
     }
 
-    /// What the disks of the nodes that reported them hold, with each replica counted.
+    /// What the disks of the nodes that answered hold, with each replica counted.
     package var holdings: NodeHoldings {
-        nodes.compactMap { node in node.holdings.map(node.needed) }.reduce(NodeHoldings()) {
+        nodes.map { $0.needed(of: $0.holdings) }.reduce(NodeHoldings()) {
             NodeHoldings(
                 pendingCount: $0.pendingCount &+ $1.pendingCount, sinklessCount: $0.sinklessCount &+ $1.sinklessCount,
                 undeliveredCount: $0.undeliveredCount &+ $1.undeliveredCount)
@@ -110,13 +126,47 @@ package struct FleetState: Hashable, Sendable {
 
     /// Whether all machines may be terminated.
     package var shutdown: ShutdownClaim {
-        let requests: [UInt64] = nodes.compactMap(\.requestCount)
-        return ShutdownClaim(
-            work: work, disks: disks, requestCount: requests.count == nodes.count ? requests.reduce(0, &+) : nil)
+        ShutdownClaim(work: work, disks: disks, requestCount: nodes.map(\.requestCount).reduce(0, &+))
+    }
+
+    /// The same fleet without its sick nodes' silence and hanging requests. They check their own disks before they exit.
+    package var healthy: FleetState {
+        var fleet: FleetState = self
+        (fleet.unansweredCount, fleet.passedOverCount) = (unansweredCount - passedOverCount, 0)
+        for index in nodes.indices where nodes[index].isFrozen { fleet.nodes[index].requestCount = 0 }
+        return fleet
     }
 
     /// Whether the fleet has nothing left to do.
-    package var idle: IdleClaim { IdleClaim(shutdown: shutdown, runningWatchCount: watchCount) }
+    package var idle: IdleClaim { IdleClaim(shutdown: healthy.shutdown, runningWatchCount: watchCount) }
+
+    /// Whether a new fleet could continue the work from the sinks, provided that they can be used.
+    package var resumption: Finding {
+        let findings: [Finding] = [
+            .none(sinklessBatchCount, "unfinished batches without a sink"),
+            .none(holdings.sinklessCount &+ holdings.undeliveredCount, "results that are in no sink"),
+            .none(webhookCount, "undelivered webhooks"),
+            .none(nodes.map(\.fileCount).reduce(0, &+), "uploads and local files that are still needed"),
+        ]
+        return .worst(of: findings, otherwise: .proved("the sinks can resume the work"))
+    }
+
+    /// Takes over what an earlier state has found in the sinks, unless the fleet has been given work since then. The
+    /// nodes must have refused new work from before this state was surveyed.
+    package func confirming(_ earlier: FleetState) -> FleetState {
+        let hasNewWork: Bool =
+            (revision, progress.batchCount, progress.jobCount, watchCount)
+            != (earlier.revision, earlier.progress.batchCount, earlier.progress.jobCount, earlier.watchCount)
+        let isSpreading: Bool = earlier.work.accounting.isCurrent && !work.accounting.isCurrent
+        var fleet: FleetState = self
+        fleet.work.sink = earlier.work.sink
+        if !Set(nodes.map(\.id)).isSuperset(of: earlier.nodes.map(\.id)) {
+            fleet.work.sink = .refuted("some nodes did not answer the last check")
+        } else if hasNewWork || isSpreading || healthy.nodes.contains(where: { $0.requestCount > 0 }) {
+            fleet.work.sink = .refuted("new work has arrived during the last check")
+        }
+        return fleet
+    }
 
     /// Whether only deliveries or running requests are left, which end by themselves.
     package var isFinishing: Bool {
@@ -131,9 +181,6 @@ package struct FleetState: Hashable, Sendable {
         let held: NodeHoldings = holdings
         if held.pendingCount > 0 { return .refuted("some disks hold unfinished jobs") }
         if unansweredCount > 0 || nodes.isEmpty { return .unknown("some nodes did not say what they hold") }
-        if nodes.contains(where: { $0.holdings == nil }) {
-            return .unknown("some nodes run an older release that cannot say what is in a sink")
-        }
         if held.sinklessCount > 0 { return .refuted("some results belong to a batch without a sink", isFinal: true) }
         if held.undeliveredCount > 0 { return .refuted("some results have not been written to their sink yet") }
         if webhookCount > 0 { return .refuted("some webhooks have not been delivered yet") }

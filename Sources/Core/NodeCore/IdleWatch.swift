@@ -8,6 +8,11 @@
 // - Some nodes never exit: the others drain to them.
 // - Every node exits by itself but some results are in no sink: as many nodes stay as there are replicas.
 // - The work is unfinished and does not move, or a sink cannot be closed: the fleet shrinks to the replicas too.
+// - Nothing has moved for `exit_when_stalled`: a watch or a pause no longer keeps the fleet, and all nodes stop if the sinks
+//   can resume the work.
+//
+// A decision to stop is followed by a check of the sinks, and then by a survey during which all nodes refuse new work.
+// `Decision.obstacle` judges both.
 
 package import ClusterModel
 
@@ -24,6 +29,19 @@ package struct IdleWatch: Sendable {
         case stopCluster
         /// This node has found no cluster. If the sinks prove its own work, it stops and claims nothing about the others.
         case stopAlone
+        /// All nodes stop with unfinished work, if the sinks can resume it.
+        case giveUp
+
+        /// Why the nodes must not stop as decided, given a state whose sinks were checked; nil if they may.
+        package func obstacle(in fleet: FleetState) -> String? {
+            let verdict = Verdict(fleet.idle)
+            switch self {
+            case .stopCluster: return verdict.isProved ? nil : verdict.reason
+            case .stopAlone: return verdict.isProved(apartFrom: .membership) ? nil : verdict.reason
+            case .giveUp: return [fleet.resumption, fleet.work.sink].first { $0.state != .proved }?.detail
+            case .stay, .drain, .shrink: return "no stop was decided"
+            }
+        }
     }
 
     /// How much work there was at a check. Progress changes it.
@@ -31,6 +49,13 @@ package struct IdleWatch: Sendable {
         let progress: FleetState.Progress
         let pendingCount: UInt64
         let undeliveredCount: UInt64
+        let watchCount: UInt64
+        let isHeld: Bool
+
+        init(_ fleet: FleetState) {
+            (progress, watchCount, isHeld) = (fleet.progress, fleet.watchCount, fleet.isHeld)
+            (pendingCount, undeliveredCount) = (fleet.work.pendingCount, fleet.work.undeliveredCount)
+        }
     }
 
     /// How long the cluster's work has been unchanged, which measures both idle time and stalls.
@@ -54,8 +79,10 @@ package struct IdleWatch: Sendable {
     private static let stagger = Duration.milliseconds(250)
     /// Outlasts the failover of a lost machine, however short the idle time is.
     private static let shortestStall: Duration = .seconds(30)
-    /// How long a delivery that reports no problem may show no progress: one PDF can take minutes.
+    /// How long a delivery that reports no problem, or a drain, may show no progress: one PDF can take minutes.
     private static let longestDelivery: Duration = .seconds(600)
+    /// Intervals between two attempts to give up. The other decisions apply meanwhile.
+    private static let giveUpIntervalCount: Int = 20
 
     package let policy: IdlePolicy
     private let node: NodeID
@@ -64,11 +91,14 @@ package struct IdleWatch: Sendable {
     private var hasSeenWork = false
     private var idle: StallState?
     private var stall: StallState?
+    /// Unlike `stall`, it also runs under a watch or a pause.
+    private var standstill: StallState?
+    private var nextGiveUp: Instant
 
     package init(node: NodeID, policy: IdlePolicy, at now: Instant) {
         self.node = node
         self.policy = policy
-        nextCheck = now
+        (nextCheck, nextGiveUp) = (now, now)
     }
 
     private var interval: Duration {
@@ -80,7 +110,7 @@ package struct IdleWatch: Sendable {
     /// Some node is running jobs: the idle time restarts.
     package mutating func noteWork(at now: Instant) {
         hasSeenWork = true
-        (idle, stall) = (nil, nil)
+        (idle, stall, standstill) = (nil, nil, nil)
         nextCheck = max(nextCheck, now + Self.intervalRange.lowerBound)
     }
 
@@ -112,31 +142,45 @@ package struct IdleWatch: Sendable {
     }
 
     /// Takes the result of a check.
-    package mutating func decide(_ fleet: FleetState, at now: Instant) -> Decision {
+    package mutating func decide(_ state: FleetState, at now: Instant) -> Decision {
+        let fleet: FleetState = state.healthy
         if fleet.progress.batchCount > 0 { hasSeenWork = true }
-        let verdict = Verdict(fleet.idle)
-        // A watch that cannot finish its scan is stalled like any other submission.
-        let isWatching: Bool = fleet.watchCount > 0 && Verdict(fleet.shutdown)[.watches].state == .proved
-        if isWatching || fleet.workingCount > 0 || verdict[.requests].state == .refuted
-            || fleet.isHeld && fleet.work.pendingCount > 0
-        {
+        if fleet.workingCount > 0 || fleet.nodes.contains(where: { $0.requestCount > 0 }) {
             noteWork(at: now)
             return .stay
         }
+        let standstill = StallState(Extent(fleet), after: standstill, at: now)
+        self.standstill = standstill
+        let overdue: [FleetState.Node] = due(fleet.nodes, after: now - standstill.since).filter { node in
+            node.policy?.stallTime.map { max($0, Self.shortestStall) <= now - standstill.since } ?? false
+        }
+        let decision: Decision = scaleDown(fleet, isPatient: overdue.isEmpty, at: now)
+        let willSucceed: Bool = Verdict(fleet.idle).isProved(apartFrom: .sink) && idle?.isStopRefused != true
+        guard !willSucceed, overdue.count == fleet.nodes.count, now >= nextGiveUp, fleet.resumption.state == .proved
+        else { return decision }
+        nextGiveUp = now + interval * Self.giveUpIntervalCount
+        return .giveUp
+    }
+
+    /// - Parameter isPatient: whether a watch or a pause keeps all nodes.
+    private mutating func scaleDown(_ fleet: FleetState, isPatient: Bool, at now: Instant) -> Decision {
+        let (verdict, extent) = (Verdict(fleet.idle), Extent(fleet))
+        // A watch that cannot finish its scan is stalled like any other submission.
+        let isWatching: Bool = fleet.watchCount > 0 && Verdict(fleet.shutdown)[.watches].state == .proved
+        if isPatient, isWatching || fleet.isHeld && fleet.work.pendingCount > 0 {
+            (idle, stall) = (nil, nil)
+            return .stay
+        }
         let serving = fleet.nodes.filter { !$0.isLeaving }
-        let extent = Extent(
-            progress: fleet.progress, pendingCount: fleet.work.pendingCount,
-            undeliveredCount: fleet.work.undeliveredCount)
-        // The timers keep running: on spot instances some machine is replaced every few minutes.
-        if fleet.unansweredCount > 0, fleet.work.pendingCount == 0 { return .stay }
-        guard verdict.isProved(apartFrom: .outputs, .sink, .disks, .requests), fleet.holdings.pendingCount == 0 else {
+        guard verdict.isProved(apartFrom: .outputs, .sink, .disks, .requests), fleet.holdings.pendingCount == 0,
+            fleet.unansweredCount == 0
+        else {
+            // Otherwise the idle time keeps running: on spot instances some machine is replaced every few minutes.
             if fleet.work.pendingCount > 0 { idle = nil }
-            let stall = StallState(extent, after: fleet.isHeld ? nil : stall, at: now)
+            let stall = StallState(extent, after: fleet.isHeld && isPatient ? nil : stall, at: now)
             self.stall = stall
             let stalled = due(serving, after: now - stall.since)
-            guard now - stall.since >= Self.shortestStall, !stalled.isEmpty, fleet.unansweredCount == 0 else {
-                return .stay
-            }
+            guard now - stall.since >= Self.shortestStall, !stalled.isEmpty else { return .stay }
             if fleet.nodes.count == 1, verdict.isProved(apartFrom: .membership, .sink) { return .stopAlone }
             return .shrink(Self.surplus(stalled, of: serving, keeping: fleet.replicas))
         }
@@ -154,7 +198,9 @@ package struct IdleWatch: Sendable {
             return idle.isStopRefused && !surplus.isEmpty ? .drain(surplus) : .stopCluster
         }
         // Wait for those that are leaving, then all stop together; a hand-over to the last nodes would be wasted.
-        if isFinished, due.count == serving.count { return .stay }
+        if isFinished, due.count == serving.count {
+            return self.due(serving, after: now - idle.since - Self.longestDelivery).isEmpty ? .stay : .stopCluster
+        }
         return surplus.isEmpty ? .stay : .drain(surplus)
     }
 
@@ -163,10 +209,11 @@ package struct IdleWatch: Sendable {
         nodes.filter { candidate in timeout(of: candidate).map { $0 <= time } ?? false }
     }
 
-    /// Those of the due nodes that may leave if so many of the serving ones must stay.
+    /// Those of the due nodes that may leave if so many of the serving ones must stay. Sick ones leave first.
     private static func surplus(_ due: [FleetState.Node], of serving: [FleetState.Node], keeping count: Int) -> [NodeID]
     {
-        Array(due.map(\.id).sorted().dropFirst(max(0, count - (serving.count - due.count))))
+        let ordered: [NodeID] = due.sorted { ($0.isFrozen ? 1 : 0, $0.id) < ($1.isFrozen ? 1 : 0, $1.id) }.map(\.id)
+        return Array(ordered.dropFirst(max(0, count - (serving.count - due.count))))
     }
 
     /// How long the cluster must be idle before a node exits; nil if that node does not exit.

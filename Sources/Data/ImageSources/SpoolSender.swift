@@ -39,10 +39,11 @@ package protocol SpoolPeers: Sendable {
 package struct SpoolCandidate: Hashable, Sendable {
     package let key: JobKey
     package let specification: JobSpecification
+    /// Whether the node may leave although the file cannot be opened any more.
+    let isSpare: Bool
 
-    package init(key: JobKey, specification: JobSpecification) {
-        self.key = key
-        self.specification = specification
+    package init(key: JobKey, specification: JobSpecification, isSpare: Bool = false) {
+        (self.key, self.specification, self.isSpare) = (key, specification, isSpare)
     }
 }
 
@@ -61,7 +62,7 @@ package struct SpoolReport: Hashable, Sendable {
     package var present = 0
     /// Files that another node reads itself.
     package var readable = 0
-    /// Files that only this machine can read, and the first of them, at most `Limits.spoolReportCount`.
+    /// Files that too few other nodes have, and the first of them, at most `Limits.spoolReportCount`.
     package var left = 0
     package var examples: [Left] = []
     /// Those that are left and that this machine cannot read either.
@@ -80,7 +81,7 @@ package struct SpoolReport: Hashable, Sendable {
 
     /// Counts a file that could not be opened. An I/O error does not prove that it is gone.
     mutating func note(_ failure: Failure, opening candidate: SpoolCandidate) {
-        if failure.code == .sourceUnreadable {
+        if failure.code == .sourceUnreadable, !candidate.isSpare {
             leave(candidate, failure.text, isMissing: true)
         } else {
             unreadable += 1
@@ -89,7 +90,7 @@ package struct SpoolReport: Hashable, Sendable {
 }
 
 package struct SpoolSender: Sendable {
-    /// Where copies of a job's file are wanted, best first; one is enough. Nodes that go themselves are not among them.
+    /// Where copies of a job's file are wanted, best first. Nodes that go themselves are not among them.
     package typealias Targets = @Sendable (JobKey) -> [NodeID]
 
     private let node: NodeID
@@ -115,14 +116,15 @@ package struct SpoolSender: Sendable {
     /// - Parameters:
     ///   - deadline: nil for none.
     ///   - cancellation: ends calls that are under way; cancel it at the deadline. Nothing is sent afterwards.
+    ///   - replicas: how many of its targets must have a file, if it has so many.
     ///   - page: the next candidates, at most a few hundred at a time; empty after the last. Its error ends the run.
     ///   - copies: false only asks the others: what they do not have is counted as left.
     ///   - progress: called after each page.
     package func run(
-        until deadline: DispatchTime?, cancellation: SourceCancellation, copies: Bool = true,
+        until deadline: DispatchTime?, cancellation: SourceCancellation, copies: Bool = true, replicas: Int = 1,
         page: () throws -> [SpoolCandidate], progress: (SpoolReport) -> Void = { _ in }
     ) throws -> SpoolReport {
-        let run = SpoolRun(copies: copies)
+        let run = SpoolRun(copies: copies, replicas: replicas)
         while true {
             let candidates = try page()
             guard !candidates.isEmpty else { break }
@@ -143,6 +145,8 @@ package struct SpoolSender: Sendable {
         let offer: SpoolOffer
         let isMissing: Bool
         var targets: [NodeID]
+        /// How many of them have yet to take it.
+        var wantedCount: Int
         var why = "no other node is available to take it"
 
         func refused(_ why: String) -> Parcel {
@@ -150,9 +154,18 @@ package struct SpoolSender: Sendable {
             parcel.why = why
             return parcel
         }
+
+        /// A target has the file. Returns the parcel if others must too, and otherwise records the outcome.
+        func taken(in run: SpoolRun, _ outcome: (inout SpoolReport) -> Void) -> Parcel? {
+            var parcel = self
+            parcel.wantedCount -= 1
+            guard parcel.wantedCount <= 0 else { return parcel }
+            run.change(outcome)
+            return nil
+        }
     }
 
-    /// Offers the file of each candidate to its target nodes in turn until one takes it, and records the outcome in
+    /// Offers the file of each candidate to its target nodes in turn until enough have it, and records the outcome in
     /// `run`.
     private func assign(
         _ candidates: [SpoolCandidate], _ run: SpoolRun, isOver: @escaping @Sendable () -> Bool,
@@ -169,7 +182,9 @@ package struct SpoolSender: Sendable {
             switch open(candidate, cancellation) {
             case .success(let file): byteCount = file.facts.byteCount
             case .failure(let failure):
-                guard failure.code == .sourceUnreadable, let submitted = candidate.specification.fingerprint else {
+                guard failure.code == .sourceUnreadable, !candidate.isSpare,
+                    let submitted = candidate.specification.fingerprint
+                else {
                     run.change { $0.note(failure, opening: candidate) }
                     continue
                 }
@@ -177,10 +192,11 @@ package struct SpoolSender: Sendable {
                 (byteCount, isMissing) = (submitted.byteCount, true)
             }
             let offer = SpoolOffer(key: candidate.key, specification: candidate.specification, byteCount: byteCount)
+            let nodes: [NodeID] = targets(candidate.key).filter { $0 != node }
             parcels.append(
                 Parcel(
-                    candidate: candidate, offer: offer, isMissing: isMissing,
-                    targets: targets(candidate.key).filter { $0 != node }))
+                    candidate: candidate, offer: offer, isMissing: isMissing, targets: nodes,
+                    wantedCount: isMissing ? 1 : min(run.replicas, nodes.count)))
         }
         if run.copies, parcels.contains(where: { $0.candidate.specification.origin ?? node == node }) {
             resolver.spool?.recordHandover()
@@ -219,15 +235,15 @@ package struct SpoolSender: Sendable {
         case .failure(let error):
             return refuse(parcels, "\(name(target)) cannot be reached: \(error.detail)", target, run)
         }
-        var elsewhere: [Parcel] = []
+        var elsewhere: [Parcel?] = []
         var wanted: [Parcel] = []
         for (parcel, answer) in zip(parcels, answers) {
             switch answer {
             case .wanted where !run.copies:
                 run.change { $0.leave(parcel.candidate, "no other node has it", isMissing: parcel.isMissing) }
             case .wanted: wanted.append(parcel)
-            case .present: run.change { $0.present += 1 }
-            case .readable: run.change { $0.readable += 1 }
+            case .present: elsewhere.append(parcel.taken(in: run) { $0.present += 1 })
+            case .readable: elsewhere.append(parcel.taken(in: run) { $0.readable += 1 })
             case .refused(let why): elsewhere.append(parcel.refused("\(name(target)): \(why)"))
             }
         }
@@ -237,8 +253,7 @@ package struct SpoolSender: Sendable {
             guard let parcel = send(sending[index], to: target, run, isOver: isOver, cancellation) else { return }
             rejected.withLock { $0[index] = parcel }
         }
-        elsewhere += rejected.withLock { $0 }.sorted { $0.key < $1.key }.map(\.value)
-        return elsewhere
+        return elsewhere.compactMap(\.self) + rejected.withLock { $0 }.sorted { $0.key < $1.key }.map(\.value)
     }
 
     private func refuse(_ parcels: [Parcel], _ why: String, _ target: NodeID, _ run: SpoolRun) -> [Parcel] {
@@ -277,11 +292,8 @@ package struct SpoolSender: Sendable {
         switch end {
         case .stored(let digest):
             guard digest == sent.digest else { return parcel.refused("\(name(target)) stored different content") }
-            run.change { report in
-                report.stored += 1
-                report.storedBytes += parcel.offer.byteCount
-            }
-            return nil
+            run.change { $0.storedBytes += parcel.offer.byteCount }
+            return parcel.taken(in: run) { $0.stored += 1 }
         case .refused(let why): return parcel.refused("\(name(target)): \(why)")
         case .failed(let failure):
             run.change { $0.leave(parcel.candidate, failure.text) }
@@ -323,9 +335,10 @@ private final class SpoolRun: Sendable {
     }
 
     let copies: Bool
+    let replicas: Int
     private let state = Mutex(State())
 
-    init(copies: Bool) { self.copies = copies }
+    init(copies: Bool, replicas: Int) { (self.copies, self.replicas) = (copies, replicas) }
 
     var report: SpoolReport { state.withLock { $0.report } }
 

@@ -109,6 +109,7 @@ package struct RunOptions: ParsableArguments {
         options.stopDeadline = configuration.work.stopDeadline
         options.exitWhenIdle = configuration.work.exitWhenIdle > .zero ? configuration.work.exitWhenIdle : nil
         options.waitForWork = configuration.work.waitForWork > .zero ? configuration.work.waitForWork : nil
+        options.exitWhenStalled = configuration.work.exitWhenStalled > .zero ? configuration.work.exitWhenStalled : nil
         options.defaultLanguage = configuration.ocr.language
         options.defaultProfile = configuration.profile
         options.replicas = configuration.cluster.replicaCount

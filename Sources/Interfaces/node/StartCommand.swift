@@ -139,6 +139,12 @@ package struct StartCommand: AsyncParsableCommand {
             case .idle:
                 await flush(log)
                 try await idleCommand?.run(logger)
+            case .stalled(let failure):
+                // The command may end the machine before the process can say why it exits.
+                logger.warning("\(failure.message)")
+                await flush(log)
+                try await idleCommand?.run(logger)
+                throw failure
             case .startAgain:
                 await flush(log)
                 try ProcessImage.restart(keeping: inherited)

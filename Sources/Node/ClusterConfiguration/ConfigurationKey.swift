@@ -193,6 +193,10 @@ extension ConfigurationKey {
                 "work", "wait_for_work", .duration(\.work.waitForWork, .seconds(0) ... .seconds(30 * 86_400)),
                 "with exit_when_idle, time that a cluster without any batch waits for one; 0s is forever"),
             ConfigurationKey(
+                "work", "exit_when_stalled",
+                .duration(\.work.exitWhenStalled, .seconds(0) ... .seconds(30 * 86_400)),
+                "with exit_when_idle, time without progress after which a resumable fleet exits; 0s is never"),
+            ConfigurationKey(
                 "work", "idle_command", .texts(\.work.idleCommand, .words, atMost: 64),
                 "program and arguments to run after the node has exited for lack of work"),
 

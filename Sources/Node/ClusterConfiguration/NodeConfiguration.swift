@@ -74,6 +74,8 @@ package struct NodeConfiguration: Hashable, Sendable {
         package var exitWhenIdle = Duration.zero
         /// With `exitWhenIdle`: how long a cluster without any batch waits for one; zero waits forever.
         package var waitForWork = Duration.zero
+        /// With `exitWhenIdle`: how long work may make no progress before it is left to its sinks; zero waits forever.
+        package var exitWhenStalled: Duration = .seconds(7_200)
         /// The program, with its arguments, that runs after such an exit; empty for none.
         package var idleCommand: [String] = []
     }

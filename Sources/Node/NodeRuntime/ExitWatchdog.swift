@@ -7,6 +7,7 @@ import ClusterModel
 import Coordination
 import Logging
 import NodeCluster
+import NodeCore
 import NodeEngine
 import NodeServices
 import NodeSupport

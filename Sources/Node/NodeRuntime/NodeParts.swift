@@ -51,7 +51,9 @@ struct NodeParts: Sendable {
 
         // What goes on beside them.
         let idle = IdleExit(
-            options.exitWhenIdle.map { IdlePolicy(idleTime: $0, firstWorkTime: options.waitForWork) }, node: facts.id,
+            options.exitWhenIdle.map {
+                IdlePolicy(idleTime: $0, firstWorkTime: options.waitForWork, stallTime: options.exitWhenStalled)
+            }, node: facts.id,
             loop: loop, logger: logger)
         let drainControl = DrainControl(
             ending.departure, idle: idle, loop: loop, cluster: reference, serviceState: serviceState,

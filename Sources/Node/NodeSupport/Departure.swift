@@ -17,6 +17,7 @@
 import ClusterModel
 import Coordination
 import Dispatch
+import NodeCore
 import Synchronization
 
 /// The parameters of a requested drain: its mode, its deadline, and what happens at the deadline.
@@ -42,35 +43,6 @@ package struct DrainParameters: Sendable {
         self.deadline = deadline
         self.endsAtDeadline = endsAtDeadline
         self.reason = reason
-    }
-}
-
-/// The files that are still needed and that only this machine can read.
-package struct SpoolingProgress: Hashable, Sendable {
-    package static let unfinished: String = "they have not all been checked"
-
-    package var filesLeft: Int
-    /// Those of them that this node cannot read either.
-    package var missingCount: Int = 0
-    /// The first files that are left.
-    package var examples: [SourceReference]
-    /// Files that are still needed, and that another node has too.
-    package var sharedCount: Int
-    /// Why there may be more; nil if the count is complete.
-    package var uncounted: String?
-    /// The evidence about its adapted models, which a pass hands over last.
-    package var models: Finding = .modelsUnchecked
-
-    package init(filesLeft: Int = 0, examples: [SourceReference] = [], sharedCount: Int = 0, uncounted: String?) {
-        (self.filesLeft, self.examples, self.sharedCount, self.uncounted) = (
-            filesLeft, examples, sharedCount, uncounted
-        )
-    }
-
-    /// The evidence about this node's originals.
-    package var finding: Finding {
-        guard filesLeft == 0, let uncounted else { return .none(filesLeft, "files that no other node has") }
-        return .unknown("other nodes may need its files: \(uncounted)")
     }
 }
 
@@ -117,6 +89,8 @@ package final class Departure: Sendable {
         var requestCount = 0
         /// Commands that are sending jobs. They hold up only a node that leaves: after a stop they can be repeated.
         var submissionCount: Int = 0
+        /// Until when each node that is about to stop the cluster has this one refuse new work.
+        var refusals: [String: ContinuousClock.Instant] = [:]
         /// Rises whenever the node is found not to be quiet.
         var activityCount = 0
         /// Since when nobody else stays.
@@ -138,26 +112,15 @@ package final class Departure: Sendable {
             core?.phase == .safe && requestCount == 0 && (submissionCount == 0 || core?.mode != .leave)
         }
 
+        var refusesWork: Bool { refusals.values.contains { $0 > .now } }
+
         mutating func noteActivity() {
             activityCount += 1
             spooling.uncounted = spooling.uncounted ?? SpoolingProgress.unfinished
         }
 
-        /// The evidence that is in memory.
-        var claim: NodeClaim {
-            var records: Finding = .unknown("no other node has confirmed its records")
-            if let core, core.mode == .leave {
-                if core.jobsLeft + core.resultsLeft > 0 {
-                    records = .unconfirmed(jobs: core.jobsLeft, results: core.resultsLeft)
-                } else if core.phase == .safe {
-                    records = .proved("the remaining nodes have confirmed its records")
-                }
-            }
-            return NodeClaim(
-                membership: records.state == .proved
-                    ? .proved("the remaining nodes know this node") : .unknown("membership was not checked"),
-                records: records, originals: spooling.finding, models: spooling.models,
-                requests: .none(requestCount + submissionCount, "running requests"))
+        var evidence: NodeEvidence {
+            NodeEvidence(handover: core, files: spooling, requestCount: requestCount + submissionCount)
         }
     }
 
@@ -297,20 +260,37 @@ package final class Departure: Sendable {
     /// Counts a request as running. Returns nil on a node that is leaving, which begins none.
     package func beginRequest() -> RunningRequest? {
         let isServing: Bool = state.withLock { state in
-            guard state.parameters == nil, state.stage == .serving else { return false }
+            guard state.parameters == nil, state.stage == .serving, !state.refusesWork else { return false }
             state.requestCount += 1
             return true
         }
         return isServing ? RunningRequest(self, isSubmission: false) : nil
     }
 
-    /// Counts a command as sending jobs, whose files may exist only on this machine.
-    package func beginSubmission() -> RunningRequest {
-        state.withLock { state in
+    /// Counts a command as adding or changing work, whose files may exist only on this machine. Throws if the cluster is
+    /// about to stop.
+    package func beginSubmission() throws -> RunningRequest {
+        try state.withLock { state in
+            guard !state.refusesWork else {
+                throw OperationError(
+                    "the cluster is shutting down, and nothing was accepted",
+                    hint: "repeat the command on a running cluster", kind: .unavailable, code: "not-ready")
+            }
             state.submissionCount += 1
             if state.stage == .draining, state.end == nil { state.noteActivity() }
         }
         return RunningRequest(self, isSubmission: true)
+    }
+
+    /// Refuses new work for some time on behalf of one node; zero ends that. Returns the requests and commands that were
+    /// admitted earlier and are still running.
+    @discardableResult
+    package func refuseWork(for time: Duration, by node: String) -> Int {
+        state.withLock { state in
+            state.refusals = state.refusals.filter { $0.value > .now }
+            state.refusals[node] = .now + time
+            return state.requestCount + state.submissionCount
+        }
     }
 
     /// Returns when no request is running, or when the time for finishing has run out.
@@ -346,7 +326,7 @@ package final class Departure: Sendable {
             guard state.stage == .draining, state.end == nil, let parameters = state.parameters,
                 let deadline = state.deadline
             else { return nil }
-            let isDone = parameters.mode == .leave ? Verdict(state.claim).isProved : state.isQuiet
+            let isDone = parameters.mode == .leave ? Verdict(NodeClaim(state.evidence)).isProved : state.isQuiet
             let isLone = state.loneSince.map { .now - $0 >= Self.aloneTimeout } ?? false
             if isDone {
                 state.end = .safe
@@ -483,7 +463,8 @@ extension Departure {
     /// The synchronous recognitions and uploads that the node is serving.
     package var requestCount: Int { state.withLock { $0.requestCount } }
     /// What the drain has established about terminating this machine.
-    package var claim: NodeClaim { state.withLock { $0.claim } }
+    package var evidence: NodeEvidence { state.withLock { $0.evidence } }
+    package var claim: NodeClaim { NodeClaim(evidence) }
     /// The core's drain progress, or its last value once the drain has ended; nil without a drain.
     package var progress: DrainProgress? { state.withLock { $0.core } }
 
@@ -517,14 +498,5 @@ extension Departure {
             state.end == nil && state.parameters?.endsAtDeadline == false
                 && (state.deadline.map { $0 <= .now } ?? false)
         }
-    }
-}
-
-extension Finding {
-    /// The evidence about records of which no other node is known to have a copy.
-    package static func unconfirmed(jobs: Int, results: Int) -> Finding {
-        jobs + results == 0
-            ? .proved("no record exists only on this node")
-            : .refuted("no other node has confirmed \(jobs) jobs and \(results) results")
     }
 }

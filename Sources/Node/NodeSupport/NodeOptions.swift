@@ -24,6 +24,8 @@ package struct NodeOptions: Sendable {
     package var exitWhenIdle: Duration?
     /// With `exitWhenIdle`: how long a cluster without any batch waits for one; nil waits forever.
     package var waitForWork: Duration?
+    /// With `exitWhenIdle`: how long work may make no progress before the nodes leave it to its sinks; nil waits forever.
+    package var exitWhenStalled: Duration?
     package var defaultLanguage = "eng"
     package var defaultProfile = Profile.standard
     /// "HOST[:PORT]": nodes through which the cluster is found.

@@ -81,33 +81,6 @@ package struct IdleClaim: Claim, Hashable {
     }
 }
 
-/// The claim that one machine may be terminated while the others continue.
-package struct NodeClaim: Claim, Hashable {
-    package var membership: Finding
-    /// Whether other nodes have confirmed all its records.
-    package var records: Finding
-    package var originals: Finding
-    package var models: Finding
-    package var requests: Finding
-
-    package init(membership: Finding, records: Finding, originals: Finding, models: Finding, requests: Finding) {
-        self.models = models
-        (self.membership, self.records, self.originals, self.requests) = (membership, records, originals, requests)
-    }
-
-    package func requirement(of subject: Subject) -> Requirement {
-        switch subject {
-        case .membership: .required(membership)
-        case .replication: .required(records)
-        case .originals: .required(originals)
-        case .models: .required(models)
-        case .requests: .required(requests)
-        // The nodes that have its records continue with these.
-        case .shards, .submissions, .watches, .uploads, .jobs, .outputs, .sink, .disks, .earlierBackup: .irrelevant
-        }
-    }
-}
-
 /// The claim that a backup may be written, and replace the file of its name.
 package struct BackupClaim: Claim, Hashable {
     /// Of all batches together; nil if the node did not report it.

@@ -1,11 +1,11 @@
 // The part of a drain that hands over source files.
 
 import ClusterModel
-import NodeSupport
+import NodeCore
 
 /// Copies the files that only this machine can read, and that are still needed, to other nodes.
 package protocol DrainSpooling: Sendable {
-    /// Makes one pass over the files. Returns when all are placed or refused, or at the deadline.
+    /// Makes one pass over the files. Returns when all have their replicas or are refused, or at the deadline.
     ///
     /// - Parameters:
     ///   - copies: false only finds the files that no other node has or can read.

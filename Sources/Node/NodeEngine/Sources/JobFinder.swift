@@ -6,15 +6,8 @@
 import ClusterModel
 import Coordination
 import Ledger
+import NodeCore
 import Wire
-
-extension Placement {
-    /// The replicas of a job's shard, and then every other live node.
-    func holders(of key: JobKey) -> [NodeID] {
-        let replicas = Array(replicas(of: key))
-        return replicas + alive.filter { !replicas.contains($0) }.sorted()
-    }
-}
 
 /// Serves one pass over files, during which it asks a silent node only once. Its calls block.
 final class JobFinder {

@@ -7,8 +7,8 @@ import ImageSources
 import Ledger
 import Logging
 import Membership
-import Membership
 import NodeCluster
+import NodeCore
 import NodeSupport
 import SystemSupport
 import Wire
@@ -23,7 +23,6 @@ package struct NodeSources: Sendable {
     package let deduplicator: Deduplicator?
     private let reader: LedgerReader
     private let node: NodeID
-    private let layout: ShardLayout
     private let loop: StepLoop
     private let peers: ReferencedSourcePeers
 
@@ -71,7 +70,6 @@ package struct NodeSources: Sendable {
         prefetcher = SourcePrefetcher(resolver, budgetBytes: options.prefetchBytes, prepare: deduplicator?.preparation)
         self.reader = reader
         self.node = node
-        self.layout = layout
         self.loop = loop
     }
 
@@ -124,7 +122,7 @@ package struct NodeSources: Sendable {
     /// What copies files to others before this node goes.
     package var spooling: any DrainSpooling {
         NodeSpooling(
-            reader: reader, node: node, spool: spool, loop: loop, cluster: peers.cluster, needs: needs,
+            reader: reader, node: node, spool: spool, loop: loop, needs: needs,
             sender: SpoolSender(resolver, peers: peers, targets: targets, name: resolver.nodeNameLookup))
     }
 
@@ -141,13 +139,8 @@ package struct NodeSources: Sendable {
         return OriginalNeeds(find: finder.find, batches: { try reader.batches() })
     }
 
-    /// Nodes that hold the record of a job and stay.
     private var targets: SpoolSender.Targets {
-        { [node, layout, loop] key in
-            guard let placement = loop.snapshot?.placement else { return [] }
-            return placement.replicas(of: layout.shard(of: key))
-                .filter { $0 != node && placement.alive.contains($0) }
-        }
+        { [node, loop] key in loop.snapshot?.placement.successors(of: node, for: key) ?? [] }
     }
 }
 
@@ -210,7 +203,6 @@ private struct NodeSpooling: DrainSpooling {
     let node: NodeID
     let spool: Spool
     let loop: StepLoop
-    let cluster: ClusterReference
     let needs: @Sendable (SourceCancellation) -> OriginalNeeds
     let sender: SpoolSender
 
@@ -221,21 +213,27 @@ private struct NodeSpooling: DrainSpooling {
         let cancellation = SourceCancellation()
         let end = DispatchTime.now() + .nanoseconds(Int(clamping: deadline.nanoseconds))
         DispatchQueue.global().asyncAfter(deadline: end) { cancellation.cancel() }
-        let members: [MemberView] = await cluster.value?.loop.inspect { core, _ in core.members } ?? []
-        let hasOlderPeers: Bool = members.filter(\.status.isPresent).map(\.facts.version).contains {
-            ["0.1.", "0.2.", "0.3."].contains(where: $0.hasPrefix)
-        }
         return await BlockingQueue("spool").run {
-            var pages = SpoolCandidates(
-                reader: reader, node: node, spool: spool, needs: needs(cancellation),
-                serving: Set(loop.snapshot?.servingNodes ?? []), hasOlderPeers: hasOlderPeers,
-                finishedBatches: { BlockingCall.wait(cancellation, finishedBatches) })
+            func pass(replicas: Int, _ report: (SpoolReport) -> Void) throws -> SpoolingProgress {
+                var pages = SpoolCandidates(
+                    reader: reader, node: node, spool: spool, needs: needs(cancellation),
+                    serving: Set(loop.snapshot?.servingNodes ?? []),
+                    finishedBatches: { BlockingCall.wait(cancellation, finishedBatches) })
+                let last: SpoolReport = try sender.run(
+                    until: end, cancellation: cancellation, copies: copies, replicas: replicas,
+                    page: { try pages.next(isLate: { cancellation.isCancelled }) }, progress: report)
+                return SpoolingProgress(last, uncounted: pages.uncounted)
+            }
             do {
-                let report = try sender.run(
-                    until: end, cancellation: cancellation, copies: copies,
-                    page: { try pages.next(isLate: { cancellation.isCancelled }) },
-                    progress: { progress(SpoolingProgress($0, uncounted: SpoolingProgress.unfinished)) })
-                return SpoolingProgress(report, uncounted: pages.uncounted)
+                // A further replica of one file must not take the time of the only copy of another.
+                var first = try pass(replicas: 1) {
+                    progress(SpoolingProgress($0, uncounted: SpoolingProgress.unfinished))
+                }
+                let replicas: Int = loop.snapshot?.placement.replicaCount ?? 1
+                guard copies, replicas > 1, first.sharedCount > 0, first.finding.state == .proved else { return first }
+                let second: SpoolingProgress = try pass(replicas: replicas) { _ in }
+                (first.shortCount, first.uncounted) = (second.filesLeft, second.uncounted)
+                return first
             } catch {
                 return SpoolingProgress(uncounted: "the ledger cannot be read: \(error)")
             }

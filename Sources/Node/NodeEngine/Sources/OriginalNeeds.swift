@@ -40,8 +40,12 @@ struct OriginalNeeds {
         var pending: [Job] = []
         /// Whether it is needed for anything else: a PDF, a lost part, a job that could not be found.
         var hasOtherUse: Bool = false
+        /// Whether `retry` would read it, or a PDF is made of it although its client has it too.
+        fileprivate var isUseful: Bool = false
 
         var file: JobSpecification { job.specification }
+        /// Whether it is worth handing over, but no loss if it is gone.
+        var isSpare: Bool { isUseful && !isNeeded }
         fileprivate var isNeeded: Bool { hasOtherUse || !pending.isEmpty }
     }
 
@@ -85,7 +89,7 @@ struct OriginalNeeds {
         try addDocuments(of: parts, batches, &files)
         return keys.map { key in
             guard let file = files[key] else { return found.unknown.contains(key) ? .unknown : .noJob }
-            return file.isNeeded && file.file.source.isPath ? .needed(file) : .ended(file.file)
+            return (file.isNeeded || file.isSpare) && file.file.source.isPath ? .needed(file) : .ended(file.file)
         }
     }
 
@@ -155,7 +159,7 @@ struct OriginalNeeds {
         _ = try add(wanted, &files)
     }
 
-    /// Notes the files of which a PDF may yet be made, and the uploads that `retry` would read.
+    /// Notes the files of which a PDF may yet be made, and those that `retry` would read.
     private func addDocuments(of parts: [JobKey: [Job]], _ batches: [Batch], _ files: inout [JobKey: Original]) throws {
         let layered: [Batch] = batches.filter { $0.improves == nil && $0.profile.outputs.contains(.pdfLayer) }
         var wanted: [JobKey: [JobKey]] = [:]
@@ -163,11 +167,14 @@ struct OriginalNeeds {
             let file: JobSpecification = parts[0].specification
             let done: [JobKey] = parts.filter { $0.part.outcome == .done }.map(\.key)
             let isPartial: Bool = parts.contains { $0.part.outcome != .done && !$0.part.isBeyondEnd }
+            let hasFailed: Bool = parts.contains { $0.part.outcome == .failed && !$0.part.isBeyondEnd }
             if file.isUpload, isPartial { files[key]?.hasOtherUse = true }
+            if hasFailed, file.fingerprint != nil { files[key]?.isUseful = true }
             guard let batch = layered.first(where: { $0.id == file.batch }), !done.isEmpty else { continue }
             if batch.sink == nil {
-                // The PDF is made on request, and the caller has no copy on any node.
-                if file.isUpload, file.source.bytes.starts(with: Uploads.folder.utf8) { files[key]?.hasOtherUse = true }
+                // The PDF is made at each export.
+                let isOnClient: Bool = file.isUpload && !file.source.bytes.starts(with: Uploads.folder.utf8)
+                if isOnClient { files[key]?.isUseful = true } else { files[key]?.hasOtherUse = true }
             } else if isPartial {
                 // The part that ends last owes the PDF, and one without a result does not show whether it still does.
                 files[key]?.hasOtherUse = true

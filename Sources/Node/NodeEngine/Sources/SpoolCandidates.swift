@@ -3,7 +3,6 @@
 import ClusterModel
 import ImageSources
 import Ledger
-import Glibc
 import Wire
 
 /// One pass over this node's paths, first those whose records are here and then the others, and over its spool. A record
@@ -26,8 +25,6 @@ struct SpoolCandidates {
     private let needs: OriginalNeeds
     private let staying: Set<NodeID>
     private let finishedBatches: () -> Set<BatchID>
-    /// Whether a peer keeps a copy only while the job of that very key is pending, as releases up to 0.3.0 do.
-    private let hasOlderPeers: Bool
     private var finished: Set<BatchID> = []
     private var stage: Stage = .records(after: 0)
     private var pagesRead: Int = 0
@@ -37,10 +34,9 @@ struct SpoolCandidates {
     /// - Parameter serving: the nodes that stay.
     init(
         reader: LedgerReader, node: NodeID, spool: Spool, needs: OriginalNeeds, serving: Set<NodeID>,
-        hasOlderPeers: Bool, finishedBatches: @escaping () -> Set<BatchID>
+        finishedBatches: @escaping () -> Set<BatchID>
     ) {
         (self.reader, self.node, self.spool, self.needs) = (reader, node, spool, needs)
-        self.hasOlderPeers = hasOlderPeers
         (staying, self.finishedBatches) = (serving.subtracting([node]), finishedBatches)
     }
 
@@ -79,36 +75,16 @@ struct SpoolCandidates {
     private mutating func paths(of keys: [JobKey]) throws -> [SpoolCandidate] {
         guard !keys.isEmpty else { return [] }
         let firstPasses = Dictionary(uniqueKeysWithValues: try reader.batches().map { ($0.id, $0.improves ?? $0.id) })
-        return try originals(try needs.needs(of: keys)).flatMap { original -> [SpoolCandidate] in
-            let file: JobSpecification = original.file
+        return try originals(try needs.needs(of: keys)).compactMap { original -> SpoolCandidate? in
+            var file: JobSpecification = original.file
             let origins: [NodeID?] = ([original.job] + original.pending).map(\.specification.origin)
-            guard !file.isUpload, !origins.allSatisfy({ $0.map(staying.contains) == true }) else { return [] }
+            guard !file.isUpload, !origins.allSatisfy({ $0.map(staying.contains) == true }) else { return nil }
             // One copy, under the key of the first job, serves all jobs of a file.
             let first = JobKeys.key(batch: firstPasses[file.batch] ?? file.batch, source: file.source, pages: .all)
-            guard try first == original.job.key || !reader.servesFile(of: first, as: node) else { return [] }
-            return jobs(toOffer: original).map { job in
-                var specification: JobSpecification = job.specification
-                specification.origin = node
-                return SpoolCandidate(key: job.key, specification: specification)
-            }
+            guard try first == original.job.key || !reader.servesFile(of: first, as: node) else { return nil }
+            file.origin = node
+            return SpoolCandidate(key: original.job.key, specification: file, isSpare: original.isSpare)
         }
-    }
-
-    /// The jobs under whose keys a path is offered.
-    private mutating func jobs(toOffer original: OriginalNeeds.Original) -> [OriginalNeeds.Job] {
-        guard hasOlderPeers else { return [original.job] }
-        if original.hasOtherUse { uncounted = "nodes of an older release do not keep files for their PDFs" }
-        if original.pending.contains(where: { $0.specification.pages == .all }), Self.mayBeSplit(original.file.source) {
-            uncounted = "nodes of an older release do not keep files that have yet to be split"
-        }
-        return original.pending
-    }
-
-    private static func mayBeSplit(_ source: SourceReference) -> Bool {
-        guard let file = try? FileSource.openFile(source, maximumBytes: .max).get() else { return true }
-        var head = [UInt8](repeating: 0, count: ImageFormat.sniffByteCount)
-        let count: Int = withExtendedLifetime(file) { pread(file.descriptor, &head, head.count, 0) }
-        return count < 0 || ![.png, .jpeg].contains(head.withUnsafeBytes(ImageFormat.sniff))
     }
 
     private mutating func copies(_ copies: [SpooledCopy]) throws -> [SpoolCandidate] {
@@ -116,7 +92,7 @@ struct SpoolCandidates {
         return originals(try needs.needs(ofCopies: copies.map { ($0.key, $0.fingerprint) })).filter {
             $0.file.origin != node
         }.map {
-            SpoolCandidate(key: $0.job.key, specification: $0.file)
+            SpoolCandidate(key: $0.job.key, specification: $0.file, isSpare: $0.isSpare)
         }
     }
 

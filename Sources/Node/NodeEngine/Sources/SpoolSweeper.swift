@@ -59,7 +59,7 @@ package struct SpoolSweeper: Service {
             return found.unknown.isEmpty ? .stale : .unknown
         }
         return switch try needs.needs(ofCopies: [(key, fingerprint)])[0] {
-        case .needed: .pending
+        case .needed(let original): original.isSpare && original.file.isUpload ? .ended : .pending
         case .ended: .ended
         case .noJob: .stale
         case .unknown: .unknown

@@ -3,6 +3,7 @@
 import ClusterModel
 import Coordination
 import ImageSources
+import NodeCore
 import Wire
 
 /// The uploads of one node. Every call blocks.

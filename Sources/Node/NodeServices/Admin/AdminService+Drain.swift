@@ -61,7 +61,8 @@ extension AdminService {
                     mode: request.restart ? .restart : .leave, deadline: deadline(of: request),
                     endsAtDeadline: request.force,
                     isUsualDeadline: !request.hasDeadlineMs, reason: request.reason),
-                purpose: DeparturePurpose(stopsCluster: request.wholeCluster, isIdle: request.idle))
+                purpose: DeparturePurpose(
+                    stopsCluster: request.wholeCluster, isIdle: request.idle, isStalled: request.stalled))
         }
         var first = try await drainProgress(within: Self.progressTimeout)
         first.phase = request.monitor ? first.phase : "announcing"
@@ -226,7 +227,9 @@ extension AdminService {
         }
         guard request.wholeCluster else { return }
         let holdings = try await readLedger { try await own.holdings() }
-        guard holdings.isEmpty else { throw OperationError.refused("not-idle", "it holds \(holdings.text)") }
+        guard (request.stalled ? holdings.results : holdings).isEmpty else {
+            throw OperationError.refused("not-idle", "it holds \(holdings.text)")
+        }
     }
 
     /// What a node that prepares to stop the whole cluster needs to know of this one.
@@ -234,9 +237,13 @@ extension AdminService {
         if let checker = Bits128(hex: request.idleChecker) { drainControl.idle.noteCheck(by: NodeID(checker)) }
         var progress = Ocr_V1_DrainProgress()
         progress.finished = true
+        let refusal: Duration = .milliseconds(max(0, min(request.refuseWorkMs, Self.drainDeadlineLimitMs)))
+        // Before the ledger is read, which has the effect of every command that has ended.
+        progress.requests = UInt64(
+            request.hasRefuseWorkMs
+                ? departure.refuseWork(for: refusal, by: request.idleChecker) : departure.requestCount)
         progress.holdings = try await readLedger { try await own.holdings() }.message
         progress.deliveredPdfs = own.sinks.deliveredPDFCount.load(ordering: .relaxed)
-        progress.requests = UInt64(departure.requestCount)
         // Without `restart`, the question is which files would be lost if the nodes that share them left too.
         if !request.restart {
             let files: SpoolingProgress = await drainControl.checkFiles(within: Self.fileCheckTimeout)
@@ -247,6 +254,7 @@ extension AdminService {
         if let policy = drainControl.idle.policy {
             progress.exitWhenIdleMs = policy.idleTime.nanoseconds / 1_000_000
             if let time = policy.firstWorkTime { progress.waitForWorkMs = time.nanoseconds / 1_000_000 }
+            if let time = policy.stallTime { progress.exitWhenStalledMs = time.nanoseconds / 1_000_000 }
         }
         return progress
     }
@@ -298,12 +306,11 @@ extension AdminService {
             progress.message = Self.refusalText(refusal)
             return progress
         }
-        let verdict = Verdict(
-            NodeClaim(
-                membership: await own.membership(),
-                records: .unconfirmed(jobs: Int(progress.jobsLeft), results: Int(progress.resultsLeft)),
-                originals: files.finding, models: await drainControl.checkModels(within: Self.fileCheckTimeout),
-                requests: departure.claim.requests))
+        var evidence = NodeEvidence(handover: nil, files: files, requestCount: departure.evidence.requestCount)
+        evidence.membership = await own.membership()
+        evidence.unconfirmed = (Int(progress.jobsLeft), Int(progress.resultsLeft))
+        evidence.files.models = await drainControl.checkModels(within: Self.fileCheckTimeout)
+        let verdict = Verdict(NodeClaim(evidence))
         progress.safe = verdict.isProved
         progress.exitCode = request.restart ? 0 : verdict.dryRunExitCode
         progress.message = Self.summary(progress, verdict, files)
@@ -425,14 +432,13 @@ extension AdminService {
     private func overdue() async throws -> Ocr_V1_DrainProgress {
         var late = try await drainProgress(within: Self.progressTimeout)
         late.finished = true
-        var claim: NodeClaim = departure.claim
-        claim.membership = await own.membership()
+        var evidence: NodeEvidence = departure.evidence
+        evidence.membership = await own.membership()
         // Jobs and results will go; files for which nobody has room may never do.
         let onlyFiles = late.jobsLeft == 0 && late.resultsLeft == 0 && late.outboxLeft == 0 && late.filesLeft > 0
         late.exitCode = onlyFiles ? 3 : 2
-        let copies = late.outboxLeft > 0 ? ", \(late.outboxLeft) records are awaiting replication" : ""
         late.message =
-            "the deadline has passed: \(Self.summary(late, Verdict(claim), departure.spooling))\(copies); the node stays up and continues draining "
+            "the deadline has passed: \(Self.summary(late, Verdict(NodeClaim(evidence)), departure.spooling)); the node stays up and continues draining "
             + "(node drain --monitor, --cancel, or --force to stop it)"
         return late
     }
@@ -454,7 +460,7 @@ extension AdminService {
             if !named.isEmpty { left += " (\(named.joined(separator: ", "))\(rest > 0 ? " and \(rest) more" : ""))" }
             if files.missingCount > 0 {
                 left +=
-                    ", and \(files.missingCount) cannot be read here either: restore the files, or cancel their jobs"
+                    ", and \(files.missingCount) cannot be read here either: restore the files, cancel their jobs or remove their batch"
             }
         }
         // While records are left, the files have not been checked for the last time.

@@ -85,15 +85,10 @@ extension AdminService {
         let count = Self.nodeCount(outcomes.count)
         let failureCode: UInt32 = outcomes.allSatisfy { $0.last.exitCode == 3 } ? 3 : 2
         if isLeaving {
-            let answers: Finding = Self.finding(outcomes)
-            let verdict = Verdict(
-                NodeClaim(
-                    membership: await own.membership(), records: answers, originals: answers, models: answers,
-                    requests: answers))
-            let reason: String = answers.state == .proved ? verdict.reason : answers.detail
+            let verdict = Verdict(GroupClaim(membership: await own.membership(), nodes: Self.finding(outcomes)))
             return Self.verdict(
                 verdict.isProved
-                    ? "\(count) drained; safe to terminate" + exception : "NOT safe to terminate: \(reason)",
+                    ? "\(count) drained; safe to terminate" + exception : "NOT safe to terminate: \(verdict.reason)",
                 exitCode: verdict.isProved ? 0 : failureCode, isSafe: verdict.isProved, remaining: remaining)
         }
         guard failed.isEmpty else {
@@ -148,20 +143,17 @@ extension AdminService {
         let keepsReplica =
             status.work.complete && status.cluster.underReplicatedShards == 0 && remaining > 0
             && targets.count < facts.replicas
-        var claim = NodeClaim(
-            membership: await own.membership(),
-            records: .refuted("some records may exist only on these nodes until they are drained"),
-            originals: .unknown("their files were not checked"), models: .modelsUnchecked,
-            requests: .unknown("their requests were not checked"))
-        var reason: String = claim.records.detail
+        var nodes: Finding = .refuted("some records may exist only on these nodes until they are drained")
         if keepsReplica {
             let answers: Finding = Self.finding(await send(drainRequest, to: targets))
-            (claim.records, claim.models, claim.requests) = (answers, answers, answers)
-            if answers.state == .proved { claim.originals = await sharedOriginals(of: targets) }
-            reason = answers.state == .proved ? Verdict(claim).reason : "\(answers.detail) must be drained first"
+            nodes =
+                answers.state == .proved
+                ? await sharedOriginals(of: targets) : Finding(answers.state, "\(answers.detail) must be drained first")
         }
-        let (verdict, exception) = (Verdict(claim), await exceptions(for: drainRequest))
-        let text: String = verdict.isProved ? "safe to terminate" + exception : "NOT safe to terminate: \(reason)"
+        let verdict = Verdict(GroupClaim(membership: await own.membership(), nodes: nodes))
+        let exception: String = await exceptions(for: drainRequest)
+        let text: String =
+            verdict.isProved ? "safe to terminate" + exception : "NOT safe to terminate: \(verdict.reason)"
         return Self.verdict(
             "\(text); \(remainderText(remaining))", exitCode: verdict.dryRunExitCode, isSafe: verdict.isProved,
             remaining: remaining)

@@ -55,6 +55,8 @@ extension AdminService {
     private func operate(
         _ kind: ClusterModel.Operation.Kind, batch name: String?, jobs: [String], sources: [Data]
     ) async throws -> Ocr_V1_CountResponse {
+        let running: Departure.RunningRequest = try departure.beginSubmission()
+        defer { withExtendedLifetime(running) {} }
         if name == nil, jobs.isEmpty, sources.isEmpty { try await own.requireMembership("nothing was changed") }
         var response = Ocr_V1_CountResponse()
         do {

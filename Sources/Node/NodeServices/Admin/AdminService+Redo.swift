@@ -77,6 +77,8 @@ extension AdminService {
         request: Ocr_V1_RedoRequest, response: GRPCCore.RPCWriter<Ocr_V1_RedoProgress>,
         context: GRPCCore.ServerContext
     ) async throws {
+        let running: Departure.RunningRequest = try departure.beginSubmission()
+        defer { withExtendedLifetime(running) {} }
         var request = request
         if request.hasLanguage {
             let reading = try await admissions.read(language: request.language, models: .fast)

@@ -55,14 +55,17 @@ extension AdminService {
         let watches: [Watch] = (loop.snapshot?.watches ?? []).filter(\.isRunning)
         let isScanned: Bool =
             request.restart ? false : try await questions.rescan(watches, within: deadline(of: request)).isEmpty
-        var fleet: FleetSurvey = try await surveyFleet(asIdleCheck: false)
+        var fleet: FleetSurvey = try await surveyFleet(asking: fleetQuestion())
         while fleet.state.isFinishing, !request.dryRun, !request.restart, ContinuousClock.now < end {
             try await Task.sleep(for: Self.flushPause)
-            fleet = try await surveyFleet(asIdleCheck: false)
+            fleet = try await surveyFleet(asking: fleetQuestion())
         }
         if !isScanned { fleet.state.work.accounting.watches.activeCount = watches.count }
         fleet.state.work.accounting.submissions.activeCount += fleet.survey.liveInputCount
         await checkSinks(request.dryRun ? .forecast : .shutdown, of: &fleet)
+        if !request.dryRun, Verdict(fleet.state.shutdown).isProved {
+            fleet.state.work.sink = await confirm(fleet.state, asking: fleetQuestion()).work.sink
+        }
         let targets = DrainTargets(others: await questions.otherNodes(), includesSelf: true)
         var claim: ShutdownClaim = fleet.state.shutdown
         var lead = "\(Self.nodeCount(targets.count)) would stop"
@@ -126,7 +129,7 @@ extension AdminService {
 
     /// The verdicts on each batch and on the cluster. Changes nothing.
     func verdicts() async throws -> [Ocr_V1_VerdictMessage] {
-        var fleet: FleetSurvey = try await surveyFleet(asIdleCheck: false)
+        var fleet: FleetSurvey = try await surveyFleet(asking: fleetQuestion())
         var messages: [Ocr_V1_VerdictMessage] = []
         var findings: [Finding] = []
         for batch in fleet.batches {
@@ -153,13 +156,33 @@ extension AdminService {
         ]
     }
 
-    /// Asks every live node what its disk holds, and the cluster how its work stands.
+    /// The question of a survey.
     ///
     /// - Parameter asIdleCheck: tells the other nodes that they need not check for themselves.
-    func surveyFleet(asIdleCheck: Bool) async throws -> FleetSurvey {
+    func fleetQuestion(asIdleCheck: Bool = false) -> Ocr_V1_DrainRequest {
         var question = Ocr_V1_DrainRequest()
         (question.dryRun, question.wholeCluster, question.restart) = (true, true, true)
         if asIdleCheck { question.idleChecker = facts.id.description }
+        return question
+    }
+
+    /// The last survey before a stop. The nodes refuse new work from now on, so no accepted request escapes it.
+    func confirm(_ checked: FleetState, asking question: Ocr_V1_DrainRequest) async -> FleetState {
+        var (question, unknown) = (question, checked)
+        question.refuseWorkMs = DrainControl.refusalTime.nanoseconds / 1_000_000
+        unknown.work.sink = .unknown("the last check of the cluster has failed")
+        return (try? await surveyFleet(asking: question))?.state.confirming(checked) ?? unknown
+    }
+
+    /// Lets the nodes accept work again after `confirm`.
+    func endRefusal(after question: Ocr_V1_DrainRequest) async {
+        var question: Ocr_V1_DrainRequest = question
+        (question.refuseWorkMs, question.restart) = (0, true)
+        _ = await send(question, to: DrainTargets(others: await questions.otherNodes(), includesSelf: true))
+    }
+
+    /// Asks every live node what its disk holds, and the cluster how its work stands.
+    func surveyFleet(asking question: Ocr_V1_DrainRequest) async throws -> FleetSurvey {
         let outcomes = await send(question, to: DrainTargets(others: await questions.otherNodes(), includesSelf: true))
         let survey: ClusterSurvey = try await questions.survey()
         let batches: [Batch] = try await own.batches(named: nil)
@@ -167,8 +190,9 @@ extension AdminService {
         let answers: [DrainOutcome] = outcomes.filter(\.hasAnswered)
         // A node that joined between the two questions has not been asked.
         let presentCount: Int = max(outcomes.count, survey.members.count { $0.status.isPresent })
+        let watches: [Watch] = (loop.snapshot?.watches ?? []).filter(\.isRunning)
         var state = FleetState(
-            nodes: answers.map { FleetState.Node($0, survey) }, unansweredCount: presentCount - answers.count,
+            nodes: answers.map { FleetState.Node($0, survey, watches) }, unansweredCount: presentCount - answers.count,
             work: survey.claim(about: batches, isAll: true),
             watchCount: UInt64(own.watchCounts.values.reduce(survey.liveInputCount, +)),
             webhookCount: batches.flatMap { survey.submissions[$0.id] ?? [] }.count(where: \.isDueWebhook),
@@ -177,8 +201,20 @@ extension AdminService {
         (state.progress.batchCount, state.progress.jobCount) = (batches.count, UInt64(survey.total.total))
         state.progress.receivedCount = unfinished.reduce(0) { $0 &+ $1.count }
         state.progress.deliveredPDFCount = answers.reduce(0) { $0 &+ $1.last.deliveredPdfs }
-        state.workingCount = batches.filter { ClusterQuestions.readerObstacle(of: [$0], survey).isEmpty }
-            .reduce(0) { $0 + survey.running($1.id) }
+        let sick: Set<NodeID> = survey.passedOver
+        state.passedOverCount = outcomes.count { !$0.hasAnswered && sick.contains($0.id) }
+        // The slots of a sick node may never end their jobs.
+        if survey.nodes.contains(where: { !sick.contains($0.key) && $0.value.node.slots.contains(where: \.hasJob) }) {
+            state.workingCount = batches.filter { ClusterQuestions.readerObstacle(of: [$0], survey).isEmpty }
+                .reduce(0) { $0 + survey.running($1.id) }
+        }
+        let runs: [UInt64] = survey.submissions.values.joined().map { InventoryHash.of($0.id, UInt64($0.run)) }
+        state.revision = (runs + survey.epochs.values.compactMap(\.value)).reduce(0, &+)
+        state.sinklessBatchCount = batches.count { batch in
+            batch.sink == nil && batch.improves == nil
+                && (watches.contains { $0.batch == batch.id }
+                    || !Verdict(survey.claim(about: [batch])).isProved(apartFrom: .sink))
+        }
         state.hasDeliveryProblem = !survey.sinkProblems.isEmpty
         state.isHeld =
             loop.snapshot?.isClusterPaused == true || survey.nodes.values.allSatisfy(\.node.paused)
@@ -188,17 +224,20 @@ extension AdminService {
 }
 
 extension FleetState.Node {
-    fileprivate init(_ outcome: DrainOutcome, _ survey: ClusterSurvey) {
+    fileprivate init(_ outcome: DrainOutcome, _ survey: ClusterSurvey, _ watches: [Watch]) {
         let (answer, status) = (outcome.last, survey.nodes[outcome.id]?.node)
         let policy = IdlePolicy(
             idleTime: .milliseconds(answer.exitWhenIdleMs),
-            firstWorkTime: answer.hasWaitForWorkMs ? .milliseconds(answer.waitForWorkMs) : nil)
-        // Earlier releases cannot count their requests, but let them end before they stop. Taking that for unknown would
-        // keep a cluster from stopping in the middle of an upgrade.
+            firstWorkTime: answer.hasWaitForWorkMs ? .milliseconds(answer.waitForWorkMs) : nil,
+            stallTime: answer.hasExitWhenStalledMs ? .milliseconds(answer.exitWhenStalledMs) : nil)
+        // The next scans of a watched folder or of standard input may arrive only on this machine.
+        let receivesFiles: Bool =
+            watches.contains { $0.source.isPath && $0.origin == outcome.id }
+            || survey.nodes[outcome.id].map { OpenStreams.batches(with: .liveInput, in: $0).isEmpty } == false
         self.init(
-            id: outcome.id, holdings: answer.hasHoldings ? NodeHoldings(answer.holdings) : nil,
-            requestCount: answer.requests,
-            policy: answer.hasExitWhenIdleMs ? policy : nil)
+            id: outcome.id, holdings: NodeHoldings(answer.holdings), requestCount: answer.requests,
+            policy: answer.hasExitWhenIdleMs && !receivesFiles ? policy : nil)
+        fileCount = answer.filesLeft
         isLeaving = answer.hasRemainingSeconds
         isFrozen = status?.ledger.isEmpty == false || survey.passedOver.contains(outcome.id)
     }

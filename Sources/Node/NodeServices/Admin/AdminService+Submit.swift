@@ -80,7 +80,7 @@ extension AdminService {
         var messages = request.makeAsyncIterator()
         while let message = try await messages.next() {
             if case .batch(let header) = message.restore.kind, opened == nil {
-                call.running.withLock { $0 = departure.beginSubmission() }
+                try call.running.withLock { $0 = try departure.beginSubmission() }
                 return try await restore(
                     header, next: { try await messages.next()?.restore },
                     answer: { try await call.answers.send(SubmissionAnswer(told: $0)) })
@@ -146,7 +146,8 @@ extension AdminService {
 
     /// Finds or makes the batch of a submission, and records the submission there.
     private func record(_ header: Ocr_V1_SubmitHeader, _ call: SubmitCall, canList: Bool) async throws -> Batch {
-        if !header.recipe.live { call.running.withLock { $0 = departure.beginSubmission() } }
+        try call.running.withLock { $0 = try departure.beginSubmission() }
+        defer { if header.recipe.live { call.running.withLock { $0 = nil } } }
         let batch: Batch = try await open(header)
         let intake = SubmissionIntake(admissions, batch: batch)
         call.intake = intake

@@ -44,6 +44,8 @@ extension AdminService {
             if let complaint = draft.complaint { throw OperationError.refused("watch-refused", complaint) }
             drafts.append(draft)
         }
+        let running: Departure.RunningRequest = try departure.beginSubmission()
+        defer { withExtendedLifetime(running) {} }
         let batch = try await open(header)
         let before: [Watch] = loop.snapshot?.watches ?? []
         let watches = drafts.map { $0.placed(in: batch, by: facts.id, among: before) }

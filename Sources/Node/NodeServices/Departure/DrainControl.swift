@@ -14,14 +14,6 @@ import NodeSupport
 import Synchronization
 import Wire
 
-/// What a departure is part of; decides what the node checks and does after its ledger is closed.
-package struct DeparturePurpose: Hashable, Sendable {
-    /// All nodes stop together, so only sinks count as safe.
-    var stopsCluster = false
-    /// `[work] exit_when_idle` requested the drain.
-    package var isIdle = false
-}
-
 /// Begins drains of one node and calls them off.
 package final class DrainControl: Sendable {
     /// Files that nobody took are offered again after this, for at least so long. A peer tells whether it has room
@@ -34,6 +26,9 @@ package final class DrainControl: Sendable {
 
     /// Beyond their deadline, the time that other nodes get to say good-bye and report it.
     private static let relayMargin = Duration.seconds(10)
+
+    /// How long the nodes of a cluster that is about to stop refuse new work. It outlasts a survey with a silent node.
+    static let refusalTime: Duration = RemoteNode.silence * 2
 
     package let departure: Departure
     package let idle: IdleExit
@@ -87,7 +82,9 @@ package final class DrainControl: Sendable {
         departureState.withLock { current in
             if purpose.stopsCluster { current.purpose.stopsCluster = true }
             if purpose.isIdle { current.purpose.isIdle = true }
+            if purpose.isStalled { current.purpose.isStalled = true }
         }
+        if purpose.stopsCluster { departure.refuseWork(for: requested.deadline + Self.refusalTime, by: "") }
         let remaining = await remainingNodes()
         let begun = departure.begin(requested, remaining: remaining)
         let deadline = begun.parameters.deadline
@@ -112,6 +109,7 @@ package final class DrainControl: Sendable {
     package func cancel() -> Bool {
         guard departure.cancel() else { return false }
         departureState.withLock { $0.purpose = DeparturePurpose() }
+        departure.refuseWork(for: .zero, by: "")
         loop.post(.cancelDrain)
         serviceState.note(isDraining: false)
         logger.info("the drain was cancelled")
@@ -176,10 +174,15 @@ package final class DrainControl: Sendable {
         guard let questions = sinks.withLock({ $0?.questions }), let survey = try? await questions.survey(),
             survey.choice.inherited.isEmpty, let batches = try? await questions.own.batches(named: nil)
         else { return [] }
+        // `retry` and the export of a PDF read the files of a batch that has ended.
+        let open: [BatchID] = batches.filter {
+            $0.improves == nil
+                && (survey.counts[$0.id]?.failed != 0 || $0.sink == nil && $0.profile.outputs.contains(.pdfLayer))
+        }.map(\.id)
         let files = Dictionary(grouping: batches.map { ($0.improves ?? $0.id, $0.id) }, by: \.0).values
         return Set(
             files.map { $0.map(\.1) }.filter { ids in
-                survey.completenessStatus(of: ids).value == .complete
+                !ids.contains(where: open.contains) && survey.completenessStatus(of: ids).value == .complete
                     && ids.allSatisfy { survey.counts[$0]?.pending == 0 && survey.undelivered[$0, default: 0] == 0 }
             }.joined())
     }
@@ -189,31 +192,27 @@ package final class DrainControl: Sendable {
     /// Whether the machine may be terminated now that its node has stopped. What the drain has not established is
     /// checked once more.
     func verdict(_ own: NodeAnswers) async -> Verdict {
-        var claim: NodeClaim = departure.claim
-        if claim.membership.state != .proved { claim.membership = await own.membership() }
-        if claim.records.state != .proved,
-            let records = try? await withTimeout(
-                Self.evidenceTimeout,
-                { [purpose] in
-                    try await Self.records(of: own, countsSinks: purpose.isIdle)
-                }), records.state == .proved || departure.progress?.mode != .leave
-        {
-            claim.records = records
+        var evidence: NodeEvidence = departure.evidence
+        evidence.purpose = purpose
+        if NodeClaim(evidence).records.state != .proved {
+            evidence.membership = await own.membership()
+            evidence.holdings = try? await withTimeout(Self.evidenceTimeout) { try await own.holdings() }
+            let counts: OutcomeCounts? = try? await withTimeout(Self.evidenceTimeout) { try await own.ownRecords() }
+            evidence.unconfirmed = counts.map { ($0.pending, $0.total - $0.pending) }
         }
-        if purpose.stopsCluster, purpose.isIdle {
-            // `IdleWatch` orders this only if `IdleClaim` is proved, or for a lone node whose own work is proved.
-            claim.membership = .proved("no cluster depends on this node")
-            claim.originals = .proved("no work is left")
-            claim.models = .proved("the sinks have them")
-        } else if departure.mode == .leave, let problem = sinkProblem.withLock({ $0 }) {
-            claim.records = .refuted(problem)
-        } else if departure.mode == .leave, case let folders = await verifyFolders(own), folders.state != .proved {
-            claim.originals = folders
-        } else if claim.originals.state == .unknown, claim.records.state == .proved {
-            claim.originals = await checkFiles(within: Self.evidenceTimeout).finding
+        if departure.mode == .leave, !evidence.purpose.endsFleet {
+            evidence.sinkProblem = sinkProblem.withLock { $0 }
+            evidence.folders = await verifyFolders(own)
         }
-        if claim.models.state == .unknown { claim.models = await checkModels(within: Self.evidenceTimeout) }
-        return Verdict(claim)
+        let claim = NodeClaim(evidence)
+        if claim.records.state == .proved, claim.originals.state == .unknown, evidence.files.uncounted != nil {
+            evidence.files = await checkFiles(within: Self.evidenceTimeout)
+            // Nothing has replicated them.
+            if departure.mode == .leave { evidence.files.shortCount = evidence.files.sharedCount }
+        }
+        evidence.files.models =
+            claim.models.state == .unknown ? await checkModels(within: Self.evidenceTimeout) : claim.models
+        return Verdict(NodeClaim(evidence))
     }
 
     /// Whether the watches of this node's folders have submitted every file. Scans them once, within the drain's deadline.
@@ -225,15 +224,5 @@ package final class DrainControl: Sendable {
             return started
         }
         return await check.value
-    }
-
-    /// The evidence that the ledger gives without any other node.
-    private static func records(of own: NodeAnswers, countsSinks: Bool) async throws -> Finding {
-        if countsSinks {
-            let holdings: NodeHoldings = try await own.holdings()
-            return holdings.isEmpty ? .proved("the sinks have all its results") : .refuted("it holds \(holdings.text)")
-        }
-        let counts: OutcomeCounts = try await own.ownRecords()
-        return .unconfirmed(jobs: counts.pending, results: counts.total - counts.pending)
     }
 }

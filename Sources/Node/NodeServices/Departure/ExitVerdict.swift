@@ -15,6 +15,8 @@ package enum ExitVerdict: Hashable, Sendable {
     case drained(Success)
     /// It exited for lack of work, and its machine may be terminated.
     case idle(Success)
+    /// It exited because its cluster made no progress, for this reason, and its machine may be terminated.
+    case stalled(String, Success)
     /// The node was to leave permanently, but ended before that was proved safe, for this reason.
     case unsafe(String)
     /// It was to exit for lack of work, but its machine may still be needed, for this reason.
@@ -28,7 +30,9 @@ package enum ExitVerdict: Hashable, Sendable {
             return
         }
         let verdict: Verdict = await control.verdict(own)
-        if let success = verdict.success {
+        if let success = verdict.success, control.purpose.isStalled {
+            self = .stalled(departure.reason, success)
+        } else if let success = verdict.success {
             self = isIdle ? .idle(success) : .drained(success)
         } else {
             let wasCutShort: Bool = departure.mode == .leave && departure.end == .forced
@@ -67,6 +71,12 @@ package enum ExitVerdict: Hashable, Sendable {
         case .idle:
             logger.info("node \(name) has stopped: no work is left, and no result exists only in its data directory")
             return .idle
+        case .stalled(let reason, _):
+            return .stalled(
+                OperationError(
+                    "node \(name) has stopped because its cluster made no progress: \(reason)",
+                    hint: "fix the cause, then restart the nodes or repeat the submissions on a new cluster",
+                    kind: .incomplete))
         case .unsafe(let reason):
             throw OperationError(
                 "node \(name) stopped before its drain was complete: \(reason)",

@@ -57,7 +57,7 @@ package final class IdleExit: Sendable {
         guard service.departure.stage == .serving else { return await stayIfNeeded(service) }
         guard let members = await service.cluster.value?.loop.inspect({ core, _ in core.members }) else { return }
         let present = members.filter(\.status.isPresent)
-        var isBusy = present.contains { $0.load?.metrics.busy ?? 0 > 0 }
+        var isBusy = present.contains { !$0.facts.isPassedOver && $0.load?.metrics.busy ?? 0 > 0 }
         // A slot that retries a failing fallback engine is busy too, and only a check can tell it from one that works.
         if isBusy, let batches = try? await service.own.batches(named: nil) {
             isBusy = !batches.contains { $0.improves != nil && $0.profile.reader != nil }
@@ -68,39 +68,77 @@ package final class IdleExit: Sendable {
             return state.watch?.beginCheck(rank: rank, at: begin) ?? false
         }
         // Without an answer nobody exits, and the next check tries again.
-        guard isDue, var fleet = try? await service.surveyFleet(asIdleCheck: true) else { return }
+        guard isDue, let fleet = try? await service.surveyFleet(asking: service.fleetQuestion(asIdleCheck: true)) else {
+            return
+        }
         let end = loop.now
-        switch state.withLock({ [seen = fleet.state] in $0.watch?.decide(seen, at: end) }) {
-        case .stay, nil: state.withLock { $0.reasons = [:] }
+        let decision: IdleWatch.Decision = state.withLock { $0.watch?.decide(fleet.state, at: end) } ?? .stay
+        switch decision {
+        case .stay: state.withLock { $0.reasons = [:] }
         case .drain(let nodes):
             if fleet.state.holdings.undeliveredCount > 0 { await recordStalls(service) }
             await drain(Set(nodes), service, because: "is idle")
         case .shrink(let nodes):
             await recordStalls(service)
             if !nodes.isEmpty { await drain(Set(nodes), service, because: "cannot progress") }
-        case .stopAlone:
+        case .stopAlone, .stopCluster, .giveUp: await stop(decision, fleet, service)
+        }
+    }
+
+    /// Checks the sinks and then the fleet again, and stops the nodes unless either is an obstacle.
+    private func stop(_ decision: IdleWatch.Decision, _ surveyed: FleetSurvey, _ service: AdminService) async {
+        var (fleet, request, question) = (surveyed, Self.stopRequest, service.fleetQuestion(asIdleCheck: true))
+        if decision == .giveUp {
+            (request.reason, fleet.state.work.sink) = await recordStandstill(of: fleet, service)
+            // Without `restart`, the nodes count their files.
+            (request.stalled, question.restart) = (true, false)
+        } else {
             await service.checkSinks(.close, of: &fleet)
-            let verdict = Verdict(fleet.state.idle)
-            guard verdict.isProved(apartFrom: .membership) else {
-                return logger.warning("not exiting yet: \(verdict.reason)")
-            }
-            logger.warning("exiting for lack of work; \(verdict.reason)")
-            _ = await send(Self.stopRequest, to: DrainTargets(others: [], includesSelf: true), service)
-        case .stopCluster:
-            await service.checkSinks(.close, of: &fleet)
-            let verdict = Verdict(fleet.state.idle)
-            if let proof = verdict.success {
-                logger.info(
-                    "the cluster is idle and no result exists only on its disks\(fleet.exceptions): stopping all nodes"
-                )
-                return await stopCluster(service, because: proof)
-            }
+        }
+        if let obstacle = decision.obstacle(in: fleet.state) {
+            logger.warning("not exiting yet: \(obstacle)")
+            guard decision == .stopCluster else { return }
             let now = loop.now
             state.withLock { $0.watch?.noteRefusedStop(at: now) }
-            logger.warning("not exiting yet: \(verdict.reason)")
             let stuck = fleet.sinks.byBatch.filter { $0.value.isFinal || $0.value.state == .unknown }
             await record(stuck.map { ($0.key, $0.value.detail) }, service)
+            return
         }
+        let last: FleetState = await service.confirm(fleet.state, asking: question)
+        if let obstacle = decision.obstacle(in: last) {
+            await service.endRefusal(after: question)
+            return logger.warning("not exiting yet: \(obstacle)")
+        }
+        if decision == .stopCluster {
+            logger.info(
+                "the cluster is idle and no result exists only on its disks\(fleet.exceptions): stopping all nodes")
+            await stopOthers(service)
+        } else if decision == .giveUp {
+            logger.warning("the cluster makes no progress, and its sinks can resume it: stopping all nodes")
+            // A node that has not counted its files stays.
+            let others = await service.questions.otherNodes().filter { other in
+                last.nodes.contains { $0.id == other.member.identity.id }
+            }
+            _ = await send(request, to: DrainTargets(others: others, includesSelf: false), service)
+        } else {
+            logger.warning("exiting for lack of work; \(Verdict(last.idle).reason)")
+        }
+        _ = await send(request, to: DrainTargets(others: [], includesSelf: true), service)
+    }
+
+    /// Closes the sinks that are complete, and writes to the others why they are not, which proves that they can be used.
+    private func recordStandstill(of fleet: FleetSurvey, _ service: AdminService) async -> (reason: String, Finding) {
+        guard var stalls = try? await service.questions.stalls() else {
+            return ("", .unknown("the unfinished batches cannot be listed"))
+        }
+        let finished: [Batch] = fleet.batches.filter { batch in !stalls.contains { $0.batch.id == batch.id } }
+        let findings: SinkFindings = await service.sinks.check(.close, of: finished, after: fleet.survey)
+        stalls += findings.byBatch.filter { $0.value.state != .proved }.map { ($0.key, $0.value.detail) }
+        state.withLock { $0.reasons = [:] }
+        await record(stalls, service)
+        let unwritten: Int = stalls.count - state.withLock { $0.reasons.count }
+        let reason: String? = stalls.first.map { "batch \($0.batch.id.name): \($0.reason)" }
+        return (reason ?? Verdict(fleet.state.idle).reason, .none(unwritten, "sinks that cannot be written"))
     }
 
     /// Logs why each unfinished batch does not move, and writes that to its sink.
@@ -162,17 +200,17 @@ package final class IdleExit: Sendable {
         return request
     }
 
-    private func stopCluster(_ service: AdminService, because _: Success) async {
-        let drainRequest: Ocr_V1_DrainRequest = Self.stopRequest
+    private func stopOthers(_ service: AdminService) async {
         var stopping: Set<NodeID> = []
         for _ in 0..<Self.stopRoundCount {
             let others = await service.questions.otherNodes().filter { !stopping.contains($0.member.identity.id) }
             if others.isEmpty { break }
-            stopping.formUnion(await send(drainRequest, to: DrainTargets(others: others, includesSelf: false), service))
+            stopping.formUnion(
+                await send(Self.stopRequest, to: DrainTargets(others: others, includesSelf: false), service))
+            stopping.formUnion(others.filter(\.member.facts.isPassedOver).map(\.member.identity.id))
             // Gives gossip time to report a machine that joined through one of them.
             guard (try? await Task.sleep(for: Self.tick)) != nil else { return }
         }
-        _ = await send(drainRequest, to: DrainTargets(others: [], includesSelf: true), service)
     }
 
     /// Sends a drain request to the targets, and returns the nodes that accepted it.

@@ -11,7 +11,7 @@ import SystemSupport
 import Wire
 
 struct LocalSinks: Sendable {
-    /// For the disk, and for each other node.
+    /// For the disk.
     private static let timeout: Duration = .seconds(3)
     /// A ledger that is handing over its records is slow to answer.
     private static let ledgerTimeout: Duration = .seconds(20)
@@ -68,22 +68,18 @@ struct LocalSinks: Sendable {
         return nil
     }
 
-    /// Nil if none answers. Earlier releases cannot, and an upgrade must be able to drain onto them.
+    /// Nil if there is nobody to ask.
     private static func isVisible(_ batch: BatchID, to peers: [RemoteNode]) async -> Bool? {
         let request: Ocr_V1_CheckSinkRequest = .with {
             ($0.batch, $0.generation, $0.check) = (batch.name, batch.generation, SinkCheck.locate.rawValue)
         }
         return await withTaskGroup(of: Finding?.self) { group in
             for peer in peers {
-                group.addTask { try? await peer.ask(PeerMethod.CheckSink.self, request, timeout: timeout).value }
+                group.addTask { try? await peer.ask(PeerMethod.CheckSink.self, request, timeout: ledgerTimeout).value }
             }
             defer { group.cancelAll() }
-            var answer: Bool?
-            for await case let finding? in group {
-                if finding.state == .proved { return true }
-                answer = false
-            }
-            return answer
+            for await finding in group where finding?.state == .proved { return true }
+            return peers.isEmpty ? nil : false
         }
     }
 

@@ -51,9 +51,4 @@ extension NodeHoldings {
         (message.pending, message.sinkless, message.unsunk) = (pendingCount, sinklessCount, undeliveredCount)
         return message
     }
-
-    /// For people.
-    package var text: String {
-        "\(pendingCount) unfinished jobs and \(sinklessCount &+ undeliveredCount) results that are in no sink"
-    }
 }
