@@ -1,4 +1,4 @@
-"""The `matrix` scenario: records six runs, and plays each again with every fault of every request and object."""
+"""The `matrix` scenario: records seven runs, and plays each again with every fault of every request and object."""
 
 from __future__ import annotations
 
@@ -73,7 +73,8 @@ class Matrix:
         began, outcome = time.monotonic(), Outcome(case)
         with contextlib.ExitStack() as cleanup:
             folder = Path(cleanup.enter_context(tempfile.TemporaryDirectory("", "fleet-", ignore_cleanup_errors=True)))
-            trial = Trial(World(self.binary, folder.resolve(), Plan(), cleanup), case, self.options.patience)
+            plan = Plan(replicas=2) if case.run == "uploads" else Plan()
+            trial = Trial(World(self.binary, folder.resolve(), plan, cleanup), case, self.options.patience)
             try:
                 with contextlib.suppress(Violated):
                     trial.play(self.abandoned_store)

@@ -43,18 +43,21 @@ LONGEST_PAUSE_SECONDS = 8
 FAILED = 1
 FIRST, SECOND, BOOK = "a/1.png", "a/2.png", "a/3.pdf"
 LATER = "b/4.png"
+#: Several, so that they have different replicas.
+UPLOADS = tuple(f"upload-{number}.png" for number in range(6))
 CONTENTS = {
     FIRST: Content(FIRST_WORD, "o"),
     SECOND: Content(FIRST_WORD + 1, "o"),
     LATER: Content(FIRST_WORD + 2, "o"),
     BOOK: Content(FIRST_WORD + 3, "o" * (UNSPLIT_PAGES + 1)),
-}
+} | {name: Content(FIRST_WORD + 4 + UNSPLIT_PAGES + number, "o") for number, name in enumerate(UPLOADS)}
 SOURCES = {
     "submit": (FIRST, LATER),
     "watch": (FIRST, SECOND),
     "pdfs": (FIRST, BOOK),
     "resume": (FIRST, SECOND),
     "drain": (FIRST, SECOND),
+    "uploads": (FIRST, *UPLOADS),
     "model": (FIRST,),
 }
 
@@ -104,7 +107,8 @@ class Trial:
         world.cleanup.callback(lambda: self.fleet.destroy(list(self.fleet.processes)))
         self.problems: list[str] = []
         self.owed: dict[str, Content] = {}
-        self.submissions: list[list[str]] = []
+        #: Each repeats one submission, and returns whether it was accepted.
+        self.submissions: list[Callable[[], bool]] = []
         self.is_submitting = self.is_watching = self.exits_when_idle = False
         #: Whether the user has yet to submit again, after deleting a damaged object.
         self.must_submit = False
@@ -161,6 +165,17 @@ class Trial:
                 self.drain_node()
                 self.finish()
                 self.drain_cluster()
+            case "uploads":
+                self.start(FIRST, nodes=3)
+                self.fleet.succeed("pause", "--cluster")
+                self.submit("a/")
+                self.upload(*UPLOADS)
+                self.drain_node()
+                # The replicas must cover the loss of a disk from the moment at which the drain returns.
+                self.fleet.destroy(list(self.fleet.processes)[-1:])
+                self.insist("resume", lambda: not self.fleet.ask("resume", "--cluster").returncode)
+                self.finish()
+                self.drain_cluster()
             case "model":
                 name = install(self.world.folder / "tessdata", adapted())
                 self.fleet.environment["TESSDATA_PREFIX"] = str(self.world.folder / "tessdata")
@@ -211,8 +226,21 @@ class Trial:
             return True
 
         self.is_submitting = True
-        self.submissions.append(words)
+        self.submissions.append(lambda: not self.fleet.ask(*words).returncode)
         self.insist("submit", attempt)
+
+    def upload(self, *names: str) -> None:
+        """Sends files to the batch over HTTP, so that only the nodes have them."""
+
+        def attempt() -> bool:
+            files = [("file", (name, source(name))) for name in names]
+            return bool(self.world.session.post(f"{self.fleet.url}/v1/jobs?batch=b", files=files, timeout=120).ok)
+
+        self.is_submitting = True
+        self.submissions.append(attempt)
+        self.insist("the upload", attempt)
+        self.owed = self.owed | {name: CONTENTS[name] for name in names}
+        self.is_submitting = False
 
     def add_watched(self, name: str) -> None:
         """Adds a file. It is owed once the watch has downloaded it, or has had a call fail since its next scan."""
@@ -256,7 +284,7 @@ class Trial:
             self.ask_all(is_thorough=self.fault.is_active or bool(self.fault.changed))
 
     def drain_node(self) -> None:
-        """Drains the second node while it works, and deletes its disk."""
+        """Drains the newest node while it works, and deletes its disk."""
         name = list(self.fleet.processes)[-1]
 
         def attempt() -> bool:
@@ -335,7 +363,7 @@ class Trial:
                     raise Refused
                 raise CheckFailed(f"{what} does not succeed after the fault: {self.fleet.ask('status').stdout[-900:]}")
             if self.must_submit:
-                self.must_submit = not all(self.fleet.ask(*words).returncode == 0 for words in self.submissions)
+                self.must_submit = not all(repeat() for repeat in self.submissions)
             STOPPING.wait(pause)
             pause = min(2 * pause, LONGEST_PAUSE_SECONDS)
 

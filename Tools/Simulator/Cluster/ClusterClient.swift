@@ -159,7 +159,7 @@ extension ClusterWorld {
 
     /// Whether a node can ask another one now.
     func isInReach(_ other: ClusterNode, of node: ClusterNode) -> Bool {
-        other === node || node.core?.placement.alive.contains(other.id) == true && isOpen(node, other)
+        other === node || node.core?.placement.alive.contains(other.id) == true && isOpen(node, other) && !other.isDeaf
     }
 
     /// After a random delay, requests second passes of the batch's finished jobs: in the same language, in another one,

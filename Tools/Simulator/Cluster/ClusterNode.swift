@@ -52,6 +52,8 @@ package final class ClusterNode {
     var hasFailed = false
     /// Whether the node is affected by a `Degradation`. Clients avoid such a node.
     var isDegraded: Bool = false
+    /// It answers no question, although it gossips.
+    var isDeaf: Bool = false
     /// Its workers fail every job.
     var isBroken: Bool = false
     /// How every job fails on a machine that passes the test page.
@@ -89,6 +91,9 @@ package final class ClusterNode {
     /// The adapted models on its disk, in a world whose jobs need one.
     var models: Set<AdaptedModel> = []
     var needsModels: Bool = false
+    /// The uploads on its disk, by the key of their job, and whether it has room for no more.
+    var spool: Set<JobKey> = []
+    var isSpoolFull: Bool = false
 
     /// What its shell tells the core.
     var abilities: NodeAbilities {

@@ -205,9 +205,10 @@ extension ClusterWorld {
     /// The drain has reported that everything is safe.
     func end(_ node: ClusterNode, drained mode: DrainDirective.Mode?) {
         guard let mode else { return }
-        guard mode == .restart || handOverModels(of: node) else { return cancelDrain(node) }
+        guard mode == .restart || handOverFiles(of: node) else { return cancelDrain(node) }
         trace(node, "is safe to \(mode)")
         checkSafe(node, mode)
+        if mode == .leave { checkUploads(of: node) }
         if mode == .restart { allowDuplicates(ofCrash: node) }
         node.stopCore()
         node.drain = nil

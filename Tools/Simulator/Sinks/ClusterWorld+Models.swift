@@ -61,18 +61,17 @@ extension ClusterWorld {
         }
     }
 
-    /// The last step of a drain. Returns whether the node may leave.
-    func handOverModels(of node: ClusterNode) -> Bool {
-        guard !node.models.isEmpty else { return true }
+    /// Part of the last step of a drain.
+    func handOverModels(of node: ClusterNode) -> Finding {
+        guard !node.models.isEmpty else { return .proved("it has no model") }
         let catalogue = ModelCatalogue(batches(of: node))
         let peer = chance.happens(0.3) ? nil : chance.pick(peers(of: node).filter { $0.drain != .leave })
         peer?.models.formUnion(node.models.intersection(catalogue.needed))
-        guard catalogue.departure(holding: node.models, shared: peer?.models ?? []).state == .proved else {
-            return false
-        }
+        let finding: Finding = catalogue.departure(holding: node.models, shared: peer?.models ?? [])
+        guard finding.state == .proved else { return finding }
         if !sinkBatches(of: node).isEmpty, !disks.contains(where: { $0 !== node && !$0.models.isEmpty }) {
             violate(.sink, "\(node.name) leaves with the last copy of a model")
         }
-        return true
+        return finding
     }
 }
