@@ -13,7 +13,7 @@ import tarfile
 from pathlib import Path
 from typing import Any, ClassVar
 
-from api_nodes import BINARY, command, scratch
+from api_nodes import BINARY, ENVIRONMENT, command, scratch
 from documents import DocumentTest, image, pdf, png, tool
 
 REGISTER = [
@@ -78,6 +78,24 @@ class Tables(DocumentTest):
             content = (self.folder / "out" / index[number]["file"]).read_bytes()
             self.assertEqual(parsed(content), expected(self.scan, 1, number, rows))
 
+    def test_an_interrupted_export_restarts_after_a_text_was_replaced(self) -> None:
+        self.write("in/0.png", blot())
+        scan = self.write("in/1000.png", image("keel"))
+        # A folder has its first checkpoint after 1,024 files.
+        for number in range(1001, 2200):
+            scan.with_stem(str(number)).hardlink_to(scan)
+        self.rows("in")
+        export = ["export", *self.batch, "--format", "text", "-o"]
+        self.ocr(*export, "whole")
+        limit = (self.folder / "whole/index.jsonl").stat().st_size * 95 // 100
+        limited = ["prlimit", "--core=0", f"--fsize={limit}", BINARY, *export, "out", "--data-dir", self.node.data]
+        subprocess.run(list(map(str, limited)), cwd=self.folder, env=ENVIRONMENT, capture_output=True, check=False)
+        self.assertTrue((self.folder / "out.partial.state").exists())
+        self.ocr("redo", *self.batch, "--below-confidence", "50", "--reader", "typist")
+        self.ocr("wait", *self.batch)
+        self.ocr(*export, "out")
+        self.assertIn("Burials", (self.folder / "out/0.png.txt").read_text())
+
     def test_formulas_stay_text_for_excel(self) -> None:
         self.ocr("export", "--batch", "tables", "--format", "tables", "--excel", "--strip-extension", "-o", "out")
         content = (self.folder / "out/register.p0001.t1.csv").read_bytes()
@@ -118,10 +136,10 @@ class Tables(DocumentTest):
             self.assertEqual(parsed(first.read_bytes())[2][-1], cell)
 
     def test_without_tables_the_option_is_named(self) -> None:
-        self.assertIn(
-            "--quality better", self.ocr("export", "--batch", "prose", "--format", "tables", "-o", "o").stderr
-        )
-        self.assertIn("--quality better", self.ocr("run", self.write("a.png", image("keel")), "-o", "a.csv").stderr)
+        scan = self.write("a.png", image("keel"))
+        for arguments in ["export", "--batch", "prose", "--format", "tables", "-o", "o"], ["run", scan, "-o", "a.csv"]:
+            self.assertIn("--quality better", self.ocr(*arguments, status=3).stderr)
+        self.assertEqual(list(self.folder.iterdir()), [scan])
         for answer in (
             self.node.call("GET", "/v1/batches/prose/export", params={"format": "tables"}),
             self.node.call("POST", "/v1/ocr", params={"format": "tables", "name": "a.png"}, data=image("keel")),

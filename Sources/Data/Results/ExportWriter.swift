@@ -95,6 +95,8 @@ package struct ExportFacts: Codable, Hashable, Sendable {
     package var generation: UInt32
     /// Seconds since 1970.
     package var createdSeconds: Int64
+    /// The sum of the jobs' epochs, which rises whenever a result is replaced. Nil for 0, as in states of release 0.4.
+    package var epochSum: UInt64?
 
     package init(batch: String = "", generation: UInt32 = 0, createdSeconds: Int64 = 0) {
         self.batch = batch

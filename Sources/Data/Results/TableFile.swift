@@ -43,7 +43,12 @@ struct TableFile: Sendable {
 package enum NoTables {
     package static let text: String = "no tables were found; tables are recognised only with --quality better or best"
 
-    /// For the HTTP API, where an empty answer could not say why.
+    /// Whether Tesseract searches for no tables at a batch's quality level; nil is the default.
+    package static func isExpected(at quality: String?) -> Bool {
+        quality.flatMap(Profile.Quality.init) ?? .plain == .plain
+    }
+
+    /// For such a batch, and for the HTTP API, where an empty answer could not say why.
     package static var error: OperationError {
         .refused(
             "no-tables", "no tables were found",

@@ -43,6 +43,8 @@ package struct ExportHeader: Sendable {
     package let unknownShards: UInt64
     package let generation: UInt32
     package let createdSeconds: Int64
+    /// See `ExportFacts.epochSum`. Nil from a node of release 0.4.
+    package let epochSum: UInt64?
     package let outputs: [String]
     /// Where the records are, if none follow.
     package let sink: String?
@@ -57,6 +59,7 @@ package struct ExportHeader: Sendable {
         unknownShards = message.unknownShards
         generation = message.generation
         createdSeconds = message.createdSeconds
+        epochSum = message.hasEpochs ? message.epochs : nil
         outputs = message.outputs
         sink = message.hasSink ? message.sink : nil
         undelivered = message.unsunk

@@ -91,11 +91,6 @@ int ocr_image_letter_height(const ocr_image *image) {
     return median;
 }
 
-bool ocr_image_is_plain(const ocr_image *image) {
-    PIX *pix = (PIX *)image;
-    return pixGetColormap(pix) == NULL && pixGetDepth(pix) <= 8;
-}
-
 bool ocr_image_is_two_valued(const ocr_image *image) { return pixGetDepth((PIX *)image) == 1; }
 
 ocr_image *ocr_image_prepared(const ocr_image *image, float scale) {

@@ -5,7 +5,6 @@
 #include <poppler/cpp/poppler-image.h>
 #include <poppler/cpp/poppler-page-renderer.h>
 #include <poppler/cpp/poppler-page.h>
-#include <poppler/cpp/poppler-version.h>
 
 #include <endian.h>
 #include <iconv.h>
@@ -206,9 +205,4 @@ size_t pdf_page_words(pdf_document *document, int index, const pdf_word **words)
 
 void pdf_message(char *buffer, size_t capacity) {
     if (capacity > 0) std::snprintf(buffer, capacity, "%s", first_message.c_str());
-}
-
-const char *pdf_library_version(void) {
-    static const std::string version = poppler::version_string();
-    return version.c_str();
 }

@@ -92,7 +92,7 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
                     "the sink has only an earlier version of some pages: nothing was written",
                     hint: "submit again, or use --partial", kind: .incomplete)
             }
-            if request.plan.requiresTables, run.tally.tableCount == 0 { throw NoTables.error }
+            if plan.format == .tables, plan.requiresTables, run.tally.tableCount == 0 { throw NoTables.error }
             try run.finish()
             try await afterRow?()
             return run.tally
@@ -130,7 +130,7 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
                 done: counts.done, failed: counts.failed, cancelled: counts.cancelled, pending: pending)
         }
         try plan.checkOutputs(header.outputs, of: batch)
-        advise(header.markdownNotes)
+        advise(outputs: header.outputs, quality: counts.quality)
         plan.lacksShards = header.unknownShards > 0 || counts.completeness.isIncomplete
         if let sink = header.sink {
             guard header.undelivered == 0 || acceptsPartial else {
@@ -142,21 +142,23 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
             sinkLoss = header.sinkLoss
             return context.report(.note("reading the results from \(sink)"))
         }
-        let facts = ExportFacts(batch: batch, generation: header.generation, createdSeconds: header.createdSeconds)
-        if let resuming, resuming.identity.facts != facts { throw StaleExport() }
+        var facts = ExportFacts(batch: batch, generation: header.generation, createdSeconds: header.createdSeconds)
+        facts.epochSum = header.epochSum == 0 ? nil : header.epochSum
+        if let resuming, resuming.identity.facts != facts || header.epochSum == nil { throw StaleExport() }
         (self.counts, total) = (counts, counts.total)
         run = try ExportRun(plan, facts, output: output, resuming: resuming)
     }
 
     func check(_ label: SinkLabel) throws {
         try plan.checkOutputs(label.outputs, of: label.batch)
-        if request.sink != nil {
-            advise(MarkdownAdvice.notes(outputs: label.outputs, quality: label.options?["quality"]))
-        }
+        if request.sink != nil { advise(outputs: label.outputs, quality: label.options?["quality"]) }
     }
 
-    private func advise(_ markdownNotes: [String]) {
-        for note in markdownNotes where plan.format == .markdown { context.report(.warning(note)) }
+    /// Makes sure that the user learns of an option that the format needs.
+    private func advise(outputs: [String], quality: String?) {
+        if NoTables.isExpected(at: quality) { plan.requiresTables = true }
+        guard plan.format == .markdown else { return }
+        for note in MarkdownAdvice.notes(outputs: outputs, quality: quality) { context.report(.warning(note)) }
     }
 
     func begin(_ results: SinkResults) throws {

@@ -36,7 +36,8 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     /// Sources of the selection that had a row in this pass.
     private var namedCount: Int = 0
     private(set) var markdownNotes: [String] = []
-    private let countsTables: Bool
+    private let kinds: [TreeKind]
+    private var quality: String?
     /// Of this pass.
     private var tableCount: Int = 0
     /// Time between two passes is so many times what one takes: reading results again must not slow down the work.
@@ -58,7 +59,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         file = try request.file.map { try OutputFile(path: $0) }
         file?.keepsEdits = !request.overwrites
         hasEarlierFile = request.file.map { FileStatus($0) != nil } ?? false
-        countsTables = request.kinds.contains(.tables)
+        kinds = request.kinds
         var style = DocumentStyle(
             isForExcel: request.isForExcel, omitsRunningHeads: request.documents.omitsRunningHeads)
         style.base = base
@@ -87,7 +88,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     }
 
     /// Whether tables were asked for, and the last pass found results but no table.
-    var lacksTables: Bool { countsTables && tableCount == 0 && summary.done > 0 }
+    var lacksTables: Bool { kinds.contains(.tables) && tableCount == 0 && summary.done > 0 }
 
     var report: FolderReport? {
         if case .folder(let folder) = target { folder.report } else { nil }
@@ -129,6 +130,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         try await stage.finish(write)
         if case .folder(let folder) = target { try folder.endPass() }
         if isLast { try requireAllSources() }
+        if isLast, kinds == [.tables], lacksTables, NoTables.isExpected(at: quality) { throw NoTables.error }
         if case .stream(let stream) = target {
             // The earlier file may have the texts that this run did not get.
             keepsEarlierFile = hasEarlierFile && !isLast && (lacksJobs || summary.pending > 0)
@@ -166,7 +168,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     }
 
     func begin(_ header: ExportHeader) {
-        markdownNotes = header.markdownNotes
+        (markdownNotes, quality) = (header.markdownNotes, header.counts.quality)
         // A sink has no lines of pending jobs.
         if header.sink != nil { summary.addPending(header.counts.remaining) }
     }
@@ -181,7 +183,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
 
     private func write(_ record: ExportRecord) throws {
         if record.joined?.isRepeat != true { summary.add(record, isUnchanged: history.isUnchanged(job: record.job)) }
-        if countsTables { tableCount += record.result?.tableCount ?? 0 }
+        if kinds.contains(.tables) { tableCount += record.result?.tableCount ?? 0 }
         switch target {
         case .folder(let folder): try folder.write(record)
         case .stream(let stream): try stream.write(record)

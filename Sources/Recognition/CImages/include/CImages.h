@@ -147,8 +147,6 @@ ocr_image *ocr_image_side_by_side(const ocr_image *left, const ocr_image *right)
 // Pixels from the foot to the head of most small letters of a page: the median height of its pieces that may be letters, each
 // weighed by its height. 0 where there are too few.
 int ocr_image_letter_height(const ocr_image *image);
-// Whether Tesseract reads the image's own greys: of colours it takes as black what is dark in any one of the three.
-bool ocr_image_is_plain(const ocr_image *image);
 bool ocr_image_is_two_valued(const ocr_image *image);
 // A copy of `image` in grey, scaled; null if out of memory.
 ocr_image *ocr_image_prepared(const ocr_image *image, float scale);

@@ -299,9 +299,6 @@ bool pdf_writer_finish(pdf_writer *writer);
 
 const char *pdf_writing_error(void);
 
-/// "22.12.0".
-const char *pdf_library_version(void);
-
 #ifdef __cplusplus
 }
 #endif
