@@ -47,9 +47,13 @@ import Testing
     @Test func `an answer that never ends takes no more than the page's time`() async throws {
         let fixture = try ChatFixture()
         let server = try await FakeService { _ in FakeAnswer(manner: .dripping) }
-        let reader = fixture.reader(at: server.endpoint) { $0.pageTimeout = .milliseconds(300) }
+        let reader = fixture.reader(at: server.endpoint) {
+            ($0.pageTimeout, $0.price) = (.milliseconds(300), ReaderPrice(page: 0.01))
+        }
         let failure = await #expect(throws: ReaderFailure.self) { try await reader.read(fixture.page) }
         #expect(failure?.kind == .timeout)
+        // The page and a probe, both of which may be billed.
+        #expect(reader.metrics.spentMicros == 20_000)
     }
 
     @Test(
@@ -312,7 +316,7 @@ import Testing
         }
     }
 
-    @Test func `a check finds a model that takes no images`() async throws {
+    @Test func `a check finds a model that takes no images, but sends none to a paid one`() async throws {
         let fixture = try ChatFixture()
         let server = try await FakeService { request in
             request.method == "GET"
@@ -323,6 +327,9 @@ import Testing
             try await fixture.reader(at: server.endpoint).check()
         }
         #expect(failure?.message.contains("image input is not supported") == true)
+        let count: Int = server.requests.count
+        try await fixture.reader(at: server.endpoint) { $0.price = ReaderPrice(page: 0.01) }.check()
+        #expect(server.requests.dropFirst(count).map(\.method) == ["GET"])
     }
 
     @Test func `a check tells a missing model from a server that is not there`() async throws {

@@ -100,7 +100,13 @@ final class EndpointReader: Sendable {
     ) async throws(ReaderFailure) -> String {
         let prompt = dialect.prompt.replacing("{language}", with: language.isEmpty ? "not known" : language)
         let request = ChatRequest(model: endpoint.model, dialect: dialect, prompt: prompt, image: image)
-        let (completion, reply) = try await completion(request, until: end)
+        let completion: ChatCompletion
+        let reply: Reply
+        do throws(ReaderFailure) { (completion, reply) = try await self.completion(request, until: end) } catch {
+            // A service also bills an answer that nobody waits for.
+            if error.kind == .timeout { paid(price.micros(inputTokens: Self.pictureTokenCount)) }
+            throw error
+        }
         paid(cost(of: completion, prompt: prompt))
         do throws(ReaderFailure) {
             return reply.hiddenInPage(try ChatAnswer.text(of: completion, prompt: prompt, format: dialect.answerFormat))
@@ -123,7 +129,7 @@ final class EndpointReader: Sendable {
         return name.hasSuffix(":latest") ? name.dropLast(":latest".count) : name
     }
 
-    /// Whether the server has the model, and the model takes images; throws why not.
+    /// Whether the server has the model, and a free model takes images; throws why not.
     func check() async throws(ReaderFailure) {
         struct Models: Decodable {
             struct Model: Decodable { let id: String }
@@ -140,6 +146,8 @@ final class EndpointReader: Sendable {
             throw ReaderFailure(
                 .unusable, "\(url.origin) has no model '\(endpoint.model)'; it has \(names)", isOfReader: true)
         }
+        // A paid service would bill the probe outside its spending limit.
+        guard price == ReaderPrice(), endpoint.keyFile == nil else { return }
         try await probe(isExact: false, within: min(pageTimeout, Self.checkTimeout)) { _ in }
     }
 
