@@ -1,5 +1,5 @@
-"""How the CPU time of two uses of a sink grows for ten times the jobs: fetching one document from a node that has just
-started, and resuming the batch on a new node. The latter is also compared with BENCH_RELEASE."""
+"""How the CPU time of three uses of a sink grows for ten times the jobs: repeating `wait`, fetching one document from a
+node that has just started, and resuming the batch on a new node. The last is also compared with BENCH_RELEASE."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ from harness import Failed, Ran, Report, Row, Scratch, Settings, Unavailable, en
 from node_process import Node
 
 FACTOR = 10
-FETCH_TARGET, RESUME_TARGET = 2.0, 11.0
+WAIT_TARGET, FETCH_TARGET, RESUME_TARGET = 1.5, 2.0, 11.0
 AGAINST_RELEASE = ("resuming on a new node: CPU against the earlier release", "≤", 1.1)
 # Each round repeats both resumes, so their batch is limited.
 RELEASE_JOB_LIMIT = 20_000
-FETCH_COUNT = 5
+FETCH_COUNT, WAIT_COUNT = 5, 15
 # Longer than the pause of a node's background indexes; and the CPU time below which a node was idle for that long.
 SETTLE_SECONDS, IDLE_CPU_SECONDS = 6.0, 0.2
 # File systems limit the links to one file.
@@ -32,12 +32,14 @@ BLANK_IMAGE = b"P4\n32 32\n" + bytes(128)
 class Costs:
     """CPU seconds of the node and the commands at one size."""
 
+    wait: float
     fetch: float
     resume: float
     fetch_after_resume: float
 
 
 ROWS: list[tuple[str, float, Callable[[Costs], float]]] = [
+    ("a repeated wait", WAIT_TARGET, lambda costs: costs.wait),
     ("one document from a cold node", FETCH_TARGET, lambda costs: costs.fetch),
     ("resuming on a new node", RESUME_TARGET, lambda costs: costs.resume),
     ("one document from that node, cold", FETCH_TARGET, lambda costs: costs.fetch_after_resume),
@@ -98,13 +100,14 @@ def measure(settings: Settings, count: int) -> Costs:
         say(f"sink: delivering {count:,} jobs")
         with Node(settings, settings.cores) as node:
             complete_batch(node, scratch)
+            wait = median(cpu_seconds(node, lambda: [node.command("wait")]) for _ in range(WAIT_COUNT))
             fetch = median(cold_fetch(node, scan) for scan in samples)
         segments = set(scratch.glob("sink/b/*.jsonl.zst"))
         with Node(settings, settings.cores) as node:
             resume = cpu_seconds(node, lambda: resume_batch(node, scratch))
             if set(scratch.glob("sink/b/*.jsonl.zst")) != segments:
                 raise Failed("the node that resumed the batch delivered jobs again")
-            return Costs(fetch, resume, median(cold_fetch(node, scan) for scan in samples))
+            return Costs(wait, fetch, resume, median(cold_fetch(node, scan) for scan in samples))
 
 
 def release_row(settings: Settings, count: int) -> Row:

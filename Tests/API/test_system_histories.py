@@ -74,6 +74,28 @@ class Histories(InboxTest):
         self.submit()
         self.assertEqual(self.words(), ["anchor"])
 
+    def test_an_obsolete_relabel_does_not_win_when_lost_objects_come_back(self) -> None:
+        def relabel(language: str) -> None:
+            self.ocr("relabel", "--batch", "b", "--match", "*", "--language", language, "--redo")
+            self.ocr("wait")
+
+        sink = scratch(self.addCleanup)
+        self.submit("--sink", sink)
+        shutil.copytree(sink / "b", self.folder / "snapshot")
+        relabel("fra")
+        relabel("eng")
+        self.node.run("stop")
+        (sink / "b").rename(self.folder / "lost")
+        (self.folder / "snapshot").rename(sink / "b")
+        self.node = self.start("next")
+        self.submit("--sink", sink)
+        relabel("deu")
+        subprocess.run(["cp", "-rn", f"{self.folder}/lost/.", sink / "b"], check=False)
+        self.assertIn("two clusters have relabelled", self.ocr("wait", status=2))
+        self.ocr("export", "--from", sink, status=2)
+        relabel("deu")
+        self.assertEqual(json.loads(self.node.run("export", "--batch", "b"))["language"], "deu")
+
     def test_a_submission_sees_what_another_cluster_has_just_delivered(self) -> None:
         sink = scratch(self.addCleanup)
         first, second = self.node, self.start("second")

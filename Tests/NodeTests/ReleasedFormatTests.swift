@@ -103,6 +103,22 @@ struct ReleasedFormatTests {
         #expect(export.exitCode == 0 && export.lines.count == 4, "\(export.errors)")
     }
 
+    @Test func `the receipts of a sink tell a copied PDF from a changed one`() throws {
+        let release = try Release("receipts")
+        let (sink, added) = (release.path + "/sink", release.path + "/added.pbm")
+        try (Data("P4\n32 32\n".utf8) + Data(count: 128)).write(to: URL(fileURLWithPath: added))
+        let pdf = URL(fileURLWithPath: "\(sink)/sunk/pdf\(Release.recordedPath)/eng_simple.gif.pdf")
+        let recorded: Data = try Data(contentsOf: pdf)
+        try (Data("%".utf8) + recorded).write(to: pdf)
+        let node = try RunningNode()
+        try #require(
+            node.command("submit", added, "--batch", "sunk", "--sink", sink, "--outputs", "pdf-layer").exitCode == 0)
+        let refused = node.command("wait", "--timeout", "300s")
+        #expect(refused.exitCode == 2 && (refused.output + refused.errors).contains("has lost PDFs (1)"))
+        try recorded.write(to: pdf)
+        #expect(node.command("wait", "--timeout", "300s").exitCode == 0, "\(node.log)")
+    }
+
     @Test(.bothTiers, arguments: Tier.share(of: releases.reversed()))
     func `an export resumes from a state of version 1`(name: String) throws {
         let release = try Release(name)

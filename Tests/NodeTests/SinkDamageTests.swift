@@ -28,7 +28,7 @@ import Testing
     ) throws {
         try finish(on: "old").kill(SIGKILL)
         for ending in [SegmentWriter.nameEnding, SegmentSummary.nameEnding] where !hasTags {
-            for path in try site.files(ending) { try #require(rename(path, "\(site.sink)/b/old\(ending)") == 0) }
+            for path in try site.files(ending) { try #require(rename(path, site.untaggedStem + ending) == 0) }
         }
         for path in try site.files(SegmentWriter.nameEnding) { try #require(truncate(path, 20) == 0) }
         #expect(try site.verdict() == "2 false")

@@ -11,6 +11,8 @@ final class SinkSite {
     let directory = NSTemporaryDirectory() + "sink-test-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
     var sources: String { directory + "/in" }
     var sink: String { directory + "/sink" }
+    /// The path of a segment as releases up to 0.3 named it, without its ending.
+    var untaggedStem: String { sink + "/b/b52955e9-c0814613d7361eee-000001" }
     var submit: [String] { ["submit", sources, "--batch", "b", "--sink", sink, "--json"] }
 
     init() throws {
@@ -59,7 +61,7 @@ final class SinkSite {
             try writer.add(SegmentRecord(record: record, epoch: 0, digest: digest))
         }
         for path in try files("") { try FileManager.default.removeItem(atPath: path) }
-        try Data(try writer.finish()).write(to: URL(fileURLWithPath: sink + "/b/a" + SegmentWriter.nameEnding))
+        try Data(try writer.finish()).write(to: URL(fileURLWithPath: untaggedStem + SegmentWriter.nameEnding))
         let now = Int(Date().timeIntervalSince1970)
         try #"{"batch":"b","created":\#(now),"outputs":["text"],"version":1}"#
             .write(toFile: sink + "/b/batch.json", atomically: true, encoding: .utf8)

@@ -10,6 +10,8 @@ import Wire
 @Suite(.computes) struct SinkJobFilesTests {
     private static let (live, removed): (String, String) = ("00000000000000aa", "00000000000000bb")
 
+    private static let untagged: String = "b52955e9-c0814613d7361eee-000001.jsonl.zst"
+
     private static var label: SinkLabel {
         var label = SinkLabel(batch: "b", created: 0, profile: .standard, language: "eng")
         label.removed = [removed]
@@ -28,7 +30,7 @@ import Wire
                 journal.name(Bits128(high: 1, low: 2), identity: identity),
             ]
         }
-        let released: [String] = ["b0-s1-000001.jsonl.zst", "jobs-0-b1.journal"]
+        let released: [String] = [Self.untagged, "jobs-0-b1.journal"]
         let names: [String] = written(by: Self.live) + written(by: Self.removed) + released + ["jobs-7-1.journal"]
         let found: SinkJobFiles = Self.files(names.map { ($0, 9) })
         #expect(found.files.map(\.name) == written(by: Self.live) + released && found.damaged.isEmpty)
@@ -46,8 +48,30 @@ import Wire
         #expect(!Self.files([(name, 9), (summary.0, size)]).preserves(before))
     }
 
+    @Test(arguments: ["all", "all.backup", "2027-01-08", "all.b1.s9"])
+    func `an export beside the segments is not one of them`(stem: String) {
+        #expect(Self.files([(stem + SegmentWriter.nameEnding, 9)]) == Self.files([]))
+    }
+
+    @Test func `a listing of any length changes with the tag and the storage class of each object`() {
+        let journal = SinkJournal(of: Self.label)
+        let others: [SinkObject] = (0...100_000).map {
+            SinkObject(name: journal.name(Bits128(high: 0, low: $0), identity: Self.live), byteCount: 9)
+        }
+        let name: String = SinkName.segment("n-1", identity: Self.live, byteCount: 9)
+        let listings: [SinkListing] = [("a", false), ("b", false), ("a", true)].map { tag, isArchived in
+            let segment = SinkObject(name: name, byteCount: 9, tag: tag, isArchived: isArchived)
+            return SinkJobFiles(others + [segment], of: Self.label).listing
+        }
+        #expect(Set(listings.map(\.versions)).count == 3 && listings.map(\.archived) == [nil, nil, name])
+        var inventory = SinkInventory(token: "", generation: 0, jobs: 1, checksum: nil, submissions: [])
+        (inventory.listing, inventory.identity) = (listings[0], Self.live)
+        let rest = SinkJobFiles(others, of: Self.label)
+        #expect(inventory.hasLostObjects(rest.listing) && rest.files(of: inventory).count == others.count)
+    }
+
     @Test func `empty files of earlier releases are damaged`() {
-        let names: [String] = ["n-1.jsonl.zst", "jobs-0-1.journal"]
+        let names: [String] = [Self.untagged, "jobs-0-1.journal"]
         #expect(Self.files(names.map { ($0, 0) }).damaged == names)
     }
 

@@ -37,6 +37,11 @@ package final class SinkIndex: Sendable {
                   rank BLOB NOT NULL, file TEXT NOT NULL, entry BLOB NOT NULL, UNIQUE(source, first_page, last_page));
                 CREATE TABLE models(name TEXT PRIMARY KEY) WITHOUT ROWID;
                 CREATE TABLE profiles(language TEXT, digest TEXT, PRIMARY KEY(language, digest)) WITHOUT ROWID;
+                -- The languages in which each cluster has restarted a file, by block of epochs.
+                CREATE TABLE restarts(
+                  source BLOB, block INTEGER, writer TEXT, language TEXT, file TEXT NOT NULL,
+                  PRIMARY KEY(source, block, writer, language)) WITHOUT ROWID;
+                \(Self.receiptTables)
                 """)
         }
     }
@@ -44,7 +49,7 @@ package final class SinkIndex: Sendable {
     deinit { unlink(path) }
 
     /// Runs `body` in one transaction. Its errors carry no advice that is meant for a ledger.
-    private func use<Value: Sendable>(_ body: (SQLConnection) throws -> Value) throws -> Value {
+    func use<Value: Sendable>(_ body: (SQLConnection) throws -> Value) throws -> Value {
         try connection.withLock { database in
             do {
                 try database.cached("BEGIN").run()
@@ -75,8 +80,11 @@ package final class SinkIndex: Sendable {
     /// Adds a journal file, or a segment by its summary. Returns false, and adds nothing, for damaged bytes.
     ///
     /// - Parameter isListed: false for a file that this node has just written, which a listing in progress may not show.
-    package func add(_ name: String, summary: [UInt8], isListed: Bool = true) throws -> Bool {
-        guard let jobs = try? SegmentSummary.read(summary) else { return false }
+    /// - Parameter batch: the name of the batch whose jobs it must have; nil for any.
+    package func add(_ name: String, summary: [UInt8], batch: String? = nil, isListed: Bool = true) throws -> Bool {
+        guard let jobs = try? SegmentSummary.read(summary),
+            batch == nil || jobs.first?.job.record.specification.batch.name == batch
+        else { return false }
         return try use { database in
             for (job, bytes) in jobs { try Self.insert(job, Array(bytes), of: name, database) }
             try database.query("INSERT OR IGNORE INTO files VALUES (?, ?, 0)", [name, isListed]).run()
@@ -113,22 +121,12 @@ package final class SinkIndex: Sendable {
 
     /// The names of the summaries that were lost or damaged, so that their segments were read instead.
     package func damagedSummaries() throws -> [String] {
-        try use { database in
-            let row = try database.prepare("SELECT name FROM files WHERE lacks_summary")
-            var names: [String] = []
-            while try row.step() { names.append(SegmentSummary.name(ofSegment: row.text(0))) }
-            return names
-        }
+        try use { try $0.texts("SELECT name FROM files WHERE lacks_summary") }.map(SegmentSummary.name(ofSegment:))
     }
 
     /// The adapted models that its jobs name.
     package func models() throws -> [AdaptedModel] {
-        try use { database in
-            let row = try database.prepare("SELECT name FROM models")
-            var names: [String] = []
-            while try row.step() { names.append(row.text(0)) }
-            return names.compactMap { AdaptedModel($0) }
-        }
+        try use { try $0.texts("SELECT name FROM models") }.compactMap { AdaptedModel($0) }
     }
 
     private static func insert(_ job: SinkEntry, _ entry: [UInt8], of file: String, _ database: SQLConnection) throws {
@@ -138,6 +136,15 @@ package final class SinkIndex: Sendable {
         }
         let (first, last) = columns(of: job.record.specification.pages)
         let (source, rank): ([UInt8], [UInt8]) = (job.record.specification.source.bytes, job.rank)
+        if case let block = Int(job.record.epoch / Limits.epochBlockSize), block > 0, first == 0,
+            job.kind != .unversioned,
+            let writer = SinkName.identity(in: file)
+        {
+            try database.query(
+                "INSERT OR IGNORE INTO restarts VALUES (?, ?, ?, ?, ?)",
+                [source, block, writer, job.record.specification.language, file]
+            ).run()
+        }
         func keep(_ rows: String, _ values: [any SQLValue]) throws {
             try database.query(
                 """
@@ -263,6 +270,29 @@ package final class SinkIndex: Sendable {
             page = try sources(after: last.source, limit: Limits.lookupCount)
         }
         return remains
+    }
+
+    /// Answers `SinkRequest.fork`. A cluster that had seen the other's restart would have begun the next block.
+    ///
+    /// - Parameter compared: `SinkListing.hashes`.
+    package func fork(apartFrom compared: Set<UInt32>, own: [String]) throws -> SourceReference? {
+        try use { database in
+            let row = try database.query(
+                """
+                SELECT a.source, a.writer, a.file, b.file FROM restarts a
+                CROSS JOIN restarts b ON b.source = a.source AND b.block = a.block AND b.writer != a.writer
+                CROSS JOIN jobs ON jobs.source = a.source AND first_page = 0 AND slot = 0
+                WHERE instr(jobs.file, a.writer) AND EXISTS (
+                  SELECT 1 FROM restarts later WHERE later.source = a.source AND later.block >= a.block
+                    AND later.writer = a.writer AND later.language != b.language)
+                """, [])
+            defer { row.reset() }
+            while try row.step() {
+                let isNew: Bool = !compared.isSuperset(of: [row.text(2), row.text(3)].map(SinkListing.hash))
+                if isNew, !own.contains(row.text(1)) { return SourceReference(bytes: row.bytes(0)) }
+            }
+            return nil
+        }
     }
 
     /// See `SinkInventory.epochs`.

@@ -1,5 +1,6 @@
 // Whole files and folders by their paths. All calls block.
 
+import ClusterModel
 import Glibc
 import SystemPackage
 
@@ -30,9 +31,14 @@ package enum Files {
 
     /// The names in a folder, without "." and "..", in no order.
     package static func names(in folder: String) throws(Errno) -> [String] {
-        guard let stream = opendir(folder) else { throw .latest }
+        try names(in: Array(folder.utf8)).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    /// The same for names that need not be UTF-8.
+    package static func names(in folder: [UInt8]) throws(Errno) -> [[UInt8]] {
+        guard let stream = CPath.with(folder, { opendir($0) }) else { throw .latest }
         defer { closedir(stream) }
-        var names: [String] = []
+        var names: [[UInt8]] = []
         while true {
             // Only errno tells a failed read from the end of the folder.
             errno = 0
@@ -40,10 +46,8 @@ package enum Files {
                 if errno != 0 { throw .latest }
                 return names
             }
-            let name: String = withUnsafeBytes(of: &entry.pointee.d_name) { bytes in
-                String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-            }
-            if name != ".", name != ".." { names.append(name) }
+            let name: [UInt8] = withUnsafeBytes(of: &entry.pointee.d_name) { Array($0.prefix { $0 != 0 }) }
+            if !name.elementsEqual(".".utf8), !name.elementsEqual("..".utf8) { names.append(name) }
         }
     }
 

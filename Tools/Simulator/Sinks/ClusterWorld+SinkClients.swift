@@ -197,6 +197,7 @@ extension ClusterWorld {
             violate(.sink, "nothing has damaged the sink of \(id), and \(verdict.reason)")
             return false
         }
+        if verdict[.sink].detail.contains("cold storage") { return store[id.name].restoreArchived() }
         if verdict[.sink].detail.contains("batch accept") {
             SimulatedSinkShell(node, id, in: self) { _ in }.check(.accept, isForPeer: true) { _ in }
             return true

@@ -63,7 +63,11 @@ extension ClusterWorld {
         defer { store.momentCount += 1 }
         if store.moments != nil {
             let versions: [String: Int] = store[location].objects.mapValues(\.versions.count)
-            store.moments?.append(SinkMatrix.Moment(kind: kind, versionCounts: versions))
+            let segments: [String] = store[location].objects.filter(\.value.isSegment).keys.sorted()
+            let pdfs: [Bits128] = store.deliveredPDFs.sorted()
+            store.moments?.append(
+                SinkMatrix.Moment(
+                    kind: kind, versionCounts: versions, segments: segments, pdfs: pdfs))
         }
         guard let planned = store.plannedFault, planned.moment == store.momentCount else { return nil }
         switch planned.kind {
@@ -72,6 +76,10 @@ extension ClusterWorld {
             return fault
         case .object(let name, let kind):
             store.hasInjectedFault = damage(name, at: location, kind)
+            return nil
+        case .lostPDF(let digest):
+            store.hasInjectedFault = store.lostPDFs.insert(digest).inserted
+            store[location].noteDamage()
             return nil
         }
     }
@@ -110,7 +118,7 @@ extension ClusterWorld {
                 kind == .lostSegment ? $0.value.isSegment : ($0.value.identity == nil) == wantsFile
             }
             guard let name = chance.pick(objects.keys.sorted()),
-                let how = kind == .lostSegment ? .delete : chance.pick(ObjectDamage.allCases),
+                let how = kind == .lostSegment ? .delete : chance.pick(ObjectDamage.ofAnyObject),
                 damage(name, at: location, how)
             else { return nil }
             return "\(how) \(location)/\(name)"

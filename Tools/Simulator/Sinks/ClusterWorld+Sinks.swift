@@ -170,6 +170,7 @@ extension ClusterWorld {
             guard !files.isEmpty else { return settle(due, failures, delivery, by: node) }
             shell.send(.write("PDFs"), isRefused: now < store.refusesPDFsUntil) { [unowned self] in
                 store.deliveredPDFs.formUnion(files)
+                store.lostPDFs.subtract(files)
             } then: { [unowned self] in
                 settle(due, failures, delivery, by: node)
             }

@@ -129,6 +129,18 @@ struct SimulatedSinkShell {
             } then: {
                 answer(reply(indexed.remains(in: $0, of: BatchID(name: id.name, generation: inventory.generation))))
             }
+        // No script relabels jobs.
+        case .fork(_, _, let reply): answer(reply(nil))
+        case .auditSegments(let label, let readsAll, let records, let reply):
+            auditSegments(of: label, readsAll: readsAll, records: records) { answer(reply($0)) }
+        case .auditPDFs(_, let reply): answer(reply(auditPDFs(of: indexed)))
+        case .listPDFs(let reply): answer(reply(pdfListing))
+        case .remakePDFs(let lines, let reply): remakePDFs(of: lines, indexed) { answer(reply(())) }
+        case .listModels(let reply):
+            let sizes: [UInt64] = AdaptedModel.all(in: ClusterWorld.adaptedLanguage).compactMap {
+                location.objects[$0.fileName]?.byteCount
+            }
+            answer(reply(sizes.reduce(0, +)))
         case .lackedModels(let models, let reply):
             send(.read("models"), { models.filter { !location.has($0) } }, then: { answer(reply($0)) })
         case .storeModels(let models, let reply): store(models[...]) { answer(reply(())) }

@@ -25,7 +25,13 @@ package enum RequestFault: String, CaseIterable, Sendable {
 }
 
 /// What somebody does to one object.
-package enum ObjectDamage: String, CaseIterable, Sendable { case delete, empty, truncate, rollBack }
+package enum ObjectDamage: String, CaseIterable, Sendable {
+    case delete, empty, truncate, rollBack
+    /// These keep the name and the size of a segment. Only `rot` keeps its tag too.
+    case overwrite, rot, archive
+
+    static let ofAnyObject: [ObjectDamage] = [.delete, .empty, .truncate, .rollBack]
+}
 
 /// One object of a sink.
 struct StoredObject {
@@ -37,14 +43,21 @@ struct StoredObject {
         case journal([SinkEntry], identity: String, journal: String?)
     }
 
+    /// What a download finds of an object that has its size.
+    enum Condition { case intact, overwritten, rotten, archived }
+
     static let wholeByteCount: UInt64 = 2
 
     /// The last is current. Only the small files are ever overwritten.
     var versions: [Content]
     var byteCount: UInt64 = wholeByteCount
+    var condition: Condition = .intact
+    /// Whether a check has found it damaged.
+    var isMarked: Bool = false
 
     var content: Content { versions[versions.count - 1] }
-    var isWhole: Bool { byteCount == Self.wholeByteCount }
+    /// As far as an index can tell, which reads only the summaries of segments.
+    var isWhole: Bool { byteCount == Self.wholeByteCount && !isMarked }
 
     var entries: [SinkEntry] {
         switch content {
@@ -99,14 +112,20 @@ struct SinkLocation {
 
     func listing(of label: SinkLabel?) -> SinkListing {
         var listing = SinkListing()
-        for (name, object) in jobFiles(of: label) {
+        let files: [String: StoredObject] = jobFiles(of: label)
+        let changed: [String] = files.filter { $1.condition == .overwritten || $1.isMarked }.map {
+            "\($0) \($1.isMarked)"
+        }
+        listing.versions = changed.isEmpty ? nil : changed.sorted().joined()
+        listing.archived = files.filter { $1.condition == .archived }.keys.min()
+        for (name, object) in files {
             // Real segments differ in size, and the totals rely on that to tell one from another.
             let scale: UInt64 = 1 + InventoryHash.of(name.utf8) % 1_000_000
             listing.segments += object.isSegment ? 1 : 0
             listing.bytes += object.isSegment ? object.byteCount * scale : 0
             listing.journals += object.isSegment ? 0 : 1
         }
-        listing.list(jobFiles(of: label).filter(\.value.isWhole).map(\.key))
+        listing.list(files.filter(\.value.isWhole).map(\.key))
         return listing
     }
 
@@ -123,9 +142,24 @@ struct SinkLocation {
         case .empty: objects[name]?.byteCount = 0
         case .truncate: objects[name]?.byteCount = object.byteCount / 2
         case .rollBack: objects[name] = StoredObject(versions: object.versions.dropLast())
+        case .overwrite: objects[name]?.condition = .overwritten
+        case .rot: objects[name]?.condition = .rotten
+        case .archive: objects[name]?.condition = .archived
         }
         authors.append(.damage)
         return true
+    }
+
+    /// Notes damage to a PDF, which is not one of `objects`.
+    mutating func noteDamage() { authors.append(.damage) }
+
+    mutating func mark(_ names: [String]) { for name in names { objects[name]?.isMarked = true } }
+
+    /// Copies the archived objects back, as a verdict advises. Returns whether there were any.
+    mutating func restoreArchived() -> Bool {
+        let names: [String] = objects.filter { $1.condition == .archived }.map(\.key)
+        for name in names { objects[name]?.condition = .intact }
+        return !names.isEmpty
     }
 
     /// Deletes the segments of some batches, as `submit` advises after their removal.
@@ -234,6 +268,8 @@ struct SimulatedStore {
     /// The digests of the results that are in a PDF of a sink, and of those whose text layer it has.
     var deliveredPDFs: Set<Bits128> = []
     var layers: Set<Bits128> = []
+    /// Those of `deliveredPDFs` whose PDF has been deleted or damaged since.
+    var lostPDFs: Set<Bits128> = []
     /// For what each part has last stored a layer.
     var layerJobs: [JobKey: JobSpecification] = [:]
     /// By batch name.

@@ -21,6 +21,9 @@ package struct SinkMatrix: Sendable {
         let kind: Kind
         /// Of the objects that exist just before.
         let versionCounts: [String: Int]
+        let segments: [String]
+        /// The digests of the results that are in PDFs.
+        let pdfs: [Bits128]
     }
 
     /// The one fault of a case.
@@ -28,6 +31,7 @@ package struct SinkMatrix: Sendable {
         enum Kind: Sendable {
             case request(RequestFault)
             case object(String, ObjectDamage)
+            case lostPDF(Bits128)
         }
 
         let moment: Int
@@ -48,7 +52,7 @@ package struct SinkMatrix: Sendable {
         plan.recordsMoments = true
         let recorded: ClusterPlan.Outcome = plan.run()
         plan.recordsMoments = false
-        (violations, faults) = (recorded.violations, Self.faults(of: recorded.moments))
+        (violations, faults) = (recorded.violations, Self.faults(of: recorded.moments, readsBack: script == .drain))
     }
 
     /// Runs one case. It is a violation if its fault is not reached.
@@ -61,7 +65,9 @@ package struct SinkMatrix: Sendable {
 
     /// Each object is damaged right after each write of it, just before each closing, and after each proof. The label
     /// decides which objects are read, so it is also deleted before each read of it.
-    private static func faults(of moments: [Moment]) -> [Fault] {
+    ///
+    /// - Parameter readsBack: whether the script ends with a check that can find damage which no listing shows.
+    private static func faults(of moments: [Moment], readsBack: Bool) -> [Fault] {
         var faults: [Fault] = []
         for (number, moment) in moments.enumerated() {
             func add(_ kind: Fault.Kind, _ text: String) {
@@ -77,10 +83,17 @@ package struct SinkMatrix: Sendable {
             let isClosing: Bool = moment.kind == .proof || moment.kind == .write(SinkInventory.name)
             for (name, versionCount) in moment.versionCounts.sorted(by: { $0.key < $1.key })
             where isClosing || number > 0 && moments[number - 1].kind == .write(name) {
-                for damage in ObjectDamage.allCases where damage != .rollBack || versionCount > 1 {
+                for damage in ObjectDamage.ofAnyObject where damage != .rollBack || versionCount > 1 {
                     add(.object(name, damage), "\(damage.rawValue) \(name)")
                 }
             }
+            guard isClosing else { continue }
+            for name in moment.segments.suffix(1) {
+                for damage: ObjectDamage in [.overwrite, .archive] + (readsBack ? [.rot] : []) {
+                    add(.object(name, damage), "\(damage.rawValue) \(name)")
+                }
+            }
+            for digest in moment.pdfs { add(.lostPDF(digest), "lose the PDF of \(digest.hex)") }
         }
         return faults
     }

@@ -21,10 +21,14 @@ struct SinkExport {
     /// Nil without a label.
     let completeness: Completeness?
 
-    init(_ location: SinkLocation, name: String) {
+    /// - Parameter seesRot: false judges a claim that does not promise to have read the segments.
+    init(_ location: SinkLocation, name: String, seesRot: Bool = true) {
         let files: [String: StoredObject] = location.jobFiles(of: location.label)
         let segments: [String: StoredObject] = files.filter(\.value.isSegment)
-        let (lines, proof) = (SimulatedIndex(segments), location.proof)
+        let readable: [String: StoredObject] = segments.filter {
+            $1.condition == .intact || $1.condition == .rotten && !seesRot
+        }
+        let (lines, proof) = (SimulatedIndex(readable), location.proof)
         (self.lines, identities) = (lines, Set(segments.values.compactMap(\.identity)))
         let batch = BatchID(name: name, generation: proof.inventory?.generation ?? 0)
         var held = SinkHoldings(keys: KeyTally())
@@ -91,7 +95,7 @@ extension ClusterWorld {
         let runs: [ConfirmedRun] = checker.confirmed.prefix(question.confirmedCount).filter { run in
             run.batch == id && (includesAll || survey.submissions.contains { $0.id == run.id })
         }
-        let export = SinkExport(location, name: id.name)
+        let export = SinkExport(location, name: id.name, seesRot: [.forecast, .shutdown].contains(question.check))
         func complain(_ why: String) { violate(.sink, "\(question.check) has proved \(id), and \(why)") }
         checker.proofCount += 1
         if settings.sinkScript == .model, !AdaptedModel.all(in: Self.adaptedLanguage).allSatisfy(location.has) {
@@ -148,7 +152,9 @@ extension ClusterWorld {
             guard needsPDFs, settings.deliversPDFs, lines.allSatisfy({ $0.outcome == .done && !$0.lacksPDF }) else {
                 continue
             }
-            if !lines.compactMap(\.resultDigest).allSatisfy(store.deliveredPDFs.contains) {
+            if !lines.compactMap(\.resultDigest).allSatisfy({
+                store.deliveredPDFs.contains($0) && !store.lostPDFs.contains($0)
+            }) {
                 return "file \(number) has no PDF"
             }
         }

@@ -19,12 +19,15 @@ package struct SinkSubmission: Codable, Hashable, Sendable {
     package let run: UInt32
     package let node: String
     package let command: String
+    /// See `SubmissionRecord.order`. Nil before version 0.5.
+    package let order: String?
 
     package init(_ record: SubmissionRecord) {
         id = String(record.id, radix: 16)
         run = record.run
         node = record.owner.description
         command = record.command
+        order = record.order
     }
 }
 
@@ -59,15 +62,17 @@ package struct SinkInventory: SinkFile, Hashable {
     package var segments: Int?
     /// Nil before version 0.4. While a listing finds the same, no object needs to be read again.
     package var listing: SinkListing?
+    /// A hash of the listings of the PDFs and models; nil unless they were verified.
+    package var outputs: String?
     /// The run of the batch's latest reopening, which tells that jobs have changed although their keys have not.
     package var reopening: UInt32?
-    /// Rises whenever a job of the writer's cluster gets a new epoch or a result. Nil while a node runs a release before 0.4.
+    /// Rises whenever a job of the writer's cluster gets a new epoch or a result. Nil before version 0.4.
     package var revision: UInt64?
     /// The sum of the epochs of their newest lines, which falls if one is lost and an older one remains. Nil before 0.3.
     package var epochs: Int?
     /// The `Batch.identity` of the cluster that wrote it; nil before version 0.4.
     package var identity: String?
-    /// `KeyTally.checksum`, hexadecimal; nil where a node of an earlier release answered for some jobs.
+    /// `KeyTally.checksum`, hexadecimal; nil in some inventories of earlier releases.
     package let checksum: String?
     package var submissions: [SinkSubmission]
 
@@ -97,6 +102,10 @@ package struct SinkListing: Codable, Hashable, Sendable {
     package var journals: Int = 0
     /// The number of segments of earlier releases that are whole, as far as a listing shows.
     package var untagged: Int = 0
+    /// The sum of the `SinkObject.version` of these files and their summaries, hexadecimal; nil before version 0.5.
+    package var versions: String?
+    /// The name of one of them that is in cold storage.
+    package var archived: String?
     /// Eight hexadecimal digits for each whole segment and journal file, sorted; empty if there are too many.
     private var objects: String = ""
 
@@ -104,6 +113,9 @@ package struct SinkListing: Codable, Hashable, Sendable {
     private static let objectLimit: Int = 100_000
 
     package init() {}
+
+    /// False if there are too many files to name them all. Each upload adds a journal file, so those are left out first.
+    package var namesJournals: Bool { segments + journals <= Self.objectLimit }
 
     /// Records the names of the whole segments and journal files.
     package mutating func list(_ names: [String]) {

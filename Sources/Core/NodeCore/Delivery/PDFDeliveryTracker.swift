@@ -32,6 +32,9 @@ package struct PDFDeliveryTracker: Sendable {
     private var retries = Duties<RecordStamp>(.sink)
     private var attempts: [RecordStamp: Int] = [:]
 
+    /// The receipts that the sink does not have yet, the oldest first.
+    package var receipts: [SinkReceipt] = []
+
     private let capacity: Int
     private var isFlushing: Bool = false
 

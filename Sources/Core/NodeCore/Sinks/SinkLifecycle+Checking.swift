@@ -5,6 +5,7 @@
 //   was made before the index that proves it. Whatever changes later therefore changes the token or the listing.
 //   `SinkRequestOrder` asserts this.
 // - A sink is proved only by an index, or by an inventory and a listing that are unchanged since an index proved them.
+//   A listing includes each object's tag, so an object that is written again changes it.
 
 package import ClusterModel
 internal import Coordination
@@ -28,8 +29,12 @@ extension SinkLifecycle {
                 guard let state = try ask(SinkRequest.readBatch) else { return .proved("the batch has been removed") }
                 let header: SinkHeader = try ask(SinkRequest.readHeader).excluding(state.removed)
                 if check == .locate {
-                    return header.label == nil
-                        ? .unknown("\(location) has no label") : .proved("\(location) is visible")
+                    guard header.label != nil else { return .unknown("\(location) has no label") }
+                    // Another machine may have a folder of the same name, left by another cluster.
+                    let writers: [String] = [header.proof.opening?.identity, header.proof.inventory?.identity]
+                        .compactMap(\.self)
+                    return writers.isEmpty || state.batch.allCreations.map(\.identity).contains(where: writers.contains)
+                        ? .proved("\(location) is visible") : .unknown("\(location) is another cluster's")
                 }
                 if check == .unchanged {
                     guard let label = header.label, label.excludes(state.removed),
@@ -60,8 +65,10 @@ extension SinkLifecycle {
         }
     }
 
+    /// - Parameter isRepeated: whether this run has already marked damaged segments.
     private func verify(
-        _ state: SinkBatchState, _ header: SinkHeader, _ check: SinkCheck, after earlier: SinkSurvey?, _ ask: SinkSteps
+        _ state: SinkBatchState, _ header: SinkHeader, _ check: SinkCheck, after earlier: SinkSurvey?,
+        isRepeated: Bool = false, _ ask: SinkSteps
     ) throws -> Finding {
         if let conflict = header.label.flatMap({ conflict(of: $0, with: state) }) {
             return .refuted("\(conflict.message); \(conflict.hint)", isFinal: true)
@@ -94,14 +101,26 @@ extension SinkLifecycle {
             if recorded?.revision == nil || inventory.revision == nil { inventory.revision = recorded?.revision }
             if !closes || inventory == recorded { return .proved("\(location) needs no closing") }
         }
-        if let loss = try verifyModels(of: state, check, ask) { return loss }
         let listing: SinkListing = try ask { .list(label, $0) }
-        if survey.hasFinished, survey.revision != nil, inventory == recorded, inventory.listing == listing {
-            return check == .export ? try provedForExport(inventory, ask) : proved
-        }
-        if earlier != nil { survey = try ask(SinkRequest.survey) }
+        // An export may read restored copies.
+        if let name = listing.archived, check != .export { return archived(name) }
+        // An export needs neither PDFs nor models, and a watch would have them listed several times a minute.
+        let needsOutputs: Bool = check != .export && (check != .background || !state.isWatched)
+        var isUnchanged: Bool =
+            survey.hasFinished && survey.revision != nil && inventory == recorded && inventory.listing == listing
+        if isUnchanged, needsOutputs { isUnchanged = try inventory.outputs == outputs(of: state, ask) }
+        if !isUnchanged, earlier != nil { survey = try ask(SinkRequest.survey) }
         guard survey.allows(check) else { return Self.unfinished(state) }
-        let totals: SinkTotals = try ask { .index(label, $0) }
+        let totals: SinkTotals? = isUnchanged ? nil : try ask { .index(label, $0) }
+        if let name = try damagedSegment(among: listing, isProved: isUnchanged, label, state, check, ask) {
+            guard check.writes, !isRepeated else {
+                return .refuted("\(location)/\(name) is damaged; `node wait` repairs the sink")
+            }
+            return try verify(
+                state, ask(SinkRequest.readHeader).excluding(state.removed), check, after: nil, isRepeated: true, ask)
+        }
+        guard let totals else { return check == .export ? try provedForExport(inventory, ask) : proved }
+        if let refusal = stranger(in: totals, label, header.proof, state) { return refusal }
         if let difference = try reconcile(state, label, survey, totals, check, token: token, ask) {
             return difference
         }
@@ -114,7 +133,21 @@ extension SinkLifecycle {
         {
             return try unrecoverable("\(location) has lost \(loss.text)", count: loss.count, state, ask)
         }
+        if check != .accept, let conflict = try fork(since: header.proof.inventory, totals, state, ask) {
+            return conflict
+        }
         inventory = SinkInventory(of: state.batch, survey, token: token, measuredAs: nil)
+        if needsOutputs {
+            let models: UInt64 = try listModels(of: state, ask)
+            let lacked: AdaptedModel? = try repairModels(of: state, check, ask)
+            if let lacked, !check.writes {
+                return .refuted("\(location) has lost the model \(lacked); `node wait` repairs it")
+            }
+            let pdfs: PDFAudit = state.hasPDFs ? try ask { .auditPDFs(records: check.writes, $0) } : PDFAudit()
+            if let loss = try repair(pdfs, state, survey, check, token: token, ask) { return loss }
+            // A listing from before a repair must not pass for a proved one.
+            if lacked == nil { inventory.outputs = Self.outputs(pdfs: pdfs.listing, models: models) }
+        }
         (inventory.files, inventory.epochs) = (totals.counts.files, totals.epochs)
         (inventory.segments, inventory.listing) = (listing.segments, listing)
         inventory.identity = state.batch.identity
@@ -160,7 +193,7 @@ extension SinkLifecycle {
                 + (check.repairs ? "restoring it" : "`node wait` restores it"))
     }
 
-    private static func unfinished(_ state: SinkBatchState) -> Finding {
+    static func unfinished(_ state: SinkBatchState) -> Finding {
         .refuted("batch \(state.batch.id.name) has not finished")
     }
 
@@ -183,11 +216,9 @@ extension SinkLifecycle {
             "\(location) has jobs or results that the cluster lacks; "
                 + (check.repairs ? "restoring them" : "`node wait` restores them"))
         if comparesAll, check.repairs, try ask(SinkRequest.restoreAbsent) > 0 { return restoring }
-        guard
-            let differences = try ask({
-                .compare(comparesAll ? [] : [.failed, .cancelled], adopts: check.repairs, $0)
-            })
-        else { return agrees ? nil : .unknown("a node runs a version that cannot be compared with \(location)") }
+        let differences: SinkDifferences = try ask {
+            .compare(comparesAll ? [] : [.failed, .cancelled], adopts: check.repairs, $0)
+        }
         let latest: SinkSurvey = try ask(SinkRequest.survey)
         guard latest.allows(check), latest.counts == survey.counts, latest.epochs == survey.epochs else {
             return check.repairs ? restoring : Self.unfinished(state)
@@ -241,12 +272,28 @@ extension SinkLifecycle {
         return .refuted("\(loss); their jobs run again")
     }
 
-    private func unrecoverable(_ loss: String, count: Int, _ state: SinkBatchState, _ ask: SinkSteps) throws -> Finding
-    {
+    /// A loss that only the operator can repair or accept.
+    func unrecoverable(
+        _ loss: String, advice: String = "restore its segments", count: Int, _ state: SinkBatchState, _ ask: SinkSteps
+    ) throws -> Finding {
         try ask { .remember({ $0.unrecoverableCount = count }, $0) }
         return .refuted(
-            "\(loss); restore its segments, or accept the loss with `node batch accept \(state.batch.id.name)`",
-            isFinal: true)
+            "\(loss); \(advice), or accept the loss with `node batch accept \(state.batch.id.name)`", isFinal: true)
+    }
+
+    /// Epochs do not order the relabels of clusters that have not seen each other's results. Returns nil if there are none.
+    ///
+    /// The cluster has adopted the greater epochs by now, so its next relabel outranks both histories.
+    private func fork(since closed: SinkInventory?, _ totals: SinkTotals, _ state: SinkBatchState, _ ask: SinkSteps)
+        throws -> Finding?
+    {
+        let own: [String] = state.batch.allCreations.map(\.identity)
+        guard totals.epochs > 0, !totals.writers.isSubset(of: own.map(Optional.some)),
+            let source = try ask({ .fork(since: closed?.listing, own: own, $0) })
+        else { return nil }
+        return try unrecoverable(
+            "\(location) may have obsolete text of files such as \(source.text), which two clusters have relabelled",
+            advice: "repeat the latest relabel", count: 1, state, ask)
     }
 
     // MARK: Catching up
@@ -278,7 +325,7 @@ extension SinkLifecycle {
                 ?? repairLabel(header.label, of: state, ask)
             try ask { .index(label, $0) }
             try ask(SinkRequest.restoreAbsent)
-            guard try ask({ .compare([], adopts: true, $0) }) != nil else { return }
+            try ask { .compare([], adopts: true, $0) }
             // A cluster that has yet to close the sink may still be writing to it.
             guard !isForeign || header.proof.inventory?.token == token else { return }
             try ask { .remember({ $0.adoptedToken = token }, $0) }
@@ -301,6 +348,6 @@ extension SinkInventory {
             submissions: SinkSubmission.listed(survey.submissions))
         (reopening, revision) = (survey.reopening, survey.revision)
         (files, segments, epochs, listing) = (measured?.files, measured?.segments, measured?.epochs, measured?.listing)
-        identity = measured?.identity
+        (identity, outputs) = (measured?.identity, measured?.outputs)
     }
 }

@@ -11,15 +11,18 @@ extension SinkLifecycle {
         }
     }
 
-    /// Replaces lost and damaged models if the check allows it. Returns nil if the sink has them all.
-    func verifyModels(of state: SinkBatchState, _ check: SinkCheck, _ ask: SinkSteps) throws -> Finding? {
-        // An export needs no model, and a watch would have them read several times a minute.
-        guard !state.models.isEmpty, check != .export, check != .background || !state.isWatched else { return nil }
-        let lacked: [AdaptedModel] = try ask { .lackedModels(state.models, $0) }
-        guard let first = lacked.first else { return nil }
-        guard check.writes else { return .refuted("\(location) has lost the model \(first); `node wait` repairs it") }
+    /// Changes with the models that the batch needs, and with their files.
+    func listModels(of state: SinkBatchState, _ ask: SinkSteps) throws -> UInt64 {
+        guard !state.models.isEmpty else { return 0 }
+        return try state.models.reduce(ask(SinkRequest.listModels)) { $0 &+ InventoryHash.of($1.description.utf8) }
+    }
+
+    /// Replaces lost and damaged models if the check allows it. Returns one that was lost.
+    func repairModels(of state: SinkBatchState, _ check: SinkCheck, _ ask: SinkSteps) throws -> AdaptedModel? {
+        let lacked: [AdaptedModel] = state.models.isEmpty ? [] : try ask { .lackedModels(state.models, $0) }
+        guard let first = lacked.first, check.writes else { return lacked.first }
         try ask { .warn("\(location) has lost the model \(first); writing it again", $0) }
         try ask { .storeModels(lacked, $0) }
-        return nil
+        return first
     }
 }

@@ -31,6 +31,17 @@ package enum SinkRequest: Sendable {
     /// Reads the objects of an inventory again, to tell their jobs from the other indexed ones. For an inventory of an earlier
     /// release, those are the objects without an identity.
     case remains(of: SinkInventory, SinkLabel, SinkReply<SinkRemains>)
+    /// A source whose newest line is by another cluster, which has restarted its job in another language than a third
+    /// one, in the same block of epochs. Files that are both in the listing have been compared before.
+    case fork(since: SinkListing?, own: [String], SinkReply<SourceReference?>)
+    /// Reads the segments that match no receipt, or all, and answers with a damaged one. If `records`, the sink gets receipts
+    /// for the intact ones, and the others are marked, so that every index leaves them out.
+    case auditSegments(SinkLabel, readsAll: Bool, records: Bool, SinkReply<String?>)
+    /// The same for the PDFs of the indexed files.
+    case auditPDFs(records: Bool, SinkReply<PDFAudit>)
+    /// Each answers with the sum of the `SinkObject.version` in its folder, and reads no object.
+    case listPDFs(SinkReply<UInt64>)
+    case listModels(SinkReply<UInt64>)
     /// Those of the models that the sink does not have with their digests.
     case lackedModels([AdaptedModel], SinkReply<[AdaptedModel]>)
     /// Writes models from this node or its peers.
@@ -48,8 +59,10 @@ package enum SinkRequest: Sendable {
     /// line's text. Answers with their number.
     case redeliver([Record], SinkReply<Int>)
     /// Compares the cluster's records with the index; no outcomes stand for all. If `adopts`, it admits the sink's state
-    /// of each record for which `SinkReconciler.isBehind` holds. Answers nil if a node cannot send its records.
-    case compare([Outcome], adopts: Bool, SinkReply<SinkDifferences?>)
+    /// of each record for which `SinkReconciler.isBehind` holds.
+    case compare([Outcome], adopts: Bool, SinkReply<SinkDifferences>)
+    /// Has the PDFs of these first parts written again, without recognising anything.
+    case remakePDFs([Record], SinkReply<Void>)
     /// The results that second passes keep of these jobs.
     case improvements([Record], SinkReply<[JobKey: StoredResult]>)
     /// Whether this node can read the sources of all these jobs, and they are unchanged.
@@ -65,7 +78,7 @@ package enum SinkRequest: Sendable {
 
 /// What checking a sink may change. The raw values are sent to peers.
 package enum SinkCheck: String, Sendable, CaseIterable {
-    /// Only whether the label can be read.
+    /// Only whether the label can be read, and the location is this cluster's.
     case locate
     /// Only whether the sink is still closed with the same objects. It needs no cluster, given an earlier survey.
     case unchanged
@@ -79,6 +92,8 @@ package enum SinkCheck: String, Sendable, CaseIterable {
     case close
     /// As `close`, but leaves a closed sink alone: its owner may be moving it away.
     case background
+    /// As `close`, for a fleet that is about to exit.
+    case idle
     /// As `close`, also under a running watch, which is about to stop.
     case shutdown
     /// As `close`, after an operator has accepted that lost results may be gone for good.
@@ -86,6 +101,10 @@ package enum SinkCheck: String, Sendable, CaseIterable {
 
     var writes: Bool { ![.locate, .unchanged, .inspect, .export].contains(self) }
     var repairs: Bool { writes && self != .forecast }
+    /// Whether its proof lets the user delete disks. Only a download shows that a segment is intact and readable.
+    var readsBack: Bool { [.inspect, .forecast, .idle, .shutdown].contains(self) }
+    /// Whether it is repeated unattended, and so reads the same segments back only once.
+    var isPolled: Bool { self == .inspect || self == .idle }
 }
 
 /// What a node remembers of one batch's sink. A restart loses it, which costs only requests.
@@ -102,6 +121,12 @@ package struct SinkMemory: Hashable, Sendable {
     var verified: SinkInventory?
     /// The token of the opening during which it last repeated lost results.
     var repeatedToken: String?
+    /// The same for lost PDFs.
+    var remadeToken: String?
+    /// The listing whose segments each polled check has last read back.
+    var readBack: [SinkCheck: SinkListing] = [:]
+    /// The files of models that it has written or read, and found intact.
+    package var models: Set<SinkObject> = []
     /// The token of the other cluster's opening whose jobs it has adopted, or the term of this cluster's.
     var adoptedToken: String?
     /// The `SinkOpening.term` in which it has last indexed the sink for admission.
@@ -140,6 +165,7 @@ package struct SinkBatchState: Sendable {
     /// Whether this node has opened the sink for the batch's present submissions and watches.
     package var isOpened: Bool { memory.opened == reasons }
 
+    var hasPDFs: Bool { batch.profile.outputs.contains(.pdfLayer) }
     var isWatched: Bool { watches.contains(where: \.isRunning) }
     var reasons: SinkMemory.Reasons {
         SinkMemory.Reasons(submissions: SinkSubmission.listed(Array(inventory.submissions.values)), watches: watches)
@@ -176,9 +202,14 @@ package struct SinkTotals: Sendable {
     package let hasDisplaced: Bool
     /// The `Batch.identity` of each writer of segments; nil for those of earlier releases.
     package let writers: Set<String?>
+    /// See `SinkJobFiles.unjournalled`.
+    let unjournalled: [String: [String]]
 
-    package init(counts: SinkCounts, epochs: Int, doneCount: Int, hasDisplaced: Bool, writers: Set<String?>) {
-        self.writers = writers
+    package init(
+        counts: SinkCounts, epochs: Int, doneCount: Int, hasDisplaced: Bool, writers: Set<String?>,
+        unjournalled: [String: [String]] = [:]
+    ) {
+        (self.writers, self.unjournalled) = (writers, unjournalled)
         (self.counts, self.epochs, self.doneCount, self.hasDisplaced) = (counts, epochs, doneCount, hasDisplaced)
     }
 }
@@ -190,7 +221,7 @@ package struct SinkSurvey: Sendable {
     package let counts: OutcomeCounts
     package let keys: KeyTally
     package let submissions: [SubmissionRecord]
-    /// The sum of the jobs' epochs; nil if a node of an earlier release answered for some.
+    /// The sum of the jobs' epochs; nil if it is not known.
     package let epochs: UInt64?
 
     package init(
@@ -226,11 +257,27 @@ package struct SinkDifferences: Sendable {
     package init() {}
 }
 
+/// How the PDFs of a sink compare with its index.
+package struct PDFAudit: Sendable {
+    /// As `SinkRequest.listPDFs` answers.
+    package var listing: UInt64 = 0
+    /// The name of a PDF in cold storage.
+    package var archived: String?
+    /// The first jobs of files whose PDFs are absent, damaged or out of date; about `SinkDifferences.lostLimit` at most.
+    package var lost: [Record] = []
+    /// Whether some of them were uploaded. An upload is kept only until its PDF is delivered.
+    package var hasLostUploads: Bool = false
+
+    package init() {}
+}
+
 extension SinkSubmission {
-    /// The record with which a cluster inherits it; nil if its ID is malformed.
+    /// The record with which a cluster inherits it; nil if its ID is malformed. The cluster continues an order by itself.
     package func inherited(by node: NodeID, boot: Boot) -> SubmissionRecord? {
         UInt64(id, radix: 16).map {
-            SubmissionRecord(id: $0, run: 0, state: .interrupted, owner: node, boot: boot, command: command)
+            SubmissionRecord(
+                id: $0, run: 0, state: order == nil ? .interrupted : .open, kind: order == nil ? .client : .listing,
+                owner: node, boot: boot, command: command, cursor: order.map { Array($0.utf8) } ?? [])
         }
     }
 

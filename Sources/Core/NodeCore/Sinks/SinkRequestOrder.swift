@@ -22,12 +22,13 @@ struct SinkRequestOrder {
     func require(_ request: SinkRequest) {
         switch request {
         case .readBatch, .remember, .makeToken, .readHeader, .list, .index, .survey, .improvements, .haveSources,
-            .delegate, .warn, .lackedModels:
+            .delegate, .warn, .lackedModels, .listPDFs, .listModels, .auditSegments(_, _, false, _):
             break
-        case .storeModels: precondition(mayChange, "a sink is changed by a dry run")
-        case .agrees, .stillLost, .remains, .compare(_, false, _):
+        case .storeModels, .auditSegments(_, _, true, _): precondition(mayChange, "a sink is changed by a dry run")
+        case .agrees, .stillLost, .remains, .compare(_, false, _), .fork, .auditPDFs(false, _):
             precondition(hasIndex, "a sink is compared without an index")
-        case .restoreAbsent, .restoreDisplaced, .redeliver, .compare(_, true, _), .admit:
+        case .restoreAbsent, .restoreDisplaced, .redeliver, .compare(_, true, _), .admit, .auditPDFs(true, _),
+            .remakePDFs:
             precondition(mayChange && hasIndex, "jobs are admitted without an index, or by a dry run")
         case .begin, .inherit: precondition(mayChange && hasHeader, "a sink is changed unread, or by a dry run")
         case .write(let file, _):
@@ -53,7 +54,8 @@ struct SinkRequestOrder {
         case .list: (hasListing, isIndexAfterListing) = (true, false)
         case .index: (hasIndex, isIndexAfterListing) = (true, hasListing)
         case .remember, .makeToken, .begin, .agrees, .stillLost, .restoreAbsent, .compare, .improvements, .haveSources,
-            .admit, .remains, .restoreDisplaced, .redeliver, .inherit, .delegate, .warn, .lackedModels, .storeModels:
+            .admit, .remains, .restoreDisplaced, .redeliver, .inherit, .delegate, .warn, .lackedModels, .storeModels,
+            .fork, .auditSegments, .auditPDFs, .listPDFs, .listModels, .remakePDFs:
             break
         }
     }

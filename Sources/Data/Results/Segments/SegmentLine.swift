@@ -76,6 +76,7 @@ package struct SegmentRecord: Hashable, Sendable {
 package struct SegmentSortKey: Decodable {
     package let job: String
     package let source: String
+    let batch: String
     package let outcome: String
     package let epoch: UInt32
     let digest: String?
@@ -87,7 +88,7 @@ package struct SegmentSortKey: Decodable {
     package let readingsEpoch: UInt32?
 
     enum CodingKeys: String, CodingKey {
-        case job, source, outcome, epoch, digest, pages
+        case job, source, batch, outcome, epoch, digest, pages
         case firstPage = "first_page"
         case lastPage = "last_page"
         case readingsEpoch = "readings_epoch"

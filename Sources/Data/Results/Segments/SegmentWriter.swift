@@ -53,12 +53,16 @@ package final class SegmentReader {
 
     /// Whether the bytes are a whole segment with the right checksum. Lines count only after this check, because the
     /// checksum comes last.
-    package static func isIntact(_ segment: [UInt8]) throws(ExportError) -> Bool {
+    ///
+    /// - Parameter batch: the name of the batch whose results it must have; nil for any.
+    package static func isIntact(_ segment: [UInt8], batch: String? = nil) throws(ExportError) -> Bool {
         let reader = try SegmentReader()
+        var first: [UInt8]?
         do throws(ExportError) {
-            try reader.scan(segment) { _ in }
+            try reader.scan(segment) { if first == nil { first = Array($0) } }
             try reader.finish()
-            return true
+            guard let batch else { return true }
+            return try SegmentSortKey(first ?? []).batch == batch
         } catch {
             return false
         }

@@ -18,6 +18,29 @@ extension SinkFile {
     package static func decoded(_ json: [UInt8]) -> Self? { try? JSONDecoder().decode(Self.self, from: Data(json)) }
 }
 
+extension SinkReceipt {
+    /// The contents of a file of receipts.
+    package static func json(of receipts: [SinkReceipt]) throws -> [UInt8] {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        return Array(try encoder.encode(receipts)) + [0x0A]
+    }
+
+    /// Empty for a damaged file.
+    package static func decoded(_ json: [UInt8]) -> [SinkReceipt] {
+        (try? JSONDecoder().decode([SinkReceipt].self, from: Data(json))) ?? []
+    }
+}
+
+extension StreamDigest {
+    /// The checksum of a `SinkReceipt` for some bytes.
+    package static func sha256(of bytes: [UInt8]) -> String {
+        var digest = StreamDigest()
+        digest.update(bytes)
+        return digest.sha256
+    }
+}
+
 extension SinkLabel {
     /// Nil for what is none, or of a newer version.
     package init?(json: [UInt8]) {

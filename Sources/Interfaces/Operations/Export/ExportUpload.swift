@@ -76,7 +76,10 @@ extension OperationContext {
             while true {
                 let size = object.partByteCount
                 let piece = try file.read(upTo: size)
-                guard piece.count == size else { return try await object.finish(piece) }
+                guard piece.count == size else {
+                    try await object.finish(piece)
+                    return
+                }
                 try await object.append(piece)
             }
         } catch {

@@ -44,7 +44,7 @@ struct SinkResults {
             let merge = try SegmentMerge(isNatural: isNatural, batch: reading.keys)
             var damaged: [String] = reading.listing.damaged.filter { $0.hasSuffix(SegmentWriter.nameEnding) }
             func read(_ segments: some Sequence<SinkJobFiles.File>) async throws {
-                for segment in segments where try await !Self.read(segment.name, of: storage, into: merge) {
+                for segment in segments where try await !Self.read(segment, of: label, in: storage, into: merge) {
                     damaged.append(segment.name)
                 }
             }
@@ -74,19 +74,20 @@ struct SinkResults {
             sink, try StoreAccess.stores(try context.configuration(), environment: context.environment))
     }
 
-    /// Returns false, and adds nothing, for a damaged segment.
-    private static func read(_ name: String, of storage: any SinkStorage, into merge: SegmentMerge) async throws -> Bool
-    {
-        let segment: [UInt8] = try await storage.segment(name)
+    /// Returns false, and adds nothing, for a damaged segment or one of another batch.
+    private static func read(
+        _ file: SinkJobFiles.File, of label: SinkLabel, in storage: any SinkStorage, into merge: SegmentMerge
+    ) async throws -> Bool {
+        let segment: [UInt8] = try await storage.segment(file.name)
+        guard try await storage.isIntact(segment, as: file, of: label.batch) else { return false }
         do {
-            guard try SegmentReader.isIntact(segment) else { return false }
             try merge.beginSegment()
             try merge.add(segment)
             try merge.endSegment()
             return true
         } catch {
             throw SinkError(
-                "\(storage.text)/\(name): \(error.message)",
+                "\(storage.text)/\(file.name): \(error.message)",
                 hint: error.hint.isEmpty ? "restore the segment, or delete it and submit again" : error.hint)
         }
     }

@@ -9,8 +9,9 @@ extension S3Client {
     /// Bodies up to this are sent to a bucket of which nothing is known yet.
     private static let blindByteCount = 64 << 10
 
-    /// Writes an object in one request, over what is there.
-    package func put(_ location: S3Location, _ bytes: [UInt8]) async throws(StoreError) {
+    /// Writes an object in one request, over what is there. Returns its ETag.
+    @discardableResult
+    package func put(_ location: S3Location, _ bytes: [UInt8]) async throws(StoreError) -> String? {
         if bytes.count > Self.blindByteCount, !isKnown(location.bucket) {
             // A store in the wrong region closes the connection while a large body is still on its way, and what it says is lost
             // with it. A small question is answered.
@@ -25,7 +26,7 @@ extension S3Client {
                 if error.reply?.isRetried == false { await settle(location.bucket) }
             }
         }
-        _ = try await change("PUT", location, [], bytes)
+        return try await change("PUT", location, [], bytes).headers.first(name: "ETag")
     }
 
     /// Deletes an object. One that does not exist is no error.
@@ -59,10 +60,11 @@ extension S3Client {
         return tag
     }
 
-    /// Makes the object of its parts: it appears under its key.
+    /// Makes the object of its parts: it appears under its key. Returns its ETag.
+    @discardableResult
     package func completeUpload(
         _ location: S3Location, upload: String, tags: [String]
-    ) async throws(StoreError) {
+    ) async throws(StoreError) -> String {
         var text = "<CompleteMultipartUpload xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">"
         for (index, tag) in tags.enumerated() {
             let escaped = tag.replacing("&", with: "&amp;").replacing("<", with: "&lt;")
@@ -71,7 +73,7 @@ extension S3Client {
         text += "</CompleteMultipartUpload>"
         do throws(StoreError) {
             let answer = try await change("POST", location, [("uploadId", upload)], Array(text.utf8))
-            guard XMLFields.texts("ETag", in: answer.body).isEmpty else { return }
+            if let tag = XMLFields.texts("ETag", in: answer.body).first { return tag }
             throw StoreError(.unavailable, "\(location.source.text): the object store did not confirm the upload")
         } catch  where error.reply?.status == 404 {
             // The upload is known no more when an answer was lost that said that the object is made.
@@ -79,11 +81,12 @@ extension S3Client {
             guard let wanted = Self.tag(ofParts: tags), let tag = made?.fingerprint.tag,
                 ObjectTransfer.bare(String(decoding: tag, as: UTF8.self)) == wanted
             else { throw error }
+            return wanted
         }
     }
 
     /// The ETag, without quotes, of an object that was made of parts: the MD5 of theirs, and their number. Nil where their ETags are
-    /// no checksums, as with keys of KMS.
+    /// not 16 bytes in hexadecimal.
     static func tag(ofParts tags: [String]) -> String? {
         var sums: [UInt8] = []
         for tag in tags {
@@ -181,12 +184,14 @@ package final class StreamingUpload {
         tags.append(try await s3.uploadPart(location, upload: id, number: tags.count + 1, bytes))
     }
 
-    /// Sends the rest, which may be nothing, and makes the object appear.
-    package func finish(_ rest: [UInt8]) async throws(StoreError) {
+    /// Sends the rest, which may be nothing, and makes the object appear. Returns its ETag.
+    @discardableResult
+    package func finish(_ rest: [UInt8]) async throws(StoreError) -> String? {
         guard let upload else { return try await s3.put(location, rest) }
         if !rest.isEmpty { try await append(rest) }
-        try await s3.completeUpload(location, upload: upload, tags: tags)
+        let tag: String = try await s3.completeUpload(location, upload: upload, tags: tags)
         self.upload = nil
+        return tag
     }
 
     /// Removes the parts that were sent.

@@ -166,11 +166,12 @@ package final class ClusterModels: ClusterUser {
 
     // MARK: Replicas
 
-    /// Asks the nodes that stay for a model, until as many have it as a record would have further replicas.
+    /// Asks the nodes that stay for a model, until `wanted` of them have it.
     ///
+    /// - Parameter wanted: nil for as many as a record has further replicas.
     /// - Parameter copies: whether they fetch it if they lack it.
-    /// - Returns: how many have it, and whether some that should have it may not. Earlier releases cannot.
-    func replicas(of model: AdaptedModel, copies: Bool) async -> (count: Int, isShort: Bool) {
+    /// - Returns: how many have it, and whether some that should have it may not.
+    func replicas(of model: AdaptedModel, wanted: Int? = nil, copies: Bool) async -> (count: Int, isShort: Bool) {
         var request = Ocr_V1_ModelRequest(model.description)
         request.fetches = copies
         var (count, isShort) = (0, false)
@@ -179,8 +180,8 @@ package final class ClusterModels: ClusterUser {
                 PeerMethod.HoldModel.self, request, timeout: copies ? Self.copyTimeout : RemoteNode.defaultTimeout)
             if reply?.model == model.description {
                 count += 1
-                if count >= facts.replicas - 1 { return (count, false) }
-            } else if reply != nil || peer.member.facts.version == NodeFacts.version {
+                if count >= wanted ?? facts.replicas - 1 { return (count, false) }
+            } else {
                 isShort = true
             }
         }
@@ -197,8 +198,8 @@ package final class ClusterModels: ClusterUser {
         }
         var shared: Set<AdaptedModel> = []
         for model in catalogue.needed where held.contains(model) {
-            let (count, isShort) = await replicas(of: model, copies: copies)
-            if count > 0, copies || !isShort { shared.insert(model) }
+            let (count, isShort) = await replicas(of: model, wanted: copies ? facts.replicas : nil, copies: copies)
+            if count > 0, !isShort { shared.insert(model) }
         }
         return catalogue.departure(holding: held, shared: shared)
     }

@@ -14,8 +14,6 @@ import SystemSupport
 import Wire
 
 extension BatchSinks {
-    /// The code of the error for a node that cannot send its records.
-    static let olderNodeCode: String = "older-node"
     /// Rejected inputs that are restored from one list in memory.
     private static let rejectionLimit: Int = 200_000
     /// The most records of job commands in one journal file. Even with the longest names, the file stays below
@@ -197,9 +195,6 @@ extension BatchSinks {
         request.outcomes = outcomes.map(\.name)
         var records: [Record] = []
         try await questions.merged(request, questions.chosenNodes(try await questions.survey())) { row in
-            guard row.hasRecord else {
-                throw OperationError("a node runs an older version", hint: "upgrade it", code: Self.olderNodeCode)
-            }
             records.append(try BackupCodec.record(row.record))
             guard records.count >= Self.commandChunkCount else { return }
             try await body(records)

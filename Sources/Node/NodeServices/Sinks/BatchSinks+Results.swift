@@ -142,22 +142,30 @@ extension BatchSinks {
                 found.withLock { $0.append(key) }
             }
             let keys: [JobKey] = found.withLock { $0 }
-            for start in stride(from: 0, to: keys.count, by: Self.resultChunkCount) {
-                let jobs = try await questions.details(
-                    of: Array(keys[start...].prefix(Self.resultChunkCount)), withResult: true
-                )
-                .found.filter(\.value.line.part.lacksPDF).map { $0 }
-                let results: [JobResult] = try await wholeResults(of: jobs.map(\.value), in: batch)
-                try await changes.admitAll(
-                    try zip(jobs, results).map { job, result in
-                        let record = Record(
-                            key: job.key, specification: JobSpecification(job.value, batch: batch.id),
-                            epoch: job.value.line.epoch, attempts: job.value.line.attempts)
-                        return try Submission(amending: record, result, pdfFailure: nil)
-                    })
-                count += jobs.count
-            }
+            count += try await remakePDFs(keys, of: batch, where: \.lacksPDF)
             if !keys.isEmpty { try await reopenAfterChange(batch.id) }
+        }
+        return count
+    }
+
+    /// Has some jobs delivered again with their PDFs, if they are still wanted. Returns their number.
+    @discardableResult
+    func remakePDFs(_ keys: [JobKey], of batch: Batch, where isWanted: (FilePart) -> Bool) async throws -> Int {
+        var count: Int = 0
+        for start in stride(from: 0, to: keys.count, by: Self.resultChunkCount) {
+            let jobs = try await questions.details(
+                of: Array(keys[start...].prefix(Self.resultChunkCount)), withResult: true
+            )
+            .found.filter { isWanted($0.value.line.part) }.map { $0 }
+            let results: [JobResult] = try await wholeResults(of: jobs.map(\.value), in: batch)
+            try await changes.admitAll(
+                try zip(jobs, results).map { job, result in
+                    let record = Record(
+                        key: job.key, specification: JobSpecification(job.value, batch: batch.id),
+                        epoch: job.value.line.epoch, attempts: job.value.line.attempts)
+                    return try Submission(amending: record, result, pdfFailure: nil)
+                })
+            count += jobs.count
         }
         return count
     }

@@ -63,51 +63,69 @@ struct SinkFolder: SinkStorage {
             return isUnused
                 ? []
                 : try Self.entries(of: path).map { name throws(SinkError) in
-                    try Self.object(name, in: path)
+                    try Self.entry(Array(name.utf8), in: path)?.object
                 }.compactMap(\.self)
         }
         try await body(objects)
     }
 
-    /// Nil for a file that has gone since its folder was read.
-    private static func object(_ name: String, in folder: String) throws(SinkError) -> SinkObject? {
-        var facts = stat()
-        if stat("\(folder)/\(name)", &facts) == 0 { return SinkObject(name: name, byteCount: Int64(facts.st_size)) }
-        let code: CInt = errno
-        guard code == ENOENT else { throw error("\(folder)/\(name) cannot be read", code) }
-        return nil
+    func objects(below folder: String, _ body: ([SinkObject]) async throws -> Void) async throws {
+        var folders: [[UInt8]] = [Array(folder.utf8)]
+        while let next = folders.popLast() {
+            let names: [[UInt8]] = try await queue.run { [path] () throws(SinkError) in
+                do throws(Errno) { return try Files.names(in: Array("\(path)/".utf8) + next) } catch {
+                    // A folder that this user may not enter, such as lost+found, proves nothing.
+                    if [.noSuchFileOrDirectory, .notDirectory, .permissionDenied].contains(error) { return [] }
+                    throw Self.error("\(path)/\(String(decoding: next, as: UTF8.self)) cannot be read", error.rawValue)
+                }
+            }
+            for start in stride(from: 0, to: names.count, by: Limits.lookupCount) {
+                let paths: [[UInt8]] = names[start...].prefix(Limits.lookupCount).map { next + "/".utf8 + $0 }
+                let entries = try await queue.run { [path] in try paths.map { try Self.entry($0, in: path) } }
+                folders += zip(paths, entries).filter { $1?.isFolder == true }.map(\.0)
+                try await body(entries.compactMap { $0?.isFolder == false ? $0?.object : nil })
+            }
+        }
     }
 
-    func contents(_ name: String, limit: Int) async throws(SinkError) -> [UInt8]? {
-        let path = path + "/" + name
-        return try await queue.run { () throws(SinkError) in
-            let bytes: [UInt8]
-            do throws(Errno) {
-                bytes = try Files.read(path, upTo: limit + 1)
-            } catch {
-                if error == .noSuchFileOrDirectory { return nil }
-                throw Self.error("\(path) cannot be read", error.rawValue)
-            }
-            guard bytes.count <= limit else { throw Self.oversized(path, limit: limit) }
-            return bytes
+    /// Nil for a file that does not exist. The change time shows even a write that has restored the modification time.
+    private static func entry(_ name: [UInt8], in folder: String) throws(SinkError) -> (
+        object: SinkObject, isFolder: Bool
+    )? {
+        var facts = stat()
+        let text = String(decoding: name, as: UTF8.self)
+        guard CPath.with(Array("\(folder)/".utf8) + name, { stat($0, &facts) }) == 0 else {
+            let code: CInt = errno
+            guard code == ENOENT else { throw error("\(folder)/\(text) cannot be read", code) }
+            return nil
         }
+        let tag: String = [facts.st_mtim, facts.st_ctim].map { "\($0.tv_sec).\($0.tv_nsec)" }.joined(separator: "-")
+        return (SinkObject(name: text, byteCount: Int64(facts.st_size), tag: tag), facts.st_mode & S_IFMT == S_IFDIR)
+    }
+
+    /// What a listing shows of a file that has just been written.
+    private static func written(_ name: [UInt8], in folder: String) throws(SinkError) -> SinkObject {
+        try entry(name, in: folder)?.object ?? SinkObject(name: String(decoding: name, as: UTF8.self), byteCount: 0)
     }
 
     private static let pieceByteCount = 1 << 20
 
-    func read(_ name: String, _ body: ([UInt8]) throws -> Void) async throws {
-        let path = path + "/" + name
-        let what = "\(path) cannot be read"
-        let file = try await queue.run {
-            try Self.trying(what) { () throws(Errno) in try FileDescriptor.open(bytes: Array(path.utf8)) }
+    func read(_ name: [UInt8], _ body: ([UInt8]) throws(SinkError) -> Void) async throws(SinkError) -> SinkObject? {
+        let what = "\(path)/\(String(decoding: name, as: UTF8.self)) cannot be read"
+        let opened: (SinkObject, FileDescriptor)? = try await queue.run { [path] () throws(SinkError) in
+            // In this order, a file that is replaced meanwhile does not lend its bytes to the new tag.
+            guard let object = try Self.entry(name, in: path)?.object else { return nil }
+            let full: [UInt8] = Array("\(path)/".utf8) + name
+            return (object, try Self.trying(what) { () throws(Errno) in try FileDescriptor.open(bytes: full) })
         }
+        guard let (object, file) = opened else { return nil }
         defer { file.release() }
         while true {
-            let bytes = try await queue.run {
+            let bytes: [UInt8] = try await queue.run { () throws(SinkError) in
                 try Self.trying(what) { () throws(Errno) in try file.read(upTo: Self.pieceByteCount) }
             }
-            if bytes.isEmpty { return }
             try body(bytes)
+            if bytes.count < Self.pieceByteCount { return object }
         }
     }
 
@@ -128,18 +146,19 @@ struct SinkFolder: SinkStorage {
         }
     }
 
-    func write(_ name: String, _ bytes: [UInt8]) async throws(SinkError) {
+    func write(_ name: String, _ bytes: [UInt8]) async throws(SinkError) -> SinkObject {
         let folder = path
-        try await queue.run { () throws(SinkError) in
+        return try await queue.run { () throws(SinkError) in
             try Self.requireLabel(in: folder)
             try Self.write(folder, name, bytes)
+            return try Self.written(Array(name.utf8), in: folder)
         }
     }
 
-    func write(_ components: [[UInt8]], from file: OpenFile) async throws {
+    func write(_ components: [[UInt8]], from file: OpenFile) async throws -> SinkObject {
         let root: String = path
         // A queue of its own: a large file must not hold up the segments.
-        try await BlockingQueue("sink-file").run {
+        return try await BlockingQueue("sink-file").run {
             try Self.requireLabel(in: root)
             do throws(Errno) {
                 var folder: [UInt8] = Array(root.utf8)
@@ -177,6 +196,7 @@ struct SinkFolder: SinkStorage {
                 }
                 throw Failure(.unsupportedFormat, "its name cannot be created in the sink: \(error.reason)")
             }
+            return try Self.written(Array(components.joined(separator: "/".utf8)), in: root)
         }
     }
 
@@ -204,7 +224,9 @@ struct SinkFolder: SinkStorage {
         guard let around = FileStatus(folder) else { return }
         // Not left to the setgid bit, which `fchmod` takes from a folder and the service may not set.
         _ = fchown(descriptor, .max, around.group)
-        fchmod(descriptor, around.permissions & mask | 0o600)
+        // Other users get access only where they may manage the folder too, as nodes with different user IDs must.
+        let isOpenToAll: Bool = around.permissions & (S_IWOTH | S_ISVTX) == S_IWOTH
+        fchmod(descriptor, around.permissions & mask & (isOpenToAll ? 0o777 : 0o770) | 0o600)
     }
 
     private static func synchronise(_ folder: String) throws(SinkError) {

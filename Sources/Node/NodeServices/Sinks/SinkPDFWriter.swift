@@ -70,8 +70,11 @@ package struct SinkPDFWriter: Sendable {
 
     /// Does what the ends of some parts of one file mean for its PDF.
     ///
+    /// - Parameter note: gets the receipt for each PDF that is written.
     /// - Throws: `Failure` where the fault is with the file, and other errors where it is with the sink or the cluster.
-    func write(_ parts: [ReadRecord], of batch: Batch, to storage: any SinkStorage) async throws {
+    func write(_ parts: [ReadRecord], of batch: Batch, to storage: any SinkStorage, note: (SinkReceipt) -> Void)
+        async throws
+    {
         var own: [PageRange: JobResult] = [:]
         var concerned: [ReadRecord] = []
         for part in parts {
@@ -83,15 +86,16 @@ package struct SinkPDFWriter: Sendable {
         guard var job = concerned.first?.record.specification else { return }
         job.pages = .all
         if let whole = own[.all], whole.filePageCount == nil {
-            return try await write([(.all, whole)], of: job, to: storage)
+            let first: [Record] = concerned.map(\.record).filter { $0.specification.pages == .all }
+            let results: String = SinkReceipt.results(first.map { ($0.epoch, $0.resultDigest?.hex ?? "") })
+            return note(try await write([(.all, whole)], results: results, of: job, to: storage))
         }
         let key: Int = concerned.map(\.record.stamp).hashValue
         let since: ContinuousClock.Instant? = waiting.since.withLock { $0[key] }
         for part in concerned where since == nil && (part.result != nil || part.record.specification.pages != .all) {
-            // Release 0.2 also waits for the parts without a result, which are empty objects.
-            let file: OpenFile = try (part.result?.body ?? []).withUnsafeBytes { try OpenFile.holding($0) }
+            // A part without a result empties the layer of its earlier run.
             let name: String = Self.layerName(job, part.record.specification.pages)
-            try await storage.write(["layers", name].map { Array($0.utf8) }, from: file)
+            try await storage.write(name, in: "layers", part.result?.body ?? [])
         }
         var pdfDigests: [String]?
         var isWaiting: Bool = false
@@ -118,7 +122,11 @@ package struct SinkPDFWriter: Sendable {
             }
             // The layer that this node has waited for was stored after its own, so that layer's node has found them all.
             if since != nil, isAllStored, pdfDigests == nil { return }
-            try await write(layers, of: JobSpecification(file.jobs[0], batch: batch.id), to: storage)
+            let done: [Ocr_V1_JobDetail] = file.jobs.filter { $0.line.part.outcome == .done }
+            let results: String = SinkReceipt.results(done.map { ($0.line.epoch, $0.resultDigest) })
+            note(
+                try await write(
+                    layers, results: results, of: JobSpecification(file.jobs[0], batch: batch.id), to: storage))
             // Another node may have written a newer PDF before this one arrived.
             pdfDigests = file.jobs.map(\.resultDigest)
         }
@@ -186,7 +194,9 @@ package struct SinkPDFWriter: Sendable {
         return layers.isEmpty ? .notDue : .all(layers.reversed())
     }
 
-    private func write(_ layers: [Layer], of job: JobSpecification, to storage: any SinkStorage) async throws {
+    private func write(_ layers: [Layer], results: String, of job: JobSpecification, to storage: any SinkStorage)
+        async throws -> SinkReceipt
+    {
         let key: JobKey = JobKeys.key(batch: job.batch, source: job.source, pages: .all)
         let rows: [ExportRecord] = layers.map { pages, result in
             ExportRecord(
@@ -194,8 +204,11 @@ package struct SinkPDFWriter: Sendable {
                 language: job.language, attempts: 0, result: result)
         }
         let cancellation = SourceCancellation()
-        let (document, warnings): (OpenFile, [String]) = try await withTaskCancellationHandler {
-            try await BlockingQueue("sink-pdf").run { try assemble(rows, key, job, cancellation) }
+        let (document, warnings, digest): (OpenFile, [String], SourceDigest) = try await withTaskCancellationHandler {
+            try await BlockingQueue("sink-pdf").run {
+                let (document, warnings) = try assemble(rows, key, job, cancellation)
+                return (document, warnings, try SourceDigest.compute(document, of: job.source))
+            }
         } onCancel: {
             cancellation.cancel()
         }
@@ -203,10 +216,10 @@ package struct SinkPDFWriter: Sendable {
         // First, so that no PDF is without them. The node's log ends with its machine.
         if !warnings.isEmpty {
             let text: [UInt8] = Array(warnings.map { "\(job.source.text): \($0)\n" }.joined().utf8)
-            let file: OpenFile = try text.withUnsafeBytes { try OpenFile.holding($0) }
-            try await storage.write([Array("pdf-warnings".utf8), Array("\(key).txt".utf8)], from: file)
+            try await storage.write("\(key).txt", in: "pdf-warnings", text)
         }
-        try await storage.write([Array("pdf".utf8)] + job.source.pdfPath(job: key.description), from: document)
+        let object: SinkObject = try await storage.write(SinkName.pdf(of: job.source, job: key), from: document)
+        return SinkReceipt(object, sha256: HexText.text(digest.bytes), results: results)
     }
 
     /// The document in a file that has no name any more, and the warnings about it. Blocks.

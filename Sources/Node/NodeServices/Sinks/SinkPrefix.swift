@@ -59,80 +59,106 @@ struct SinkPrefix: SinkStorage {
         }
     }
 
-    func objects(_ body: ([SinkObject]) async throws -> Void) async throws {
+    func objects(_ body: ([SinkObject]) async throws -> Void) async throws { try await list("", body) }
+
+    func objects(below folder: String, _ body: ([SinkObject]) async throws -> Void) async throws {
+        try await list(folder + "/", body)
+    }
+
+    /// - Parameter folder: empty for the files here, without those in folders.
+    private func list(_ folder: String, _ body: ([SinkObject]) async throws -> Void) async throws {
         let base = objectLocation("")
         var token: String?
         var after: [UInt8]?
         while true {
             let page: ListedPage
-            do throws(StoreError) { page = try await s3.page(base, token: token, startAfter: after) } catch {
+            do throws(StoreError) {
+                page = try await s3.page(objectLocation(folder), token: token, startAfter: after)
+            } catch {
                 throw SinkError(error.text)
             }
             let names = page.objects.map { $0.key.dropFirst(base.key.count) }
             try await body(
-                zip(names, page.objects).filter { !$0.0.contains(UInt8(ascii: "/")) }.map { name, object in
-                    SinkObject(name: String(decoding: name, as: UTF8.self), byteCount: object.fingerprint.byteCount)
+                zip(names, page.objects).filter { !folder.isEmpty || !$0.0.contains(UInt8(ascii: "/")) }.map {
+                    name, object in
+                    let found: SourceFingerprint = object.fingerprint
+                    return SinkObject(
+                        name: String(decoding: name, as: UTF8.self), byteCount: found.byteCount,
+                        tag: Self.tag(found.tag, modified: found.modifiedNanoseconds),
+                        isArchived: object.storageClass.isArchived)
                 })
             guard let next = page.continuationToken else { return }
             guard next != token else { throw SinkError("the listing of \(text) repeats itself") }
             (token, after) = (next, nil)
             // A folder of PDFs may have millions, and is skipped: "0" follows "/".
-            if let last = names.last, let slash = last.firstIndex(of: UInt8(ascii: "/")) {
+            if folder.isEmpty, let last = names.last, let slash = last.firstIndex(of: UInt8(ascii: "/")) {
                 (token, after) = (nil, base.key + last[..<slash] + [UInt8(ascii: "0")])
             }
         }
     }
 
-    func contents(_ name: String, limit: Int) async throws(SinkError) -> [UInt8]? {
-        var bytes: [UInt8] = []
-        do throws(StoreError) {
-            let transfer = try stores.transfer(objectLocation(name).source, expected: nil)
-            _ = try await transfer.open()
-            while bytes.count <= limit, let piece = try await transfer.next() { bytes += piece }
-        } catch {
-            if error.kind == .missing { return nil }
-            throw SinkError(error.text)
-        }
-        guard bytes.count <= limit else { throw Self.oversized("\(text)/\(name)", limit: limit) }
-        return bytes
+    /// An ETag is only ever compared with another: with KMS or multipart uploads, it is no checksum. Stores differ in
+    /// where they quote it.
+    private static func tag(_ eTag: (some Sequence<UInt8>)?, modified nanoseconds: Int64 = 0) -> String {
+        eTag.map { String(decoding: $0.filter { $0 != UInt8(ascii: "\"") }, as: UTF8.self) } ?? "\(nanoseconds)"
     }
 
-    func read(_ name: String, _ body: ([UInt8]) throws -> Void) async throws {
+    func read(_ path: [UInt8], _ body: ([UInt8]) throws(SinkError) -> Void) async throws(SinkError) -> SinkObject? {
         do {
-            let transfer = try stores.transfer(objectLocation(name).source, expected: nil)
-            _ = try await transfer.open()
-            while let piece = try await transfer.next() { try body(piece) }
-        } catch let error as StoreError {
+            let transfer = try stores.transfer(location.with(key: objectLocation("").key + path).source, expected: nil)
+            let found: ObjectMetadata = try await transfer.open()
+            var byteCount: Int64 = 0
+            while let piece = try await transfer.next() {
+                try body(piece)
+                byteCount += Int64(piece.count)
+            }
+            return SinkObject(
+                name: String(decoding: path, as: UTF8.self), byteCount: byteCount,
+                tag: Self.tag(found.tag, modified: found.modifiedNanoseconds))
+        } catch {
+            if (error as? StoreError)?.kind == .missing { return nil }
+            throw error as? SinkError ?? SinkError("\(error)")
+        }
+    }
+
+    @discardableResult
+    func write(_ name: String, _ bytes: [UInt8]) async throws(SinkError) -> SinkObject {
+        do throws(StoreError) {
+            let tag: String? = try await s3.put(objectLocation(name), bytes)
+            return SinkObject(name: name, byteCount: Int64(bytes.count), tag: Self.tag(tag?.utf8))
+        } catch {
             throw SinkError(error.text)
         }
     }
 
-    func write(_ name: String, _ bytes: [UInt8]) async throws(SinkError) {
-        do throws(StoreError) { try await s3.put(objectLocation(name), bytes) } catch { throw SinkError(error.text) }
-    }
-
-    func write(_ components: [[UInt8]], from file: OpenFile) async throws {
-        let key: [UInt8] = objectLocation("").key + components.joined(separator: [UInt8(ascii: "/")])
+    func write(_ components: [[UInt8]], from file: OpenFile) async throws -> SinkObject {
+        let path: [UInt8] = Array(components.joined(separator: [UInt8(ascii: "/")]))
+        let key: [UInt8] = objectLocation("").key + path
         guard key.count <= S3Location.keyByteCount else {
             throw Failure(
                 .unsupportedFormat, "its name in the sink would be longer than \(S3Location.keyByteCount) bytes")
         }
         let (disk, descriptor) = (BlockingQueue("sink-file"), FileDescriptor(rawValue: file.descriptor))
+        var tag: String?
+        var written: SinkObject {
+            SinkObject(
+                name: String(decoding: path, as: UTF8.self), byteCount: file.facts.byteCount, tag: Self.tag(tag?.utf8))
+        }
         func refusal() async throws -> StoreError? {
-            try await upload(to: location.with(key: key)) { offset, count in
+            try await upload(to: location.with(key: key), tag: &tag) { offset, count in
                 try await disk.run {
                     try descriptor.seek(offset: offset, from: .start)
                     return try descriptor.read(upTo: count)
                 }
             }
         }
-        guard var error = try await refusal() else { return }
+        guard var error = try await refusal() else { return written }
         var control: StoreReply.Control = .unknown
         if let reply = error.reply, reply.needsControl, let folder = components.first,
             try await accepts(byteCount: file.facts.byteCount, in: String(decoding: folder, as: UTF8.self))
         {
             // The store may have recovered between the two requests.
-            guard let again = try await refusal() else { return }
+            guard let again = try await refusal() else { return written }
             if again.reply == reply { control = .passed }
             error = again
         }
@@ -144,7 +170,8 @@ struct SinkPrefix: SinkStorage {
     /// uploads depend on that.
     private func accepts(byteCount: Int64, in folder: String) async throws -> Bool {
         let name: String = folder + "/.writable"
-        let error: StoreError? = try await upload(to: objectLocation(name)) { offset, count in
+        var tag: String?
+        let error: StoreError? = try await upload(to: objectLocation(name), tag: &tag) { offset, count in
             [UInt8](repeating: 0, count: min(count, Int(byteCount - offset)))
         }
         guard error == nil else { return false }
@@ -153,8 +180,10 @@ struct SinkPrefix: SinkStorage {
     }
 
     /// Uploads the bytes that `piece` gives for each offset and count. Returns the store's error, if there is one.
+    ///
+    /// - Parameter tag: gets the ETag.
     private func upload(
-        to target: S3Location, _ piece: (Int64, Int) async throws -> [UInt8]
+        to target: S3Location, tag: inout String?, _ piece: (Int64, Int) async throws -> [UInt8]
     ) async throws(SinkError) -> StoreError? {
         let object = StreamingUpload(s3, target)
         var offset: Int64 = 0
@@ -162,7 +191,7 @@ struct SinkPrefix: SinkStorage {
             while true {
                 let bytes: [UInt8] = try await piece(offset, object.partByteCount)
                 guard bytes.count == object.partByteCount else {
-                    try await object.finish(bytes)
+                    tag = try await object.finish(bytes)
                     return nil
                 }
                 try await object.append(bytes)

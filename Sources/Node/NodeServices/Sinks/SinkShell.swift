@@ -62,7 +62,9 @@ struct SinkShell: ClusterUser {
         case .readHeader(let reply):
             return reply(SinkHeader(label: try await storage.intactLabel(), proof: try await storage.proof()))
         case .begin(let label, let reply): return reply(try await storage.begin(label.json, name: SinkLabel.name))
-        case .write(let file, let reply): return reply(try await storage.write(type(of: file).name, file.json))
+        case .write(let file, let reply):
+            try await storage.write(type(of: file).name, file.json)
+            return reply(())
         case .list(let label, let reply): return reply(try await storage.listing(label))
         case .index(let label, let reply):
             let fresh: SinkContents = try await sinks.indexes.contents(of: storage, isFresh: true)
@@ -75,7 +77,7 @@ struct SinkShell: ClusterUser {
                     SinkTotals(
                         counts: try $0.counts(), epochs: try $0.epochSum(), doneCount: try $0.doneCount(),
                         hasDisplaced: try !$0.displaced(after: 0, limit: 1).lines.isEmpty,
-                        writers: fresh.listing.writers)
+                        writers: fresh.listing.writers, unjournalled: fresh.listing.unjournalled)
                 })
         case .agrees(let profile, let language, let hasLabel, let reply):
             return reply(
@@ -87,15 +89,33 @@ struct SinkShell: ClusterUser {
             return reply(try await select(records, where: SinkReconciler.isLost))
         case .remains(let inventory, let label, let reply):
             let files: [SinkJobFiles.File] = try await storage.jobFiles(label).files(of: inventory)
-            let earlier: SinkIndex = try await sinks.indexes.index(of: files, in: storage)
+            let earlier: SinkIndex = try await sinks.indexes.index(of: files, in: storage, label)
             let batch = BatchID(name: id.name, generation: inventory.generation)
             return reply(try await query { try $0.remains(in: earlier, of: batch) })
+        case .fork(let listing, let own, let reply):
+            return reply(try await query { try $0.fork(apartFrom: listing?.hashes ?? [], own: own) })
+        case .auditSegments(let label, let readsAll, let records, let reply):
+            return reply(try await audit(records: records).damagedSegment(of: label, readsAll: readsAll, index))
+        case .auditPDFs(let records, let reply): return reply(try await audit(records: records).pdfs(of: query { $0 }))
+        case .listPDFs(let reply): return reply(try await storage.listPDFs())
+        case .listModels(let reply): return reply(try await storage.modelFiles().reduce(0) { $0 &+ $1.version })
         case .lackedModels(let models, let reply):
             var lacked: [AdaptedModel] = []
-            for model in models where try await storage.model(model) == nil { lacked.append(model) }
+            for model in models {
+                let file: SinkObject? = try await storage.intactFile(
+                    of: model, known: sinks.keeper.memory(of: id).models)
+                if let file { sinks.keeper.remember(id) { $0.models.insert(file) } } else { lacked.append(model) }
+            }
             return reply(lacked)
         case .storeModels(let models, let reply):
-            for model in models { try await storage.write(sinks.models.file(model)) }
+            for model in models {
+                let file: SinkObject = try await storage.write(sinks.models.file(model))
+                sinks.keeper.remember(id) { $0.models.insert(file) }
+            }
+            return reply(())
+        case .remakePDFs(let records, let reply):
+            let keys: [JobKey] = records.map { JobKeys.key(batch: id, source: $0.specification.source, pages: .all) }
+            try await sinks.remakePDFs(keys, of: try await batch()) { $0.outcome == .done }
             return reply(())
         case .survey(let reply): return reply(try await questions.sinkSurvey(of: id, try await questions.survey()))
         case .restoreAbsent(let reply):
@@ -126,6 +146,10 @@ struct SinkShell: ClusterUser {
         return batch
     }
 
+    private func audit(records: Bool) -> SinkAudit {
+        SinkAudit(storage: storage, queue: sinks.indexes.queue, records: records)
+    }
+
     // MARK: The index
 
     private func query<Value: Sendable>(_ body: @escaping @Sendable (SinkIndex) throws -> Value) async throws -> Value {
@@ -147,27 +171,23 @@ struct SinkShell: ClusterUser {
         return digests.isEmpty || digests.contains(ProfileDigest.digest(of: profile, language: language))
     }
 
-    private func compare(_ outcomes: [Outcome], adopts: Bool) async throws -> SinkDifferences? {
+    private func compare(_ outcomes: [Outcome], adopts: Bool) async throws -> SinkDifferences {
         let batch: Batch = try await batch()
         var differences = SinkDifferences()
-        do {
-            try await sinks.records(of: batch, outcomes: outcomes) { records in
-                let different: [Record] = try await select(records) {
-                    SinkReconciler.isLost($0, among: $1) || SinkReconciler.isBehind($0, among: $1)
-                        || SinkReconciler.hasDiverged($0, among: $1)
-                }
-                let behind: [Record] = try await select(different, where: SinkReconciler.isBehind)
-                let lost: [Record] = try await select(different, where: SinkReconciler.isLost)
-                differences.lost += lost.prefix(SinkDifferences.lostLimit - differences.lost.count)
-                differences.behindCount += behind.count
-                if let record = try await select(different, where: SinkReconciler.hasDiverged).first {
-                    differences.diverged = record.specification.source
-                }
-                guard adopts, let index else { return }
-                try await sinks.restore(Array(Set(behind.map(\.specification.source))), of: batch, from: index)
+        try await sinks.records(of: batch, outcomes: outcomes) { records in
+            let different: [Record] = try await select(records) {
+                SinkReconciler.isLost($0, among: $1) || SinkReconciler.isBehind($0, among: $1)
+                    || SinkReconciler.hasDiverged($0, among: $1)
             }
-        } catch let error as OperationError where error.code == BatchSinks.olderNodeCode {
-            return nil
+            let behind: [Record] = try await select(different, where: SinkReconciler.isBehind)
+            let lost: [Record] = try await select(different, where: SinkReconciler.isLost)
+            differences.lost += lost.prefix(SinkDifferences.lostLimit - differences.lost.count)
+            differences.behindCount += behind.count
+            if let record = try await select(different, where: SinkReconciler.hasDiverged).first {
+                differences.diverged = record.specification.source
+            }
+            guard adopts, let index else { return }
+            try await sinks.restore(Array(Set(behind.map(\.specification.source))), of: batch, from: index)
         }
         return differences
     }

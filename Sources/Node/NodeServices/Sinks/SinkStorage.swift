@@ -5,6 +5,7 @@ import ClusterModel
 import ImageSources
 import ObjectStorage
 import Results
+import SystemSupport
 
 /// Why a sink does not take or give something.
 package typealias SinkError = HintedError<Sink>
@@ -19,26 +20,61 @@ package protocol SinkStorage: Sendable {
     func children(limit: Int) async throws(SinkError) -> [String]
     /// Whether anything is here or below.
     func hasEntries() async throws(SinkError) -> Bool
-    /// Gives the names and sizes of the files here, some at a time.
+    /// Gives the files here, some at a time.
     func objects(_ body: ([SinkObject]) async throws -> Void) async throws
-    /// The bytes of a small file. Nil only if the store says that there is none; one larger than `limit` is an error.
-    func contents(_ name: String, limit: Int) async throws(SinkError) -> [UInt8]?
-    /// Gives the bytes of a file piece by piece.
-    func read(_ name: String, _ body: ([UInt8]) throws -> Void) async throws
+    /// The same for all files in a folder and its subfolders. Their names begin with that of the folder.
+    func objects(below folder: String, _ body: ([SinkObject]) async throws -> Void) async throws
+    /// Gives the bytes of a file piece by piece. Returns nil only if the store says that there is none.
+    func read(_ path: [UInt8], _ body: ([UInt8]) throws(SinkError) -> Void) async throws(SinkError) -> SinkObject?
     /// Writes a file. It appears when it is whole; when this returns, no crash takes it away.
-    func write(_ name: String, _ bytes: [UInt8]) async throws(SinkError)
+    @discardableResult
+    func write(_ name: String, _ bytes: [UInt8]) async throws(SinkError) -> SinkObject
     /// The same of a file of any size in folders below, which replaces one of its name. Throws `Failure` for a name that
     /// the sink will never take, and otherwise `SinkError`.
-    func write(_ components: [[UInt8]], from file: OpenFile) async throws
+    @discardableResult
+    func write(_ components: [[UInt8]], from file: OpenFile) async throws -> SinkObject
     /// Creates a batch's location with its label. Where a sink must be visible to every node, a node writes a segment
     /// only if it sees the label.
     func begin(_ label: [UInt8], name: String) async throws(SinkError)
 }
 
 extension SinkStorage {
-    /// The error of `contents` for a file beyond its limit.
-    static func oversized(_ file: String, limit: Int) -> SinkError {
-        SinkError("\(file) is larger than \(limit) bytes", hint: "restore it from a backup, or delete it")
+    /// The bytes of a small file. Nil only if the store says that there is none; one larger than `limit` is an error.
+    package func contents(_ name: String, limit: Int) async throws(SinkError) -> [UInt8]? {
+        var bytes: [UInt8] = []
+        let found: SinkObject? = try await read(Array(name.utf8)) { piece throws(SinkError) in
+            bytes += piece
+            guard bytes.count <= limit else {
+                throw SinkError(
+                    "\(text)/\(name) is larger than \(limit) bytes", hint: "restore it from a backup, or delete it")
+            }
+        }
+        return found == nil ? nil : bytes
+    }
+
+    /// Writes a file of limited size into a folder here.
+    @discardableResult
+    func write(_ name: String, in folder: String, _ bytes: [UInt8]) async throws -> SinkObject {
+        let file: OpenFile = try bytes.withUnsafeBytes { try OpenFile.holding($0) }
+        return try await write([Array(folder.utf8), Array(name.utf8)], from: file)
+    }
+
+    /// Adds a file of at most `SinkReceipt.fileCount` receipts. Returns its name.
+    @discardableResult
+    func write(_ receipts: [SinkReceipt]) async throws -> String {
+        let name: String = Bits128(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max)).hex + ".json"
+        return try await write(name, in: SinkReceipt.folder, SinkReceipt.json(of: receipts)).name
+    }
+
+    /// Gives the PDFs some at a time. Returns the sum of their `SinkObject.version`.
+    func listPDFs(_ body: ([SinkObject]) async throws -> Void = { _ in }) async throws -> UInt64 {
+        var sum: UInt64 = 0
+        try await objects(below: "pdf") { objects in
+            let pdfs: [SinkObject] = objects.filter { $0.name.utf8.reversed().starts(with: ".pdf".utf8.reversed()) }
+            sum = pdfs.reduce(sum) { $0 &+ $1.version }
+            try await body(pdfs)
+        }
+        return sum
     }
 
     /// The label of the batch that is stored here; nil if there is none.
@@ -83,14 +119,20 @@ extension SinkStorage {
 
     /// The bytes of a whole segment.
     package func segment(_ name: String) async throws -> [UInt8] {
-        var bytes: [UInt8] = []
-        try await read(name) { piece in
-            bytes += piece
-            guard bytes.count <= SinkJobFiles.segmentByteLimit else {
-                throw SinkError("\(text)/\(name) is too large to be a segment")
-            }
+        guard let bytes = try await contents(name, limit: SinkJobFiles.segmentByteLimit) else {
+            throw SinkError("\(text)/\(name) does not exist")
         }
         return bytes
+    }
+
+    /// Whether the bytes of a segment are whole, of the named batch, and not those that a check has found damaged.
+    package func isIntact(_ bytes: [UInt8], as segment: SinkJobFiles.File, of batch: String?) async throws -> Bool {
+        let name: String = SinkName.mark(of: segment.name)
+        let sha256: [UInt8] = segment.isSuspect ? try await contents(name, limit: SinkLabel.byteLimit) ?? [] : []
+        return try await BlockingQueue("sink-audit").run {
+            try SegmentReader.isIntact(bytes, batch: batch)
+                && (sha256.isEmpty || sha256.elementsEqual(StreamDigest.sha256(of: bytes).utf8))
+        }
     }
 }
 

@@ -89,7 +89,9 @@ extension SinkWriter {
             }
             var settled: [ReadRecord] = parts
             do {
-                try await pdfWriter.write(parts, of: batch, to: storage)
+                try await pdfWriter.write(parts, of: batch, to: storage) { receipt in
+                    withTracker(of: batch) { $0.receipts.append(receipt) }
+                }
             } catch is AwaitedLayer {
                 let now: Instant = loop.now
                 withTracker(of: batch) { tracker in for part in parts { tracker.postpone(part.record.stamp, at: now) } }

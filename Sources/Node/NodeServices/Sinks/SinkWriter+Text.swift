@@ -1,4 +1,4 @@
-// Segments, and the receipts for PDFs that came after their lines.
+// Segments, the journal entries for PDFs that came after their lines, and the receipts for both kinds of object.
 
 import ClusterModel
 import Ledger
@@ -12,6 +12,7 @@ extension SinkWriter {
     private struct Segment: Sendable {
         /// Empty where there is nothing to write.
         var lines: [UInt8] = []
+        var sha256: String = ""
         var summary: [UInt8] = []
         var receipts: [UInt8] = []
         /// The records that the sink has in full afterwards, those whose PDFs it is still owed, and all that were read.
@@ -51,6 +52,7 @@ extension SinkWriter {
                     let journal = SinkJournal(of: try await storage.label())
                     try await storage.write(journal.name(random, identity: batch.identity), segment.receipts)
                 }
+                try await writeReceipts(of: batch, to: storage)
                 let bySegment: [String?: [RecordStamp]] = withTracker(of: batch) { tracker in
                     Dictionary(grouping: segment.delivered) { tracker.segment(of: $0) ?? name }
                 }
@@ -69,8 +71,21 @@ extension SinkWriter {
         let name: String = SinkName.segment(nextSegmentStem(), identity: batch.identity, byteCount: segment.lines.count)
         try await storage.write(SegmentSummary.name(ofSegment: name), segment.summary)
         try Task.checkCancellation()
-        try await storage.write(name, segment.lines)
+        let receipt = SinkReceipt(try await storage.write(name, segment.lines), sha256: segment.sha256)
+        withTracker(of: batch) { $0.receipts.append(receipt) }
         return name
+    }
+
+    /// Comes before the core is told, so that a check of a finished batch has nothing to read. Receipts that are not
+    /// written cost only that.
+    private func writeReceipts(of batch: Batch, to storage: any SinkStorage) async throws {
+        let receipts: [SinkReceipt] = withTracker(of: batch) { exchange(&$0.receipts, with: []) }
+        for start in stride(from: 0, to: receipts.count, by: SinkReceipt.fileCount) {
+            do { try await storage.write(Array(receipts[start...].prefix(SinkReceipt.fileCount))) } catch {
+                withTracker(of: batch) { $0.receipts += receipts[start...] }
+                throw error
+            }
+        }
     }
 
     /// Reads the next undelivered records, until there are enough for a segment. Blocks.
@@ -128,6 +143,7 @@ extension SinkWriter {
             }
         }
         if writer.lineCount > 0 { (segment.lines, segment.summary) = (try writer.finish(), try summary.finish()) }
+        segment.sha256 = StreamDigest.sha256(of: segment.lines)
         if !receipts.isEmpty { segment.receipts = try receipts.finish() }
         return segment
     }
