@@ -111,7 +111,7 @@ private final class IdleFleet {
         guard let batch = world.sinkBatches(of: node).first?.id else { return .proved("no batch has a sink") }
         let finding: Finding? = world.finish { end in
             let shell = SimulatedSinkShell(node, batch, in: world) { end(.unknown("\($0)")) }
-            guard decision == .giveUp else { return shell.check(.close, then: end) }
+            guard decision == .giveUp else { return shell.check(.idle, then: end) }
             shell.run({ $0.recordStall("nothing moves", seconds: 0) }, then: { end(.proved("it can be written")) })
         }
         if scenario == .lateWatch, !hasAcceptedWatch {

@@ -93,7 +93,7 @@ package final class IdleExit: Sendable {
             // Without `restart`, the nodes count their files.
             (request.stalled, question.restart) = (true, false)
         } else {
-            await service.checkSinks(.close, of: &fleet)
+            await service.checkSinks(.idle, of: &fleet)
         }
         if let obstacle = decision.obstacle(in: fleet.state) {
             logger.warning("not exiting yet: \(obstacle)")
@@ -132,7 +132,7 @@ package final class IdleExit: Sendable {
             return ("", .unknown("the unfinished batches cannot be listed"))
         }
         let finished: [Batch] = fleet.batches.filter { batch in !stalls.contains { $0.batch.id == batch.id } }
-        let findings: SinkFindings = await service.sinks.check(.close, of: finished, after: fleet.survey)
+        let findings: SinkFindings = await service.sinks.check(.idle, of: finished, after: fleet.survey)
         stalls += findings.byBatch.filter { $0.value.state != .proved }.map { ($0.key, $0.value.detail) }
         state.withLock { $0.reasons = [:] }
         await record(stalls, service)
