@@ -147,9 +147,10 @@ class ArchiveContentTests(DocumentTest):
             "b.tar": cut,
             "c.tgz": gzip.compress(whole),
             "d.tgz": gzip.compress(cut),
+            "e.tar": cut.ljust(-(-len(cut) // 10_240) * 10_240 + 20_480, b"\0"),
         }.items():
             self.write(f"in/{name}", content)
-        self.assertEqual(["end marker" in json.dumps(row) for row in self.rows("in")], [False, True, False, True])
+        self.assertEqual(["end marker" in json.dumps(row) for row in self.rows("in")], [False, True, False, True, True])
 
     def test_the_further_frames_of_a_jpeg_xl_file_are_named(self) -> None:
         frames = [Image.open(io.BytesIO(image(word))) for word in WORDS[:2]]

@@ -30,7 +30,7 @@ package struct RemoteStores: Sendable {
         switch source.remoteScheme {
         case .s3, .gs:
             guard let location = S3Location(source), !location.key.isEmpty else {
-                throw StoreError(.unusable, "\(source.text) has no object key (s3://bucket/key)")
+                throw StoreError(.unusable, "\(source.withoutSecrets.text) has no object key (s3://bucket/key)")
             }
             return s3.object(location, expected: expected)
         case .http, .https: return try client.file(source, expected: nil, isConfined: isConfined)

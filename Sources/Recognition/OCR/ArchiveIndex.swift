@@ -116,7 +116,8 @@ struct ArchiveIndex {
             found.append((SourceOrder.pageKey(of: member.nameBytes), try pages(of: member, entry, reader)))
         }
         if reader.lacksEndMarker {
-            damage = damage ?? "the tar file\(title) has no end marker, and may be cut off after its last member"
+            damage =
+                damage ?? "the tar file\(title) has no end marker, and may be cut off or zeroed after its last member"
         }
         return found.sorted { $0.key.lexicographicallyPrecedes($1.key) }.flatMap(\.entries)
     }

@@ -30,6 +30,7 @@ final class ArchiveReader {
 
     private static let pieceByteCount: Int = 1 << 20
     private static let tarBlockByteCount: Int = 512
+    private static let tarRecordByteCount: Int = 10_240
     /// The fixed part of the header of a ZIP member, which ends with the lengths of its name and its extra field.
     private static let zipHeaderByteCount: Int = 30
     /// The upper half of code page 437, in which a ZIP file has its names unless it says otherwise.
@@ -106,10 +107,14 @@ final class ArchiveReader {
             isLink: found.is_link, isEncrypted: found.is_encrypted)
     }
 
-    /// After the last member of a tar file: whether nothing follows it, as if the file was cut off there.
+    /// After the last member of a tar file: whether nothing follows it, as if the file was cut off there, or more than
+    /// a writer's padding, as if its last members were zeroed.
     var lacksEndMarker: Bool {
         guard kind == .tar || kind == .compressedTar else { return false }
-        return (cursor?.position ?? bytes.count) - Int(book_archive_header_position(handle)) < Self.tarBlockByteCount
+        let rest: Int = (cursor?.position ?? bytes.count) - Int(book_archive_header_position(handle))
+        // Writers fill the last record, which has the usual size or, for tapes, a power of two.
+        let record: Int = max(Self.tarRecordByteCount, bytes.count & -bytes.count)
+        return rest < Self.tarBlockByteCount || kind == .tar && rest >= record + 2 * Self.tarBlockByteCount
     }
 
     /// Other encodings come out wrong, but distinct names stay distinct.
