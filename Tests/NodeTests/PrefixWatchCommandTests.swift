@@ -124,7 +124,6 @@ struct PrefixWatchCommandTests {
                 "Attributes.[ApproximateNumberOfMessages,ApproximateNumberOfMessagesNotVisible]", "--output", "text")
             return left.split(whereSeparator: \.isWhitespace) == ["0", "0"]
         }
-        #expect(node.rows("w").first?["source"] as? String == "s3://scans/in/a +ü.gif")
         // The message of an upload that another one has replaced comes late, or once more.
         let old = #"""
             {"Records":[{"eventName":"ObjectCreated:Put","eventTime":"2026-01-01T00:00:00.000Z","s3":{"bucket":{"name":\#
@@ -136,5 +135,7 @@ struct PrefixWatchCommandTests {
         #expect(watch(node)?["changed"] as? Int == 0)
         #expect(done(node, "w") == 1)
         #expect(watch(node)?["looks"] as? Int == 1)
+        // An export scans the prefix, so it comes last.
+        #expect(node.rows("w").first?["source"] as? String == "s3://scans/in/a +ü.gif")
     }
 }
