@@ -111,6 +111,8 @@ extension OperationContext {
         return try await reading.problem(
             holding: index.holdings(of: reading.keys).held, damage: skipped.first,
             hasForeignLines: index.hasLines(of: reading.foreign.map(\.name))
-        ).map { .missedPages($0.text, hint: $0.hint) }
+        ).map {
+            .missedPages($0.text, hint: skipped.isEmpty ? $0.hint : "restore those segments, or make them readable")
+        }
     }
 }
