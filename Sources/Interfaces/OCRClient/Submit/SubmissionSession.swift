@@ -196,8 +196,10 @@ package final class SubmissionSession: Sendable {
 
     /// Submits everything. Throws what the node refused; nothing was changed if that was the header.
     package func run(_ admin: AdminClient) async throws -> SubmissionTally {
-        // gRPC reports the error of a request's producer as one of its own.
-        do { return try await exchange(admin) } catch { throw filterError.withLock { $0 } ?? error }
+        let result: SubmissionTally
+        do { result = try await exchange(admin) } catch { throw filterError.withLock { $0 } ?? error }
+        if let refusal = filterError.withLock({ $0 }) { throw refusal }
+        return result
     }
 
     private func filtered(_ chunk: [SubmitEntry], batch: String) async throws -> [SubmitEntry] {
@@ -234,10 +236,14 @@ package final class SubmissionSession: Sendable {
             guard let terms = await accepted.first(where: { _ in true }), !Task.isCancelled else { return }
             startFeed(into: chunkInput, terms)
             for await chunk in chunks {
-                message.chunk.entries = try await filtered(chunk, batch: terms.batch).map(\.message)
+                // Ending in order tells the node that the caller was refused, and not cut off.
+                guard let entries = try? await filtered(chunk, batch: terms.batch) else {
+                    return try Task.checkCancellation()
+                }
+                message.chunk.entries = entries.map(\.message)
                 try await writer.write(message)
             }
-            guard terms.recordsSubmissions, !Task.isCancelled, isRead.withLock({ $0 }) else { return }
+            guard !Task.isCancelled, isRead.withLock({ $0 }) else { return }
             message.end = Ocr_V1_SubmitEnd()
             try await writer.write(message)
         } onResponse: { [self] response in
@@ -297,8 +303,6 @@ package final class SubmissionSession: Sendable {
                     case .failed(let source, let failure):
                         tally.withLock { $0.failed += 1 }
                         skip(source, failure.detail)
-                        // An older node would take the entry for a file to read.
-                        guard terms.recordsSubmissions else { return true }
                         filling.add(.rejected(source, failure), byteLimit: Self.chunkByteLimit)
                     case .entry(let entry):
                         if entry.priority != nil { tally.withLock { $0.listsPriorities = true } }

@@ -100,19 +100,19 @@ extension Admissions {
     /// Applies the orders that cover a submission to the new and changed files of a chunk, before it is admitted.
     ///
     /// - Returns: what must run after the chunk's commit.
-    func obeyOrders(_ entries: inout [Submission], of submission: UInt64, in batch: BatchID) async throws
+    func obeyOrders(_ entries: inout [Submission], of submission: UInt64, in batch: Batch) async throws
         -> @Sendable () async throws -> Void
     {
-        let before = JobOrder.all(in: try await changes.submissions(of: batch))
+        let before = JobOrder.all(in: try await changes.submissions(of: batch.id))
         // A cancellation that a sink has passed on is older than every submission of this cluster.
         let inForce: [JobOrder] = before.filter { record, order in
             record.isUnfinished && order.kind != nil && order.covers.contains(submission)
                 && (order.kind != .cancel || record.run > 0)
         }.map(\.order)
         let keys: [JobKey] = entries.map(\.key)
-        if !inForce.isEmpty { entries = try await apply(inForce, to: entries) }
+        if !inForce.isEmpty { entries = try await apply(inForce, to: entries, in: batch) }
         return { [self] in
-            let late: [ClusterModel.Operation.Kind] = JobOrder.all(in: try await changes.submissions(of: batch))
+            let late: [ClusterModel.Operation.Kind] = JobOrder.all(in: try await changes.submissions(of: batch.id))
                 .filter { record, order in
                     order.covers.contains(submission)
                         && !before.contains { $0.record.id == record.id && $0.order.number == order.number }
@@ -133,17 +133,20 @@ extension Admissions {
         "some shards did not respond, so a cancel or relabel could not be applied to new jobs",
         hint: "repeat both commands", kind: .incomplete, code: "incomplete")
 
-    private func apply(_ orders: [JobOrder], to entries: [Submission]) async throws -> [Submission] {
+    private func apply(_ orders: [JobOrder], to entries: [Submission], in batch: Batch) async throws -> [Submission] {
         let (known, missing) = try await questions.details(of: entries.map(\.key))
         guard missing.isEmpty else { throw Self.unansweredOrder }
         return entries.map { entry in
             var epoch: UInt32 = entry.fileEpoch
             // The command itself has changed the jobs that the cluster or its sink had.
-            if let job = known[entry.key] {
-                guard let then = job.fingerprint, entry.specification.fingerprint?.isOther(than: then) == true else {
-                    return entry
-                }
-                epoch = max(epoch, NextEpoch.changedFile(after: job.line.epoch))
+            if let detail = known[entry.key] {
+                let job = JobSpecification(detail, batch: batch.id)
+                let failure: Failure? = detail.line.part.outcome == .pending ? nil : detail.line.part.failure
+                guard !entry.keepsOtherOrigin || job.origin == entry.specification.origin,
+                    job.isOutdated(
+                        by: entry.specification.fingerprint, failure: failure, createdSeconds: batch.createdSeconds)
+                else { return entry }
+                epoch = max(epoch, NextEpoch.changedFile(after: detail.line.epoch))
             } else if entry.sinkEntry != nil {
                 return entry
             }

@@ -107,11 +107,12 @@ package struct Admissions: ClusterUser {
                 // The failure needs a job of its own, or `wait` would not see it.
                 let machine: String = header.isFromRemoteCaller ? "client \(sender ?? "unknown")" : facts.name
                 source = SourceReference(bytes: source.bytes + " (on \(machine))".utf8)
-                reject(
-                    Failure(
-                        .sourceChanged,
-                        "the batch has another file with this path, \(other); "
-                            + "submit this one under another name or to another batch, and cancel this job"))
+                let failure = Failure(
+                    .sourceChanged,
+                    "the batch has another file with this path, \(other); "
+                        + "submit this one under another name or to another batch, and cancel this job")
+                // Clients may share the ID of a submission, so the run of another must not withdraw this.
+                reject(sender.map { RejectedInput.failure(failure, of: InventoryHash.of(Array($0.utf8))) } ?? failure)
                 continue
             }
             if readings[written] == nil {
@@ -156,6 +157,7 @@ package struct Admissions: ClusterUser {
         } else if submissions.isEmpty {
             answer.told.note(Admission())
         } else {
+            answer.applyLateOrders = try await obeyOrders(&submissions, of: submission, in: batch)
             for index in submissions.indices { submissions[index].holdsDrain = holdsDrain }
             answer.reply = loop.enqueue { .submit($0, submissions) }
             guard submissions.contains(where: \.keepsOtherOrigin) else { return answer }
@@ -216,6 +218,8 @@ struct SubmissionAnswer: Sendable {
     var reply: StepLoop.Reply?
     var rejectionReply: StepLoop.Reply?
     var flight: SubmissionWindow.Flight?
+    /// Applies the job commands that arrived while the chunk was in flight.
+    var applyLateOrders: (@Sendable () async throws -> Void)?
     /// Submits the entries again that their primaries have kept for another origin.
     var resubmitClashes: (@Sendable () async throws -> SubmissionAnswer)?
 
@@ -225,6 +229,7 @@ struct SubmissionAnswer: Sendable {
         if let reply {
             let admission: Admission = try await Self.admission(reply)
             progress.note(admission)
+            try await applyLateOrders?()
             if admission.otherOrigin > 0, let second = try await resubmitClashes?() {
                 let (more, keys) = try await second.settled()
                 progress.knownCount += more.knownCount

@@ -92,11 +92,11 @@ actor SubmissionIntake {
         if listing == nil { try await open(prefixes, first: nil, mayShrink: true) }
     }
 
-    /// An ID that no running list has. A list that was cut before its first entry is repeated by the next one.
+    /// An ID that no running list has. A list that was cut before its first entry is repeated by the next one
+    /// that names the same sources.
     private func provisionalID(of recipe: Ocr_V1_SubmitRecipe) async throws -> UInt64 {
-        let ids: [UInt64] = (0..<Self.provisionalLimit).map {
-            Ocr_V1_SubmitRecipe.id(InventoryHash.of(recipe.id(), $0))
-        }
+        let seed: UInt64 = omitted.reduce(recipe.id()) { InventoryHash.of($1.bytes, seed: $0) }
+        let ids: [UInt64] = (0..<Self.provisionalLimit).map { Ocr_V1_SubmitRecipe.id(InventoryHash.of(seed, $0)) }
         let known: [UInt64: SubmissionRecord] = try await admissions.changes.submissions(of: batch.id)
         let unfinished: [SubmissionRecord] = ids.compactMap { known[$0] }.filter(\.isUnfinished)
         guard !unfinished.isEmpty else { return ids[0] }
