@@ -7,6 +7,7 @@ import Testing
 
 @Suite(.computes) struct ReaderKeysTests {
     private static let endpoint = "[readers.a]\nurl = \"http://h/v1\"\nmodel = \"m\"\n"
+    private static let program = "[readers.a]\ncommand = [\"/r\"]\n"
 
     private static func parse(_ text: String) throws(ConfigurationError) -> NodeConfiguration {
         try NodeConfiguration.parse(bytes: Array(text.utf8), path: "x")
@@ -55,6 +56,21 @@ import Testing
         #expect(readers["paddle"]?.parallelCount == 2)
     }
 
+    @Test func `an engine with a key may say that it has no limit`() throws {
+        let reader = try Self.parse(Self.endpoint + "key_file = \"/k\"\nspending_limit = \"none\"").readers["a"]
+        #expect(try #require(reader).dollarLimit == nil)
+    }
+
+    @Test(arguments: [
+        (endpoint, false), ("", false), (program + "price_per_page = 1", false), (program + "sandbox = \"off\"", false),
+        (program, true),
+    ])
+    func `only a free and sandboxed program can be the default`(table: String, applies: Bool) throws {
+        let configuration: NodeConfiguration = try Self.parse("[ocr]\nreader = \"a\"\n" + table)
+        #expect(configuration.profile.reader == (applies ? "a" : nil))
+        #expect((configuration.defaultReaderProblem == nil) == applies)
+    }
+
     @Test(
         "says what is wrong with a reader, and where",
         arguments: [
@@ -71,6 +87,9 @@ import Testing
             ("[readers.a]\ncommand = [\"/r\"]\nparallel = 500", "x:3: [readers.a] parallel: is 500"),
             ("[readers.\"A b\"]\ncommand = [\"/r\"]", "x:1: [readers.A b]: is not a valid name for a fallback engine"),
             ("[readers.a]\ncommand = [\"/r\"]\npreset = \"gemini\"", "x:3: [readers.a] preset: is in a table"),
+            (endpoint + "key_file = \"/k\"", "x:1: [readers.a] spending_limit: is missing"),
+            (endpoint + "key_file = \"/k\"\nspending_limit = 0", "x:5: [readers.a] spending_limit: is missing or 0"),
+            (endpoint + "spending_limit = \"5\"", "x:4: [readers.a] spending_limit: is \"5\""),
             (endpoint + "preset = \"qwen\"", "x:4: [readers.a] preset: is \"qwen\""),
             (endpoint + "image_side = 100", "x:4: [readers.a] image_side: is 100"),
             (endpoint + "request = \"{}\"", "x:4: [readers.a] request: is a text"),

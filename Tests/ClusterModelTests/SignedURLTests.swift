@@ -12,10 +12,24 @@ import Testing
         ("https://host/a?Expires=1&Signature=s&Key-Pair-Id=k", "https://host/a"),
         ("https://host/a.tif?token=0123456789abcdef", "https://host/a.tif"),
         ("https://host/get?signature=Cod.12&access_token=s", "https://host/get?signature=Cod.12"),
+        ("https://host/a.tif?token=abc", "https://host/a.tif"),
+        ("ftp://user:pw@host/a.tif", "ftp://host/a.tif"),
+        ("s3://key:se/cret@bucket/a.tif", "s3://bucket/a.tif"),
+        ("s3://bucket/a:/b:c@d.tif", "s3://bucket/a:/b:c@d.tif"),
         ("/scans/a?password=b.tif", "/scans/a?password=b.tif"),
     ])
     func `a name has no secret and keeps what identifies the file`(url: String, name: String) {
         #expect(SourceReference(bytes: Array(url.utf8)).withoutSecrets.text == name)
+    }
+
+    @Test(arguments: [
+        ("'smb://u:p@w@h/a' and /x/HTTP:/u:1@h:80/b", "'smb://h/a' and /x/HTTP:/h:80/b"),
+        ("http://h:80/a@2x.png", "http://h:80/a@2x.png"), ("http://[::1]/a@b", "http://[::1]/a@b"),
+        ("http://h: ask me@home", "http://h: ask me@home"), ("http://", "http://"),
+    ])
+    func `an error has no password`(message: String, shown: String) {
+        let error = OperationError(message, hint: message)
+        #expect(error.message == shown && error.hint == shown)
     }
 
     @Test func `a token that may identify the file is hidden, and still tells files apart`() {

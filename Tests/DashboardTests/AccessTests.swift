@@ -1,4 +1,6 @@
 import ClusterModel
+import Glibc
+import NIOCore
 import TestHarness
 import Testing
 
@@ -22,7 +24,41 @@ import Testing
     ])
     func `a port of this machine lets in who calls it by one of its own names`(host: String) {
         let rules = AccessRules(tokens: nil, isLoopback: true, names: ["OCR.lan"])
-        #expect(rules.judge(Self.visit(host)) == .allowed(.operating))
+        #expect(rules.judge(AccessRules.Visit(host: host, isFromOwner: true)) == .allowed(.operating))
+    }
+
+    @Test func `other users of this machine need a token, and so does the owner where tokens are required`() {
+        var rules = AccessRules(tokens: nil, isLoopback: true, names: [])
+        #expect(rules.judge(Self.visit("localhost")) == .needsToken)
+        rules.tokens = Self.tokens
+        #expect(rules.judge(Self.visit("localhost", token: Self.tokens.read)) == .allowed(.reading))
+        let owner = AccessRules.Visit(host: "localhost", isFromOwner: true)
+        #expect(rules.judge(owner) == .allowed(.operating))
+        #expect(AccessRules(tokens: Self.tokens, isLoopback: true, names: []).judge(owner) == .needsToken)
+    }
+
+    @Test(arguments: ["127.0.0.1", "::1"])
+    func `a connection has an owner only while its socket is open`(host: String) throws {
+        func address(of descriptor: CInt) throws -> SocketAddress {
+            var (address, size) = ([UInt8](repeating: 0, count: 28), socklen_t(28))
+            address.withUnsafeMutableBytes {
+                _ = getsockname(descriptor, $0.baseAddress?.assumingMemoryBound(to: sockaddr.self), &size)
+            }
+            return try SocketAddress(ipAddress: host, port: Int(address[2]) << 8 | Int(address[3]))
+        }
+        let type = CInt(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue)
+        let family: CInt = host == "::1" ? AF_INET6 : AF_INET
+        let (listener, caller) = (socket(family, type, 0), socket(family, type, 0))
+        defer { close(listener) }
+        try #require(SocketAddress(ipAddress: host, port: 0).withSockAddr { bind(listener, $0, socklen_t($1)) } == 0)
+        try #require(listen(listener, 1) == 0)
+        let server: SocketAddress = try address(of: listener)
+        try #require(server.withSockAddr { connect(caller, $0, socklen_t($1)) } == 0)
+        let client: SocketAddress = try address(of: caller)
+        #expect(SocketOwner.user(of: client, connectedTo: server) == geteuid())
+        #expect(SocketOwner.user(of: server, connectedTo: try SocketAddress(ipAddress: host, port: 1)) == nil)
+        close(caller)
+        #expect(SocketOwner.user(of: client, connectedTo: server) == nil)
     }
 
     @Test(arguments: [
