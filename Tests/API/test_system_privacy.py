@@ -9,7 +9,7 @@ import socket
 import stat
 from pathlib import Path
 
-from api_nodes import LIMIT_SECONDS, SCAN, SCAN_WORD
+from api_nodes import LIMIT_SECONDS, SCAN, SCAN_WORD, Node, WebServer
 from documents import DocumentTest
 
 STRANGER = 65534
@@ -82,6 +82,13 @@ class Privacy(DocumentTest):
         said += self.ocr("export", *self.batch, "--allow-failed").stdout + (self.node.folder / "log").read_text()
         self.assertIn("ftp://127.0.0.1/a.gif", said)
         self.assertNotIn("hush", said)
+
+    def test_the_api_answers_with_the_job_of_a_url_and_not_with_its_password(self) -> None:
+        server = WebServer(self.addCleanup)
+        node = Node(self.folder / "n", self.addCleanup, f'[api]\nsources = ["{server.url}"]\n')
+        url = server.url + "/a.gif"
+        [job] = node.json("POST", "/v1/batches", json={"sources": [url.replace("//", "//clerk:hush@")]})["jobs"]
+        self.assertEqual([job["source"], node.json("GET", f"/v1/jobs/{job['id']}")["source"]], [url, url])
 
     def test_an_edited_output_file_is_kept(self) -> None:
         self.ocr("run", "in", "-o", "all.txt")

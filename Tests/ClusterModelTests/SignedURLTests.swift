@@ -13,6 +13,8 @@ import Testing
         ("https://host/a.tif?token=0123456789abcdef", "https://host/a.tif"),
         ("https://host/get?signature=Cod.12&access_token=s", "https://host/get?signature=Cod.12"),
         ("https://host/a.tif?token=abc", "https://host/a.tif"),
+        ("https://user:p/w@host/a.tif", "https://host/a.tif"),
+        ("https://host:8443/a@2x.tif", "https://host:8443/a@2x.tif"),
         ("ftp://user:pw@host/a.tif", "ftp://host/a.tif"),
         ("s3://key:se/cret@bucket/a.tif", "s3://bucket/a.tif"),
         ("s3://bucket/a:/b:c@d.tif", "s3://bucket/a:/b:c@d.tif"),

@@ -34,17 +34,14 @@ package struct SignedURL: Hashable, Comparable, Sendable, CustomStringConvertibl
 extension SourceReference {
     /// A URL without its user and password and, for http(s), its signature. A path stays as it is.
     package var withoutSecrets: SourceReference {
-        guard let scheme = remoteScheme, !scheme.isObjectStore else {
-            // The key of an object may contain anything.
-            let isPlain: Bool =
-                isPath
-                || !bytes.drop { $0 != URLPasswords.slash }.dropFirst(2).prefix { $0 != URLPasswords.slash }.contains(
-                    URLPasswords.colon)
-            return isPlain ? self : SourceReference(bytes: URLPasswords.removed(from: bytes))
+        guard let scheme = remoteScheme else {
+            return isPath ? self : SourceReference(bytes: URLPasswords.removed(from: bytes))
         }
         let rest: ArraySlice<UInt8> = bytes.dropFirst(scheme.prefix.utf8.count)
+        let afterPassword: Int = URLPasswords.end(in: rest) ?? rest.startIndex
+        if scheme.isObjectStore { return SourceReference(bytes: Array(scheme.prefix.utf8) + bytes[afterPassword...]) }
         let authority: ArraySlice<UInt8> = rest.prefix { !"/?#".utf8.contains($0) }
-        let host: Int = authority.lastIndex(of: UInt8(ascii: "@")).map { $0 + 1 } ?? authority.startIndex
+        let host: Int = authority.lastIndex(of: UInt8(ascii: "@")).map { $0 + 1 } ?? afterPassword
         let location: ArraySlice<UInt8> = bytes[host...].prefix { $0 != UInt8(ascii: "?") }
         var name: [UInt8] = Array(scheme.prefix.utf8) + location
         guard location.endIndex < bytes.endIndex else { return SourceReference(bytes: name) }
@@ -57,8 +54,8 @@ extension SourceReference {
 
 /// Finds "user:password@" in URLs of any scheme, including those that are malformed or were taken for a path.
 package enum URLPasswords {
-    fileprivate static let slash: UInt8 = UInt8(ascii: "/")
-    fileprivate static let colon: UInt8 = UInt8(ascii: ":")
+    private static let slash: UInt8 = UInt8(ascii: "/")
+    private static let colon: UInt8 = UInt8(ascii: ":")
 
     /// A message without the users and passwords of its URLs.
     package static func removed(from text: String) -> String {
@@ -73,15 +70,21 @@ package enum URLPasswords {
             guard byte == colon, rest.first == slash else { continue }
             kept += rest.prefix { $0 == slash }
             rest = rest.drop { $0 == slash }
-            let url: ArraySlice<UInt8> = rest.prefix(Limits.sourceByteCount).prefix { $0 > UInt8(ascii: " ") }
-            let authority: ArraySlice<UInt8> = url.prefix { !"/?#".utf8.contains($0) }
-            guard let divider = authority.firstIndex(of: colon), authority.first != UInt8(ascii: "[") else { continue }
-            // What is no port is a password, which may well contain a slash.
-            let isPort: Bool = authority[(divider + 1)...].allSatisfy("0123456789".utf8.contains)
-            let end: Int? = authority.lastIndex(of: UInt8(ascii: "@")) ?? url.firstIndex(of: UInt8(ascii: "@"))
-            if let end, end > divider, !isPort { rest = rest[(end + 1)...] }
+            rest = rest[(end(in: rest) ?? rest.startIndex)...]
         }
         return kept
+    }
+
+    /// The index after the "user:password@" with which a text begins, if it does.
+    fileprivate static func end(in text: ArraySlice<UInt8>) -> Int? {
+        let url: ArraySlice<UInt8> = text.prefix(Limits.sourceByteCount).prefix { $0 > UInt8(ascii: " ") }
+        let authority: ArraySlice<UInt8> = url.prefix { !"/?#".utf8.contains($0) }
+        // What is no port is a password, which may well contain a slash.
+        guard let divider = authority.firstIndex(of: colon), authority.first != UInt8(ascii: "["),
+            !authority[(divider + 1)...].allSatisfy("0123456789".utf8.contains),
+            let last = authority.lastIndex(of: UInt8(ascii: "@")) ?? url.firstIndex(of: UInt8(ascii: "@"))
+        else { return nil }
+        return last > divider ? last + 1 : nil
     }
 }
 

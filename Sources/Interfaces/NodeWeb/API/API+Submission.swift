@@ -182,7 +182,7 @@ private final class Receipt: Sendable {
         state.withLock { state in
             state.replicas = min(state.replicas, replicas)
             for entry in entries.prefix(Limits.submissionChunkCount - state.jobs.count) {
-                let source = entry.source
+                let source: SourceReference = entry.source.withoutSecrets
                 let key: JobKey = JobKeys.key(batch: batch.id, source: source, pages: .all)
                 state.jobs.append(.object([("id", .text(key.description)), ("source", .text(source.text))]))
             }
