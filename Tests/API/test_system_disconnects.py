@@ -89,10 +89,10 @@ class Disconnects(APITest):
             """,
         )
 
-    def send(self, request: str, body: bytes = b"", version: str = "1.1") -> socket.socket:
+    def send(self, request: str, body: bytes = b"", version: str = "1.1", header: str = "") -> socket.socket:
         connection = socket.create_connection(("127.0.0.1", self.node.port), LIMIT_SECONDS)
         self.addCleanup(connection.close)
-        head = f"{request} HTTP/{version}\r\nHost: 127.0.0.1\r\nContent-Length: {len(body)}\r\n\r\n"
+        head = f"{request} HTTP/{version}\r\nHost: 127.0.0.1\r\n{header}Content-Length: {len(body)}\r\n\r\n"
         connection.sendall(head.encode() + body)
         return connection
 
@@ -182,8 +182,10 @@ class Disconnects(APITest):
         submission = self.send("POST /v1/batches", body)
         self.assertEqual(self.server.next_event(), "held")
         submission.close()
+        # A socket that is closed at once has no owner when the node looks.
+        token = json.loads(node.run("http-token", "--json"))["read"]
         for path in ("/v1/batches/paused", f"/v1/jobs/{job}"):
-            self.send(f"GET {path}?wait=55").close()
+            self.send(f"GET {path}?wait=55", header=f"Authorization: Bearer {token}\r\n").close()
         until("both are given up", lambda: all(node.request_count(name, 499) for name in ("getBatch", "getJob")))
         self.server.is_open.set()
         until("the submission has ended", lambda: node.request_count("submitSources", 202) == 1)
