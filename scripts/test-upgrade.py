@@ -176,8 +176,7 @@ class Upgrade:
         result = execute(node.binary, "search", f"q{word[1:]}~", "--batch", "before", "--json", *node.flags)
         found = sorted(json.loads(line)["source"] for line in result.stdout.splitlines())
         is_whole = (result.returncode, found) == (0, sorted(self.submitted["before"]))
-        is_mixed = any(other.binary == self.old for other in self.nodes)
-        require(is_whole or (is_mixed and result.returncode == 2 and "older version" in result.stderr),
+        require(is_whole,
                 f"{node.name}: a near search found {len(found)} pages, status {result.returncode}: {result.stderr}")
 
     def await_membership(self) -> None:

@@ -1,6 +1,7 @@
 // The options of a batch in messages.
 
 import ClusterModel
+import SwiftProtobuf
 import TestHarness
 import Testing
 
@@ -33,5 +34,17 @@ import Testing
         var message = CoordinationCodec.encode(batch(.standard))
         message.options = []
         #expect(try CoordinationCodec.decode(message) == batch(.standard))
+    }
+
+    @Test func `a request with options that are not pairs is refused, and never ignored`() throws {
+        let qualityField: [UInt8] = [10 << 3 | 2, 6] + "better".utf8
+        var submit = try Ocr_V1_ProfileMessage(serializedBytes: qualityField)
+        var redo = try Ocr_V1_RedoRequest(serializedBytes: qualityField)
+        #expect(throws: OperationError.self) { try submit.applied(to: .standard) }
+        #expect(throws: OperationError.self) { try redo.asked }
+
+        (submit.options, redo.options) = (.init(["quality": "better"]), .init(["quality": "better"]))
+        #expect(try submit.applied(to: .standard) == Profile(quality: .better))
+        #expect(try redo.asked == ["quality": "better"])
     }
 }

@@ -1,7 +1,6 @@
 // The name under which a cluster distributes a model of `adapt` (docs/internals/workers.md#adapted-models).
 //
-// The digest is part of a job's language. Scheduling, deduplication and results therefore keep two models of one name apart,
-// and a node of an earlier release, which has no such file, takes no such job.
+// The digest is part of a job's language. Scheduling, deduplication and results therefore keep two models of one name apart.
 
 /// One version of an adapted model, written `NAME@DIGEST`.
 package struct AdaptedModel: Hashable, Comparable, Sendable, CustomStringConvertible {

@@ -39,7 +39,7 @@ package struct FilePart: Hashable, Sendable {
     package var damage: JobDamage?
     /// Pages of the whole file, where the job's result is at hand.
     package var filePageCount: Int?
-    /// `SourceFingerprint.version`; nil without a fingerprint, and from nodes and sinks before 0.3.
+    /// `SourceFingerprint.version`; nil without a fingerprint, and from sinks before 0.3.
     package var version: UInt64?
     /// The SHA-256 of the file that was recognised, if its result is at hand.
     package var content: [UInt8]?

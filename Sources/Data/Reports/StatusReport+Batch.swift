@@ -1,4 +1,4 @@
-// `status --batch`. Every status carries all batches, so this also works with a node of an earlier release.
+// `status --batch`. Every status carries all batches.
 
 import ClusterModel
 

@@ -171,7 +171,6 @@ private struct BackupRun: Sendable {
         while let message = try await stream.next() {
             if case .summary(let summary) = message.kind { sent = summary.rows }
             guard case .row(let row) = message.kind else { continue }
-            guard row.hasRecord else { throw Self.olderNode }
             rows += 1
             let job: Ocr_V1_CopyMessage = BackupCodec.job(of: row)
             languages.insert(job.record.specification.language)
@@ -197,7 +196,6 @@ private struct BackupRun: Sendable {
     private func checked(
         _ header: Ocr_V1_ExportHeader, _ listed: BatchStatus, mayWait: Bool
     ) throws -> Ocr_V1_BackupBatch {
-        guard header.hasBackup else { throw Self.olderNode }
         var batch: Ocr_V1_BackupBatch = header.backup
         batch.wasRunning = listed.pending + listed.running > 0 || listed.total != header.counts.total
         let completeness = CompletenessReport(header.counts.completeness)
@@ -216,8 +214,4 @@ private struct BackupRun: Sendable {
     private func write(_ blocks: [Ocr_V1_BackupBlock]) async throws {
         try await queue.run { [writer] in for block in blocks { try writer?.write(block) } }
     }
-
-    private static let olderNode = OperationError(
-        "a node runs a version that does not support backups",
-        hint: "finish the upgrade; `node status` shows the versions")
 }

@@ -51,7 +51,7 @@ extension Ocr_V1_CompletenessStatus {
         }
     }
 
-    /// Nil if a node before 0.2 has answered. A state or reason of a later version is unknown, never complete.
+    /// Nil in an answer that does not judge it. A state or reason of a later version is unknown, never complete.
     package var value: Completeness? {
         switch state {
         case "": nil

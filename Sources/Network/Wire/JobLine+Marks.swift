@@ -1,4 +1,4 @@
-// Records of earlier releases have no fields for unread pages and rejected inputs, and those releases replicate ours. So both
+// Stored records have no fields for unread pages and rejected inputs. Both
 // are marks inside a record's reason (`JobDamage`, `RejectedInput`), and commands get them decoded here.
 
 import ClusterModel

@@ -39,7 +39,9 @@ extension Ocr_V1_ProfileMessage {
 
 extension Ocr_V1_RedoRequest {
     /// The options that a second pass changes, by the names of `Profile.options`.
-    package var asked: [String: String] { Dictionary(options.map { ($0.name, $0.value) }) { _, last in last } }
+    package var asked: [String: String] {
+        get throws(OperationError) { try options.asked(beside: unknownFields) }
+    }
 }
 
 extension Ocr_V1_BatchDetail {

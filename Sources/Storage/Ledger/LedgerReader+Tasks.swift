@@ -32,7 +32,7 @@ extension SubmissionRecord {
 
     /// Whether this record holds a webhook that has yet to be delivered.
     ///
-    /// A webhook is stored as a repair that is never open, so that verdicts, sinks and nodes of version 0.1 ignore it.
+    /// A webhook is stored as a repair that is never open, so that verdicts and sinks ignore it.
     package var isDueWebhook: Bool { kind == .repair && state == .finished && command == Self.webhookCommand }
 }
 

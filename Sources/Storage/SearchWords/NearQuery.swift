@@ -62,7 +62,7 @@ package struct NearQuery: Sendable {
         }
     }
 
-    /// Whether the query has a `~`, which a node before 0.3 would ignore.
+    /// Whether the query has a `~`.
     package var hasMarks: Bool { !marks.isEmpty }
 
     /// The query without any `~`.

@@ -424,8 +424,7 @@ package struct Operation: Hashable, Sendable {
         case retry(onlyFailed: Bool)
         /// Pending jobs become cancelled.
         case cancel
-        /// Failed jobs become cancelled, keep their reason, and no longer fail their batch. Select only jobs that are known
-        /// to have failed: a node before 0.4 takes it for `cancel`.
+        /// Failed jobs become cancelled, keep their reason, and no longer fail their batch.
         case dismiss
         /// Jobs whose source matches the pattern (`*`, `?`, over the whole source) get another language, in the next
         /// epoch; finished ones only with `redo`.

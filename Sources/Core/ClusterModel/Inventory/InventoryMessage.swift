@@ -1,5 +1,4 @@
-// The messages that replicate batch inventories between nodes. Releases before 0.2 do not know them and are not sent
-// any.
+// The messages that replicate batch inventories between nodes.
 
 /// One step in comparing or announcing inventories.
 package enum InventoryMessage: Hashable, Sendable {

@@ -86,7 +86,6 @@ package struct BatchDetail: Sendable {
 /// The batches of a cluster.
 package struct BatchList: Sendable {
     package var batches: [BatchDetail] = []
-    /// A node before 0.4 reports none.
     package var removed: [(name: String, createdSeconds: Int64)] = []
 
     package init() {}
@@ -108,7 +107,7 @@ package struct CompletenessReport: Sendable {
     package var repairProblem: String?
     /// Missing jobs that a repair may have restored.
     package var unproven: UInt64 = 0
-    /// Nil from a node before 0.2.
+    /// Nil in an answer that does not judge it.
     package var value: Completeness?
 
     package init() {}

@@ -77,7 +77,7 @@ function attention(troubles) {
 
 /** @param {{at: number, per_second: number, pages_per_second: number | null}[]} curve */
 function curveSection(curve) {
-  // Nodes before 0.2 count only jobs.
+  // A point has no pages if a node did not report them.
   const paged = curve.filter((point) => point.pages_per_second !== null);
   const hasPages = paged.length >= 2 && paged.at(-1) === curve.at(-1);
   const points = (hasPages ? paged : curve).map((point) => ({ at: point.at, value: (hasPages ? point.pages_per_second : point.per_second) ?? 0 }));

@@ -213,18 +213,8 @@ private final class RunOperation: Sendable {
         list.sources = input.sources
         let feed = try await context.feed(list)
         return try await withNode(worker) { [self] admin in
-            var header = try self.header(input, name, outputs: request.kinds.map(\.preferredOutput))
-            var batch: RunBatch
-            do {
-                batch = try await findBatch(header, feed, admin)
-            } catch
-                where request.kinds.contains(.pdf)
-                && ["option-unknown", "output-unknown"].contains(OperationError(from: error).code)
-            {
-                // A member of release 0.1 knows only the self-contained PDF.
-                header = try self.header(input, name, outputs: request.kinds.map(\.output))
-                batch = try await findBatch(header, feed, admin)
-            }
+            let header = try self.header(input, name, outputs: request.kinds.map(\.preferredOutput))
+            var batch = try await findBatch(header, feed, admin)
             if worker.isExclusive { try await batch.cancelOthers(admin) }
             if request.comparesChecksums, !batch.isNew { try await readChecksums(of: batch, admin) }
             let unlisted: SubmissionError? = try await select(input.prefixes, in: batch, feed)

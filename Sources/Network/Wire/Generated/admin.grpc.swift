@@ -491,8 +491,7 @@ extension Ocr_V1_Admin {
         /// >
         /// > Header first, then chunks of at most 1,000 entries. The header and each chunk are answered by one SubmitProgress,
         /// > in order, a chunk only after it is committed. A refusal of the header is an error of the call: nothing was changed.
-        /// > If the answer to the header has `records_submissions`, the client closes with a SubmitEnd; further answers then
-        /// > carry `unfinished` or `listing`.
+        /// > The client closes with a SubmitEnd; further answers then carry `unfinished` or `listing`.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Ocr_V1_SubmitMessage` messages.
@@ -968,8 +967,7 @@ extension Ocr_V1_Admin {
         /// >
         /// > Header first, then chunks of at most 1,000 entries. The header and each chunk are answered by one SubmitProgress,
         /// > in order, a chunk only after it is committed. A refusal of the header is an error of the call: nothing was changed.
-        /// > If the answer to the header has `records_submissions`, the client closes with a SubmitEnd; further answers then
-        /// > carry `unfinished` or `listing`.
+        /// > The client closes with a SubmitEnd; further answers then carry `unfinished` or `listing`.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Ocr_V1_SubmitMessage` messages.
@@ -1443,8 +1441,7 @@ extension Ocr_V1_Admin {
         /// >
         /// > Header first, then chunks of at most 1,000 entries. The header and each chunk are answered by one SubmitProgress,
         /// > in order, a chunk only after it is committed. A refusal of the header is an error of the call: nothing was changed.
-        /// > If the answer to the header has `records_submissions`, the client closes with a SubmitEnd; further answers then
-        /// > carry `unfinished` or `listing`.
+        /// > The client closes with a SubmitEnd; further answers then carry `unfinished` or `listing`.
         ///
         /// - Parameters:
         ///   - request: A stream of `Ocr_V1_SubmitMessage` messages.
@@ -2971,8 +2968,7 @@ extension Ocr_V1_Admin {
         /// >
         /// > Header first, then chunks of at most 1,000 entries. The header and each chunk are answered by one SubmitProgress,
         /// > in order, a chunk only after it is committed. A refusal of the header is an error of the call: nothing was changed.
-        /// > If the answer to the header has `records_submissions`, the client closes with a SubmitEnd; further answers then
-        /// > carry `unfinished` or `listing`.
+        /// > The client closes with a SubmitEnd; further answers then carry `unfinished` or `listing`.
         ///
         /// - Parameters:
         ///   - request: A streaming request producing `Ocr_V1_SubmitMessage` messages.
@@ -3618,8 +3614,7 @@ extension Ocr_V1_Admin {
         /// >
         /// > Header first, then chunks of at most 1,000 entries. The header and each chunk are answered by one SubmitProgress,
         /// > in order, a chunk only after it is committed. A refusal of the header is an error of the call: nothing was changed.
-        /// > If the answer to the header has `records_submissions`, the client closes with a SubmitEnd; further answers then
-        /// > carry `unfinished` or `listing`.
+        /// > The client closes with a SubmitEnd; further answers then carry `unfinished` or `listing`.
         ///
         /// - Parameters:
         ///   - request: A streaming request producing `Ocr_V1_SubmitMessage` messages.
@@ -4507,8 +4502,7 @@ extension Ocr_V1_Admin.ClientProtocol {
     /// >
     /// > Header first, then chunks of at most 1,000 entries. The header and each chunk are answered by one SubmitProgress,
     /// > in order, a chunk only after it is committed. A refusal of the header is an error of the call: nothing was changed.
-    /// > If the answer to the header has `records_submissions`, the client closes with a SubmitEnd; further answers then
-    /// > carry `unfinished` or `listing`.
+    /// > The client closes with a SubmitEnd; further answers then carry `unfinished` or `listing`.
     ///
     /// - Parameters:
     ///   - request: A streaming request producing `Ocr_V1_SubmitMessage` messages.
@@ -5273,8 +5267,7 @@ extension Ocr_V1_Admin.ClientProtocol {
     /// >
     /// > Header first, then chunks of at most 1,000 entries. The header and each chunk are answered by one SubmitProgress,
     /// > in order, a chunk only after it is committed. A refusal of the header is an error of the call: nothing was changed.
-    /// > If the answer to the header has `records_submissions`, the client closes with a SubmitEnd; further answers then
-    /// > carry `unfinished` or `listing`.
+    /// > The client closes with a SubmitEnd; further answers then carry `unfinished` or `listing`.
     ///
     /// - Parameters:
     ///   - metadata: Additional metadata to send, defaults to empty.

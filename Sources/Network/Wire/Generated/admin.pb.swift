@@ -694,7 +694,7 @@ package nonisolated struct Ocr_V1_WorkStatus: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-/// Whether an answer covers every job that was submitted (Completeness). Nodes before 0.2 leave it out.
+/// Whether an answer covers every job that was submitted (Completeness).
 package nonisolated struct Ocr_V1_CompletenessStatus: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -869,7 +869,7 @@ package nonisolated struct Ocr_V1_BatchStatus: @unchecked Sendable {
     set {_uniqueStorage()._selector = newValue}
   }
 
-  /// Submitted files, however many jobs they were split into. Left out by nodes before 0.2, and for a second pass.
+  /// Submitted files, however many jobs they were split into. Left out for a second pass.
   package var files: UInt64 {
     get {_storage._files ?? 0}
     set {_uniqueStorage()._files = newValue}
@@ -879,7 +879,7 @@ package nonisolated struct Ocr_V1_BatchStatus: @unchecked Sendable {
   /// Clears the value of `files`. Subsequent reads from it will return its default value.
   package mutating func clearFiles() {_uniqueStorage()._files = nil}
 
-  /// Pages that the done jobs have read. Left out by nodes before 0.2, and while a node is counting them.
+  /// Pages that the done jobs have read. Left out while a node is counting them.
   package var pages: UInt64 {
     get {_storage._pages ?? 0}
     set {_uniqueStorage()._pages = newValue}
@@ -889,7 +889,7 @@ package nonisolated struct Ocr_V1_BatchStatus: @unchecked Sendable {
   /// Clears the value of `pages`. Subsequent reads from it will return its default value.
   package mutating func clearPages() {_uniqueStorage()._pages = nil}
 
-  /// The quality level of its jobs; left out by older nodes.
+  /// The quality level of its jobs.
   package var quality: String {
     get {_storage._quality ?? String()}
     set {_uniqueStorage()._quality = newValue}
@@ -1492,7 +1492,7 @@ package nonisolated struct Ocr_V1_NodeStatus: @unchecked Sendable {
     set {_uniqueStorage()._modelDigests = newValue}
   }
 
-  /// Pages that its workers have recognised per second, over the last minute. Nodes before 0.2 leave it out.
+  /// Pages that its workers have recognised per second, over the last minute.
   package var pagesPerSecond: Double {
     get {_storage._pagesPerSecond ?? 0}
     set {_uniqueStorage()._pagesPerSecond = newValue}
@@ -1792,7 +1792,7 @@ package nonisolated struct Ocr_V1_SubmitRecipe: Sendable {
   /// When it finished, in nanoseconds since 1970.
   package var endedNanoseconds: Int64 = 0
 
-  /// From a client before 0.2, which sends neither its rules nor which source is a manifest.
+  /// Stored for a client before 0.2, which sent neither its rules nor which source is a manifest.
   package var unspecified: Bool = false
 
   /// The patterns of --include and --exclude.
@@ -2020,7 +2020,7 @@ package nonisolated struct Ocr_V1_SubmitHeader: @unchecked Sendable {
     set {_uniqueStorage()._sources = newValue}
   }
 
-  /// Left out by clients before 0.2.
+  /// A header without it is refused: it comes from a command that is too old.
   package var recipe: Ocr_V1_SubmitRecipe {
     get {_storage._recipe ?? Ocr_V1_SubmitRecipe()}
     set {_uniqueStorage()._recipe = newValue}
@@ -2055,103 +2055,12 @@ package nonisolated struct Ocr_V1_ProfileMessage: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Tesseract page segmentation mode; left out: 3, or that of the batch if it exists.
-  package var pageSegmentationMode: UInt32 {
-    get {_pageSegmentationMode ?? 0}
-    set {_pageSegmentationMode = newValue}
-  }
-  /// Returns true if `pageSegmentationMode` has been explicitly set.
-  package var hasPageSegmentationMode: Bool {self._pageSegmentationMode != nil}
-  /// Clears the value of `pageSegmentationMode`. Subsequent reads from it will return its default value.
-  package mutating func clearPageSegmentationMode() {self._pageSegmentationMode = nil}
-
-  /// Left out: that of the image.
-  package var dpi: UInt32 {
-    get {_dpi ?? 0}
-    set {_dpi = newValue}
-  }
-  /// Returns true if `dpi` has been explicitly set.
-  package var hasDpi: Bool {self._dpi != nil}
-  /// Clears the value of `dpi`. Subsequent reads from it will return its default value.
-  package mutating func clearDpi() {self._dpi = nil}
-
-  /// "text", …; empty: text, or those of the batch if it exists.
-  package var outputs: [String] = []
-
-  /// "fast" or "best"; left out: fast, or those of the batch if it exists.
-  package var models: String {
-    get {_models ?? String()}
-    set {_models = newValue}
-  }
-  /// Returns true if `models` has been explicitly set.
-  package var hasModels: Bool {self._models != nil}
-  /// Clears the value of `models`. Subsequent reads from it will return its default value.
-  package mutating func clearModels() {self._models = nil}
-
-  /// Find pages that lie on their side or head, and turn them upright; straighten those that are askew.
-  package var rotatePages: Bool {
-    get {_rotatePages ?? false}
-    set {_rotatePages = newValue}
-  }
-  /// Returns true if `rotatePages` has been explicitly set.
-  package var hasRotatePages: Bool {self._rotatePages != nil}
-  /// Clears the value of `rotatePages`. Subsequent reads from it will return its default value.
-  package mutating func clearRotatePages() {self._rotatePages = nil}
-
-  package var deskew: Bool {
-    get {_deskew ?? false}
-    set {_deskew = newValue}
-  }
-  /// Returns true if `deskew` has been explicitly set.
-  package var hasDeskew: Bool {self._deskew != nil}
-  /// Clears the value of `deskew`. Subsequent reads from it will return its default value.
-  package mutating func clearDeskew() {self._deskew = nil}
-
-  /// "plain" or "better"; left out: plain, or that of the batch if it exists.
-  package var quality: String {
-    get {_quality ?? String()}
-    set {_quality = newValue}
-  }
-  /// Returns true if `quality` has been explicitly set.
-  package var hasQuality: Bool {self._quality != nil}
-  /// Clears the value of `quality`. Subsequent reads from it will return its default value.
-  package mutating func clearQuality() {self._quality = nil}
-
-  /// Read pages with large letters at a smaller size.
-  package var shrink: Bool {
-    get {_shrink ?? false}
-    set {_shrink = newValue}
-  }
-  /// Returns true if `shrink` has been explicitly set.
-  package var hasShrink: Bool {self._shrink != nil}
-  /// Clears the value of `shrink`. Subsequent reads from it will return its default value.
-  package mutating func clearShrink() {self._shrink = nil}
-
-  /// The second reader, to which doubtful pages go; empty: none; left out: that of the batch if it exists.
-  package var reader: String {
-    get {_reader ?? String()}
-    set {_reader = newValue}
-  }
-  /// Returns true if `reader` has been explicitly set.
-  package var hasReader: Bool {self._reader != nil}
-  /// Clears the value of `reader`. Subsequent reads from it will return its default value.
-  package mutating func clearReader() {self._reader = nil}
-
-  /// Recognition options by name. The fields for single options repeat them for release 0.1, and get no additions.
+  /// Recognition options by name.
   package var options: [Ocr_V1_OptionMessage] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
-
-  fileprivate var _pageSegmentationMode: UInt32? = nil
-  fileprivate var _dpi: UInt32? = nil
-  fileprivate var _models: String? = nil
-  fileprivate var _rotatePages: Bool? = nil
-  fileprivate var _deskew: Bool? = nil
-  fileprivate var _quality: String? = nil
-  fileprivate var _shrink: Bool? = nil
-  fileprivate var _reader: String? = nil
 }
 
 package nonisolated struct Ocr_V1_SubmitChunk: Sendable {
@@ -2589,7 +2498,7 @@ package nonisolated struct Ocr_V1_WatchProgress: Sendable {
   /// Messages taken from the queue.
   package var messageCount: UInt64 = 0
 
-  /// The scan that ReportRequest.rescan has asked for has not ended. A node before 0.4 leaves it out.
+  /// The scan that ReportRequest.rescan has asked for has not ended.
   package var rescanning: Bool {
     get {_rescanning ?? false}
     set {_rescanning = newValue}
@@ -2627,7 +2536,7 @@ package nonisolated struct Ocr_V1_WaitRequest: Sendable {
   /// Clears the value of `batch`. Subsequent reads from it will return its default value.
   package mutating func clearBatch() {self._batch = nil}
 
-  /// Follow the `finished` message with one that has only `files`. Nodes up to 0.3 send none.
+  /// Follow the `finished` message with one that has only `files`.
   package var wantsFiles: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2916,7 +2825,7 @@ package nonisolated struct Ocr_V1_FileQuery: Sendable {
   /// Between nodes: every job of the files at these positions, instead of one job for each of the first files.
   package var positions: [Data] = []
 
-  /// Sort 1, 2, 10 instead of 1, 10, 2. While a node before 0.3 holds some of the files, the list is in byte order.
+  /// Sort 1, 2, 10 instead of 1, 10, 2.
   package var natural: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -3220,8 +3129,7 @@ package nonisolated struct Ocr_V1_ShowRequest: Sendable {
   /// Whether results (with their text) are wanted.
   package var withResult: Bool = false
 
-  /// The current parts of the one file that `job`, or `source` with `batch`, names; without results or replicas. Releases
-  /// before 0.4 ignore it.
+  /// The current parts of the one file that `job`, or `source` with `batch`, names; without results or replicas.
   package var currentFile: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -3484,7 +3392,7 @@ package nonisolated struct Ocr_V1_CancelRequest: Sendable {
 
   package var sources: [Data] = []
 
-  /// Dismisses the failures of `jobs` instead. A node before 0.4 ignores it, so name only failed jobs.
+  /// Dismisses the failures of `jobs` instead. Name only failed jobs.
   package var dismiss: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -3553,46 +3461,13 @@ package nonisolated struct Ocr_V1_RedoRequest: Sendable {
   /// Clears the value of `language`. Subsequent reads from it will return its default value.
   package mutating func clearLanguage() {self._language = nil}
 
-  /// "fast" or "best"; left out: best where no language, quality or turning is named, else those of the batch.
-  package var models: String {
-    get {_models ?? String()}
-    set {_models = newValue}
-  }
-  /// Returns true if `models` has been explicitly set.
-  package var hasModels: Bool {self._models != nil}
-  /// Clears the value of `models`. Subsequent reads from it will return its default value.
-  package mutating func clearModels() {self._models = nil}
-
-  /// "plain" or "better"; left out: that of the batch.
-  package var quality: String {
-    get {_quality ?? String()}
-    set {_quality = newValue}
-  }
-  /// Returns true if `quality` has been explicitly set.
-  package var hasQuality: Bool {self._quality != nil}
-  /// Clears the value of `quality`. Subsequent reads from it will return its default value.
-  package mutating func clearQuality() {self._quality = nil}
-
-  /// A second reader that is to read the pages.
-  package var reader: String {
-    get {_reader ?? String()}
-    set {_reader = newValue}
-  }
-  /// Returns true if `reader` has been explicitly set.
-  package var hasReader: Bool {self._reader != nil}
-  /// Clears the value of `reader`. Subsequent reads from it will return its default value.
-  package mutating func clearReader() {self._reader = nil}
-
   /// Count as if, change nothing.
   package var dryRun: Bool = false
 
   /// Only these, 32 hexadecimal digits each, whatever their confidence.
   package var jobs: [String] = []
 
-  /// Find out how each page is held, and turn it upright.
-  package var rotatePages: Bool = false
-
-  /// Recognition options by name. The fields for single options repeat them for release 0.1, and get no additions.
+  /// Recognition options by name.
   package var options: [Ocr_V1_OptionMessage] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -3601,9 +3476,6 @@ package nonisolated struct Ocr_V1_RedoRequest: Sendable {
 
   fileprivate var _batch: String? = nil
   fileprivate var _language: String? = nil
-  fileprivate var _models: String? = nil
-  fileprivate var _quality: String? = nil
-  fileprivate var _reader: String? = nil
 }
 
 /// Sums since the batch was begun.
@@ -3731,7 +3603,7 @@ package nonisolated struct Ocr_V1_BatchesResponse: Sendable {
 
   package var batches: [Ocr_V1_BatchDetail] = []
 
-  /// One for each creation of a batch that was removed. A node before 0.4 gives none.
+  /// One for each creation of a batch that was removed.
   package var removed: [Ocr_V1_RemovedBatch] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -3769,31 +3641,11 @@ package nonisolated struct Ocr_V1_BatchDetail: Sendable {
 
   package var language: String = String()
 
-  package var pageSegmentationMode: UInt32 = 0
-
-  package var dpi: UInt32 {
-    get {_dpi ?? 0}
-    set {_dpi = newValue}
-  }
-  /// Returns true if `dpi` has been explicitly set.
-  package var hasDpi: Bool {self._dpi != nil}
-  /// Clears the value of `dpi`. Subsequent reads from it will return its default value.
-  package mutating func clearDpi() {self._dpi = nil}
-
-  package var outputs: [String] = []
-
   /// Seconds since 1970.
   package var createdSeconds: Int64 = 0
 
   /// Watches that are running.
   package var watches: UInt64 = 0
-
-  /// "fast" or "best".
-  package var models: String = String()
-
-  package var rotatePages: Bool = false
-
-  package var deskew: Bool = false
 
   package var sink: String {
     get {_sink ?? String()}
@@ -3814,22 +3666,7 @@ package nonisolated struct Ocr_V1_BatchDetail: Sendable {
   /// Clears the value of `improves`. Subsequent reads from it will return its default value.
   package mutating func clearImproves() {self._improves = nil}
 
-  /// "plain" or "better".
-  package var quality: String = String()
-
-  package var shrink: Bool = false
-
-  /// The second reader, to which doubtful pages go.
-  package var reader: String {
-    get {_reader ?? String()}
-    set {_reader = newValue}
-  }
-  /// Returns true if `reader` has been explicitly set.
-  package var hasReader: Bool {self._reader != nil}
-  /// Clears the value of `reader`. Subsequent reads from it will return its default value.
-  package mutating func clearReader() {self._reader = nil}
-
-  /// Recognition options by name. The fields for single options repeat them for release 0.1, and get no additions.
+  /// Recognition options by name.
   package var options: [Ocr_V1_OptionMessage] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -3837,10 +3674,8 @@ package nonisolated struct Ocr_V1_BatchDetail: Sendable {
   package init() {}
 
   fileprivate var _counts: Ocr_V1_BatchStatus? = nil
-  fileprivate var _dpi: UInt32? = nil
   fileprivate var _sink: String? = nil
   fileprivate var _improves: String? = nil
-  fileprivate var _reader: String? = nil
 }
 
 package nonisolated struct Ocr_V1_AcceptBatchRequest: Sendable {
@@ -3925,7 +3760,7 @@ package nonisolated struct Ocr_V1_ExportRequest: Sendable {
   /// Clears the value of `after`. Subsequent reads from it will return its default value.
   package mutating func clearAfter() {self._after = nil}
 
-  /// Only the jobs of this source, with their texts wherever those are. A node before 0.3 ignores it.
+  /// Only the jobs of this source, with their texts wherever those are.
   package var file: Data {
     get {_file ?? Data()}
     set {_file = newValue}
@@ -3935,7 +3770,7 @@ package nonisolated struct Ocr_V1_ExportRequest: Sendable {
   /// Clears the value of `file`. Subsequent reads from it will return its default value.
   package mutating func clearFile() {self._file = nil}
 
-  /// The node reads the batch's sink and sends rows, instead of naming it in the header. Nodes up to 0.3 ignore it.
+  /// The node reads the batch's sink and sends rows, instead of naming it in the header.
   package var readsSink: Bool = false
 
   /// Sources in the order of the numbers in their names (SourceOrder.natural), not of their bytes.
@@ -3972,46 +3807,40 @@ package nonisolated struct Ocr_V1_ExportAfter: Sendable {
   package init() {}
 }
 
-package nonisolated struct Ocr_V1_ExportMessage: @unchecked Sendable {
+package nonisolated struct Ocr_V1_ExportMessage: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var kind: OneOf_Kind? {
-    get {return _storage._kind}
-    set {_uniqueStorage()._kind = newValue}
-  }
+  package var kind: Ocr_V1_ExportMessage.OneOf_Kind? = nil
 
   package var header: Ocr_V1_ExportHeader {
     get {
-      if case .header(let v)? = _storage._kind {return v}
+      if case .header(let v)? = kind {return v}
       return Ocr_V1_ExportHeader()
     }
-    set {_uniqueStorage()._kind = .header(newValue)}
+    set {kind = .header(newValue)}
   }
 
   package var row: Ocr_V1_ExportRow {
     get {
-      if case .row(let v)? = _storage._kind {return v}
+      if case .row(let v)? = kind {return v}
       return Ocr_V1_ExportRow()
     }
-    set {_uniqueStorage()._kind = .row(newValue)}
+    set {kind = .row(newValue)}
   }
 
   package var summary: Ocr_V1_ExportSummary {
     get {
-      if case .summary(let v)? = _storage._kind {return v}
+      if case .summary(let v)? = kind {return v}
       return Ocr_V1_ExportSummary()
     }
-    set {_uniqueStorage()._kind = .summary(newValue)}
+    set {kind = .summary(newValue)}
   }
 
   /// Between nodes, instead of kind: small rows together. What waits unread holds a buffer of 32 KiB and more for each
   /// message, however short.
-  package var rows: [Ocr_V1_ExportRow] {
-    get {_storage._rows}
-    set {_uniqueStorage()._rows = newValue}
-  }
+  package var rows: [Ocr_V1_ExportRow] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -4023,8 +3852,6 @@ package nonisolated struct Ocr_V1_ExportMessage: @unchecked Sendable {
   }
 
   package init() {}
-
-  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Ocr_V1_ExportHeader: Sendable {
@@ -4204,7 +4031,6 @@ package nonisolated struct Ocr_V1_ExportRow: @unchecked Sendable {
   /// Clears the value of `filePages`. Subsequent reads from it will return its default value.
   package mutating func clearFilePages() {_uniqueStorage()._filePages = nil}
 
-  /// Before 0.3, only of the rows of `split_files`.
   package var epoch: UInt32 {
     get {_storage._epoch}
     set {_uniqueStorage()._epoch = newValue}
@@ -4276,7 +4102,7 @@ package nonisolated struct Ocr_V1_SearchRequest: Sendable {
   /// 0: the node's default.
   package var limit: UInt32 = 0
 
-  /// End with a `summary`. A node before 0.3 sends none, and ignores `~`.
+  /// End with a `summary`.
   package var wantsSummary: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -4329,7 +4155,7 @@ package nonisolated struct Ocr_V1_SearchHit: Sendable {
   /// Clears the value of `indexing`. Subsequent reads from it will return its default value.
   package mutating func clearIndexing() {self._indexing = nil}
 
-  /// Between nodes: the job's other matching pages are hits too. Nodes before 0.2 send only its best page.
+  /// Between nodes: the job's other matching pages are hits too. A node of 0.4 needs it.
   package var everyPage: Bool = false
 
   /// On the last hit: more pages match than the limit allows.
@@ -7682,7 +7508,7 @@ nonisolated extension Ocr_V1_SubmitHeader: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_ProfileMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ProfileMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}page_segmentation_mode\0\u{1}dpi\0\u{1}outputs\0\u{1}models\0\u{3}rotate_pages\0\u{1}deskew\0\u{2}\u{4}quality\0\u{1}shrink\0\u{2}\u{13}reader\0\u{2}j\u{2}options\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}H\u{3}options\0\u{c}\u{1}\u{6}\u{c}\u{a}\u{1}\u{c}\u{b}\u{1}\u{c}\u{1e}\u{1}")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7690,15 +7516,6 @@ nonisolated extension Ocr_V1_ProfileMessage: SwiftProtobuf.Message, SwiftProtobu
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt32Field(value: &self._pageSegmentationMode) }()
-      case 2: try { try decoder.decodeSingularUInt32Field(value: &self._dpi) }()
-      case 3: try { try decoder.decodeRepeatedStringField(value: &self.outputs) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self._models) }()
-      case 5: try { try decoder.decodeSingularBoolField(value: &self._rotatePages) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self._deskew) }()
-      case 10: try { try decoder.decodeSingularStringField(value: &self._quality) }()
-      case 11: try { try decoder.decodeSingularBoolField(value: &self._shrink) }()
-      case 30: try { try decoder.decodeSingularStringField(value: &self._reader) }()
       case 200: try { try decoder.decodeRepeatedMessageField(value: &self.options) }()
       default: break
       }
@@ -7706,37 +7523,6 @@ nonisolated extension Ocr_V1_ProfileMessage: SwiftProtobuf.Message, SwiftProtobu
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._pageSegmentationMode {
-      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 1)
-    } }()
-    try { if let v = self._dpi {
-      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 2)
-    } }()
-    if !self.outputs.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.outputs, fieldNumber: 3)
-    }
-    try { if let v = self._models {
-      try visitor.visitSingularStringField(value: v, fieldNumber: 4)
-    } }()
-    try { if let v = self._rotatePages {
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
-    } }()
-    try { if let v = self._deskew {
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
-    } }()
-    try { if let v = self._quality {
-      try visitor.visitSingularStringField(value: v, fieldNumber: 10)
-    } }()
-    try { if let v = self._shrink {
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 11)
-    } }()
-    try { if let v = self._reader {
-      try visitor.visitSingularStringField(value: v, fieldNumber: 30)
-    } }()
     if !self.options.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.options, fieldNumber: 200)
     }
@@ -7744,15 +7530,6 @@ nonisolated extension Ocr_V1_ProfileMessage: SwiftProtobuf.Message, SwiftProtobu
   }
 
   package static func ==(lhs: Ocr_V1_ProfileMessage, rhs: Ocr_V1_ProfileMessage) -> Bool {
-    if lhs._pageSegmentationMode != rhs._pageSegmentationMode {return false}
-    if lhs._dpi != rhs._dpi {return false}
-    if lhs.outputs != rhs.outputs {return false}
-    if lhs._models != rhs._models {return false}
-    if lhs._rotatePages != rhs._rotatePages {return false}
-    if lhs._deskew != rhs._deskew {return false}
-    if lhs._quality != rhs._quality {return false}
-    if lhs._shrink != rhs._shrink {return false}
-    if lhs._reader != rhs._reader {return false}
     if lhs.options != rhs.options {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -9697,7 +9474,7 @@ nonisolated extension Ocr_V1_RelabelRequest: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Ocr_V1_RedoRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RedoRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{3}below_confidence\0\u{1}language\0\u{1}models\0\u{3}dry_run\0\u{2}\u{5}quality\0\u{2}\u{14}reader\0\u{2}`\u{2}jobs\0\u{3}rotate_pages\0\u{2}\u{9}options\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{3}below_confidence\0\u{1}language\0\u{4}\u{2}dry_run\0\u{2}y\u{2}jobs\0\u{2}\u{a}options\0\u{c}\u{4}\u{1}\u{c}\u{a}\u{1}\u{c}\u{1e}\u{1}\u{c}\u{7f}\u{2}\u{1}")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9708,12 +9485,8 @@ nonisolated extension Ocr_V1_RedoRequest: SwiftProtobuf.Message, SwiftProtobuf._
       case 1: try { try decoder.decodeSingularStringField(value: &self._batch) }()
       case 2: try { try decoder.decodeSingularFloatField(value: &self.belowConfidence) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self._language) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self._models) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
-      case 10: try { try decoder.decodeSingularStringField(value: &self._quality) }()
-      case 30: try { try decoder.decodeSingularStringField(value: &self._reader) }()
       case 190: try { try decoder.decodeRepeatedStringField(value: &self.jobs) }()
-      case 191: try { try decoder.decodeSingularBoolField(value: &self.rotatePages) }()
       case 200: try { try decoder.decodeRepeatedMessageField(value: &self.options) }()
       default: break
       }
@@ -9734,23 +9507,11 @@ nonisolated extension Ocr_V1_RedoRequest: SwiftProtobuf.Message, SwiftProtobuf._
     try { if let v = self._language {
       try visitor.visitSingularStringField(value: v, fieldNumber: 3)
     } }()
-    try { if let v = self._models {
-      try visitor.visitSingularStringField(value: v, fieldNumber: 4)
-    } }()
     if self.dryRun != false {
       try visitor.visitSingularBoolField(value: self.dryRun, fieldNumber: 5)
     }
-    try { if let v = self._quality {
-      try visitor.visitSingularStringField(value: v, fieldNumber: 10)
-    } }()
-    try { if let v = self._reader {
-      try visitor.visitSingularStringField(value: v, fieldNumber: 30)
-    } }()
     if !self.jobs.isEmpty {
       try visitor.visitRepeatedStringField(value: self.jobs, fieldNumber: 190)
-    }
-    if self.rotatePages != false {
-      try visitor.visitSingularBoolField(value: self.rotatePages, fieldNumber: 191)
     }
     if !self.options.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.options, fieldNumber: 200)
@@ -9762,12 +9523,8 @@ nonisolated extension Ocr_V1_RedoRequest: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs._batch != rhs._batch {return false}
     if lhs.belowConfidence != rhs.belowConfidence {return false}
     if lhs._language != rhs._language {return false}
-    if lhs._models != rhs._models {return false}
-    if lhs._quality != rhs._quality {return false}
-    if lhs._reader != rhs._reader {return false}
     if lhs.dryRun != rhs.dryRun {return false}
     if lhs.jobs != rhs.jobs {return false}
-    if lhs.rotatePages != rhs.rotatePages {return false}
     if lhs.options != rhs.options {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -10084,7 +9841,7 @@ nonisolated extension Ocr_V1_RemovedBatch: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_BatchDetail: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BatchDetail"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}counts\0\u{1}language\0\u{3}page_segmentation_mode\0\u{1}dpi\0\u{1}outputs\0\u{3}created_seconds\0\u{1}watches\0\u{1}models\0\u{3}rotate_pages\0\u{1}deskew\0\u{1}sink\0\u{1}improves\0\u{2}\u{8}quality\0\u{1}shrink\0\u{2}\u{9}reader\0\u{2}j\u{2}options\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}counts\0\u{1}language\0\u{4}\u{4}created_seconds\0\u{1}watches\0\u{2}\u{4}sink\0\u{1}improves\0\u{2}|\u{2}options\0\u{c}\u{3}\u{3}\u{c}\u{8}\u{3}\u{c}\u{14}\u{1}\u{c}\u{15}\u{1}\u{c}\u{1e}\u{1}")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10094,19 +9851,10 @@ nonisolated extension Ocr_V1_BatchDetail: SwiftProtobuf.Message, SwiftProtobuf._
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._counts) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.language) }()
-      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.pageSegmentationMode) }()
-      case 4: try { try decoder.decodeSingularUInt32Field(value: &self._dpi) }()
-      case 5: try { try decoder.decodeRepeatedStringField(value: &self.outputs) }()
       case 6: try { try decoder.decodeSingularInt64Field(value: &self.createdSeconds) }()
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.watches) }()
-      case 8: try { try decoder.decodeSingularStringField(value: &self.models) }()
-      case 9: try { try decoder.decodeSingularBoolField(value: &self.rotatePages) }()
-      case 10: try { try decoder.decodeSingularBoolField(value: &self.deskew) }()
       case 11: try { try decoder.decodeSingularStringField(value: &self._sink) }()
       case 12: try { try decoder.decodeSingularStringField(value: &self._improves) }()
-      case 20: try { try decoder.decodeSingularStringField(value: &self.quality) }()
-      case 21: try { try decoder.decodeSingularBoolField(value: &self.shrink) }()
-      case 30: try { try decoder.decodeSingularStringField(value: &self._reader) }()
       case 200: try { try decoder.decodeRepeatedMessageField(value: &self.options) }()
       default: break
       }
@@ -10124,44 +9872,17 @@ nonisolated extension Ocr_V1_BatchDetail: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.language.isEmpty {
       try visitor.visitSingularStringField(value: self.language, fieldNumber: 2)
     }
-    if self.pageSegmentationMode != 0 {
-      try visitor.visitSingularUInt32Field(value: self.pageSegmentationMode, fieldNumber: 3)
-    }
-    try { if let v = self._dpi {
-      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 4)
-    } }()
-    if !self.outputs.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.outputs, fieldNumber: 5)
-    }
     if self.createdSeconds != 0 {
       try visitor.visitSingularInt64Field(value: self.createdSeconds, fieldNumber: 6)
     }
     if self.watches != 0 {
       try visitor.visitSingularUInt64Field(value: self.watches, fieldNumber: 7)
     }
-    if !self.models.isEmpty {
-      try visitor.visitSingularStringField(value: self.models, fieldNumber: 8)
-    }
-    if self.rotatePages != false {
-      try visitor.visitSingularBoolField(value: self.rotatePages, fieldNumber: 9)
-    }
-    if self.deskew != false {
-      try visitor.visitSingularBoolField(value: self.deskew, fieldNumber: 10)
-    }
     try { if let v = self._sink {
       try visitor.visitSingularStringField(value: v, fieldNumber: 11)
     } }()
     try { if let v = self._improves {
       try visitor.visitSingularStringField(value: v, fieldNumber: 12)
-    } }()
-    if !self.quality.isEmpty {
-      try visitor.visitSingularStringField(value: self.quality, fieldNumber: 20)
-    }
-    if self.shrink != false {
-      try visitor.visitSingularBoolField(value: self.shrink, fieldNumber: 21)
-    }
-    try { if let v = self._reader {
-      try visitor.visitSingularStringField(value: v, fieldNumber: 30)
     } }()
     if !self.options.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.options, fieldNumber: 200)
@@ -10172,19 +9893,10 @@ nonisolated extension Ocr_V1_BatchDetail: SwiftProtobuf.Message, SwiftProtobuf._
   package static func ==(lhs: Ocr_V1_BatchDetail, rhs: Ocr_V1_BatchDetail) -> Bool {
     if lhs._counts != rhs._counts {return false}
     if lhs.language != rhs.language {return false}
-    if lhs.pageSegmentationMode != rhs.pageSegmentationMode {return false}
-    if lhs._dpi != rhs._dpi {return false}
-    if lhs.outputs != rhs.outputs {return false}
     if lhs.createdSeconds != rhs.createdSeconds {return false}
     if lhs.watches != rhs.watches {return false}
-    if lhs.models != rhs.models {return false}
-    if lhs.rotatePages != rhs.rotatePages {return false}
-    if lhs.deskew != rhs.deskew {return false}
     if lhs._sink != rhs._sink {return false}
     if lhs._improves != rhs._improves {return false}
-    if lhs.quality != rhs.quality {return false}
-    if lhs.shrink != rhs.shrink {return false}
-    if lhs._reader != rhs._reader {return false}
     if lhs.options != rhs.options {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -10428,124 +10140,86 @@ nonisolated extension Ocr_V1_ExportMessage: SwiftProtobuf.Message, SwiftProtobuf
   package static let protoMessageName: String = _protobuf_package + ".ExportMessage"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}row\0\u{1}summary\0\u{1}rows\0")
 
-  fileprivate class _StorageClass {
-    var _kind: Ocr_V1_ExportMessage.OneOf_Kind?
-    var _rows: [Ocr_V1_ExportRow] = []
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _kind = source._kind
-      _rows = source._rows
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try {
-          var v: Ocr_V1_ExportHeader?
-          var hadOneofValue = false
-          if let current = _storage._kind {
-            hadOneofValue = true
-            if case .header(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._kind = .header(v)
-          }
-        }()
-        case 2: try {
-          var v: Ocr_V1_ExportRow?
-          var hadOneofValue = false
-          if let current = _storage._kind {
-            hadOneofValue = true
-            if case .row(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._kind = .row(v)
-          }
-        }()
-        case 3: try {
-          var v: Ocr_V1_ExportSummary?
-          var hadOneofValue = false
-          if let current = _storage._kind {
-            hadOneofValue = true
-            if case .summary(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._kind = .summary(v)
-          }
-        }()
-        case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._rows) }()
-        default: break
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try {
+        var v: Ocr_V1_ExportHeader?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .header(let m) = current {v = m}
         }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .header(v)
+        }
+      }()
+      case 2: try {
+        var v: Ocr_V1_ExportRow?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .row(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .row(v)
+        }
+      }()
+      case 3: try {
+        var v: Ocr_V1_ExportSummary?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .summary(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .summary(v)
+        }
+      }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.rows) }()
+      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      switch _storage._kind {
-      case .header?: try {
-        guard case .header(let v)? = _storage._kind else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      }()
-      case .row?: try {
-        guard case .row(let v)? = _storage._kind else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-      }()
-      case .summary?: try {
-        guard case .summary(let v)? = _storage._kind else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-      }()
-      case nil: break
-      }
-      if !_storage._rows.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._rows, fieldNumber: 4)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    switch self.kind {
+    case .header?: try {
+      guard case .header(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    }()
+    case .row?: try {
+      guard case .row(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    }()
+    case .summary?: try {
+      guard case .summary(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case nil: break
+    }
+    if !self.rows.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.rows, fieldNumber: 4)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_ExportMessage, rhs: Ocr_V1_ExportMessage) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._kind != rhs_storage._kind {return false}
-        if _storage._rows != rhs_storage._rows {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.kind != rhs.kind {return false}
+    if lhs.rows != rhs.rows {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

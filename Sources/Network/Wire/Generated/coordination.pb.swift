@@ -216,7 +216,6 @@ package nonisolated struct Ocr_V1_CoordinationEnvelope: Sendable {
     set {kind = .improved(newValue)}
   }
 
-  /// Not sent to releases before 0.2.
   package var inventoryDigest: UInt64 {
     get {
       if case .inventoryDigest(let v)? = kind {return v}
@@ -293,7 +292,6 @@ package nonisolated struct Ocr_V1_CoordinationEnvelope: Sendable {
     case improve(Ocr_V1_ImproveMessage)
     /// The number of an `improve` that is decided.
     case improved(UInt64)
-    /// Not sent to releases before 0.2.
     case inventoryDigest(UInt64)
     case inventoryList(Ocr_V1_InventoryListMessage)
     case inventoryUpdate(Ocr_V1_InventoryUpdateMessage)

@@ -397,7 +397,7 @@ package nonisolated struct Ocr_V1_ReportResponse: Sendable {
   /// What the machines cost of which the node has heard, those that are gone among them.
   package var costs: [Ocr_V1_MachineCostMessage] = []
 
-  /// ShardSet.words: shards in which the node lacks jobs that its inventories name. Nodes before 0.2 leave it out.
+  /// ShardSet.words: shards in which the node lacks jobs that its inventories name.
   package var shortShards: [UInt64] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1027,7 +1027,7 @@ package nonisolated struct Ocr_V1_PeerSearchRequest: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Without any `~`, unless a node before 0.3 asks.
+  /// Without any `~`.
   package var query: String = String()
 
   package var batch: String {
@@ -1053,7 +1053,7 @@ package nonisolated struct Ocr_V1_PeerSearchRequest: Sendable {
 
   package var shards: [UInt64] = []
 
-  /// A query with `~`, to be run instead of `query`. The answer ends with a `summary`, except from a node before 0.3.
+  /// A query with `~`, to be run instead of `query`. The answer ends with a `summary`.
   package var nearQuery: String {
     get {_nearQuery ?? String()}
     set {_nearQuery = newValue}

@@ -61,14 +61,7 @@ final class JobFinder {
     private func ask(_ holder: NodeID, for keys: [JobKey], withResults: Bool, into found: inout OriginalNeeds.Found)
         throws
     {
-        var details: [Ocr_V1_JobDetail] = self.details(keys, on: holder, withResults: withResults)
-        // Up to release 0.3, only its result tells how many pages a file has.
-        let isOlder: (Ocr_V1_JobDetail) -> Bool = {
-            $0.line.part.outcome == .done && $0.line.pageRange == .all && !$0.line.hasFilePages
-        }
-        if !withResults, details.contains(where: isOlder) {
-            details = self.details(keys, on: holder, withResults: true)
-        }
+        let details: [Ocr_V1_JobDetail] = self.details(keys, on: holder, withResults: withResults)
         guard !details.isEmpty else { return }
         let batches = Dictionary(grouping: try reader.batches().map(\.id), by: \.name)
         for detail in details {

@@ -32,7 +32,8 @@ package struct RedoParameters: Hashable, Sendable {
         belowConfidence = request.belowConfidence
         language = request.hasLanguage ? request.language : nil
         // The same again would give the same.
-        options = language == nil && request.asked.isEmpty ? ["models": Profile.ModelSet.best.rawValue] : request.asked
+        let asked = try request.asked
+        options = language == nil && asked.isEmpty ? ["models": Profile.ModelSet.best.rawValue] : asked
         guard options["outputs"] == nil else {
             throw OperationError.badUsage("a second pass has the outputs of the first")
         }

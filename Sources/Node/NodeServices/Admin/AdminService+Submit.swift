@@ -94,6 +94,7 @@ extension AdminService {
             switch message.kind {
             case .header(let header):
                 guard opened == nil else { throw OperationError.badUsage("a submission has one header") }
+                guard header.hasRecipe else { throw PeerRelease.olderCommand }
                 if !header.recipe.hasManifest, !header.recipe.isList {
                     try await requireAccess(to: header.recipe.sources)
                 }

@@ -50,7 +50,7 @@ package struct ClusterSurvey: Sendable {
     var submissions: [BatchID: [SubmissionRecord]] = [:]
     /// Of batches that are short: the update that accepts the loss.
     var waivers: [BatchID: Inventory] = [:]
-    /// The keys of each batch's jobs, without those that a node of a release before 0.2 answered for.
+    /// The keys of each batch's jobs.
     var held: [BatchID: KeyTally] = [:]
     /// The status of the repair of each batch that has lost jobs.
     var repairs: [BatchID: RepairStatus] = [:]
