@@ -36,11 +36,6 @@ package enum LanguageSpecification {
         return names
     }
 
-    /// Whether release 0.1 takes every name: it has only ASCII letters, digits and `_-/`.
-    package static func hasFirstReleaseNames(_ specification: String) -> Bool {
-        specification.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "_-/+".contains($0)) }
-    }
-
     /// What people write, in the form of a specification: "deu, eng" is "deu+eng". Words for languages ("de", "français") stay:
     /// only who has the models knows whether one is called so. Nil for what can be no language.
     package static func written(_ text: String) -> String? {
