@@ -37,8 +37,6 @@ class Oracle:
         self.world, self.sources, self.has_pdfs = world, sources, has_pdfs
         self.words = {word for content in sources.values() for word in content.words}
         self.verdicts: dict[object, str | None] = {}
-        #: The keys of delivered PDFs that the user has damaged. The cluster does not check them again.
-        self.excused: set[str] = set()
         #: The adapted models that the sink must have, by key.
         self.models: dict[str, bytes] = {}
 
@@ -74,8 +72,6 @@ class Oracle:
     def pdf_problem(self, bodies: dict[str, bytes], owed: dict[str, Content]) -> str | None:
         """Reads the text layer of each PDF."""
         for name, content in owed.items() if self.has_pdfs else ():
-            if self.pdf_key(name) in self.excused:
-                continue
             document = bodies.get(self.pdf_key(name))
             if document is None:
                 return f"a PDF is missing: {name}"

@@ -99,8 +99,6 @@ class Trial:
     def __init__(self, world: World, case: Case, patience: float) -> None:
         self.world, self.fleet, self.case, self.patience = world, world.fleet, case, patience
         self.oracle = Oracle(world, {name: CONTENTS[name] for name in SOURCES[case.run]}, case.run == "pdfs")
-        if isinstance(case, Damage) and case.name.startswith("pdf/"):
-            self.oracle.excused.add(world.sink_prefix + case.name)
         self.fault = Injector(world.store, world.sink_prefix, case, self.oracle.is_delivered, world.note)
         self.pool = world.cleanup.enter_context(futures.ThreadPoolExecutor(1))
         # A step that hangs ends with the nodes. The world then ends those that the step has restarted.

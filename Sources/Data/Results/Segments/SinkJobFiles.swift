@@ -55,6 +55,8 @@ package struct SinkJobFiles: Hashable, Sendable {
         package let summary: SinkObject?
         /// Whether a check has found it damaged. It may have been restored since.
         package let isSuspect: Bool
+        /// The name of the batch whose jobs it must have; nil without a label.
+        package let batch: String?
 
         package var name: String { object.name }
         package var byteCount: Int64 { object.byteCount }
@@ -102,7 +104,7 @@ package struct SinkJobFiles: Hashable, Sendable {
                 damaged.append(name)
                 continue
             }
-            files.append(File(object: object, summary: summary, isSuspect: mark != nil))
+            files.append(File(object: object, summary: summary, isSuspect: mark != nil, batch: label?.batch))
         }
         if versions != 0 { listing.versions = String(versions, radix: 16) }
         listing.list(files.filter { [listing] in !$0.isSuspect && (listing.namesJournals || $0.isSegment) }.map(\.name))

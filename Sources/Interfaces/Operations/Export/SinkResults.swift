@@ -44,7 +44,7 @@ struct SinkResults {
             let merge = try SegmentMerge(isNatural: isNatural, batch: reading.keys)
             var damaged: [String] = reading.listing.damaged.filter { $0.hasSuffix(SegmentWriter.nameEnding) }
             func read(_ segments: some Sequence<SinkJobFiles.File>) async throws {
-                for segment in segments where try await !Self.read(segment, of: label, in: storage, into: merge) {
+                for segment in segments where try await !Self.read(segment, of: storage, into: merge) {
                     damaged.append(segment.name)
                 }
             }
@@ -75,11 +75,10 @@ struct SinkResults {
     }
 
     /// Returns false, and adds nothing, for a damaged segment or one of another batch.
-    private static func read(
-        _ file: SinkJobFiles.File, of label: SinkLabel, in storage: any SinkStorage, into merge: SegmentMerge
-    ) async throws -> Bool {
-        let segment: [UInt8] = try await storage.segment(file.name)
-        guard try await storage.isIntact(segment, as: file, of: label.batch) else { return false }
+    private static func read(_ file: SinkJobFiles.File, of storage: any SinkStorage, into merge: SegmentMerge)
+        async throws -> Bool
+    {
+        guard let segment = try await storage.intactSegment(file) else { return false }
         do {
             try merge.beginSegment()
             try merge.add(segment)

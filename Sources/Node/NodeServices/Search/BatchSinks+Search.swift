@@ -91,7 +91,10 @@ extension TextIndex {
         let segments: [SinkJobFiles.File] = listing.segments.filter { !last.contains($0) } + last
         return try await listing.damaged.filter { $0.hasSuffix(SegmentWriter.nameEnding) }.map { "\($0) is damaged" }
             + update(to: segments.map(\.name), maySupersede: true, progress: progress) {
-                .segment(try await storage.segment(segments[$0].name))
+                guard let bytes = try await storage.intactSegment(segments[$0]) else {
+                    throw ExportError("it is damaged")
+                }
+                return .segment(bytes)
             }
     }
 }

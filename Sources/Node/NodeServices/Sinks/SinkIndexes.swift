@@ -91,10 +91,9 @@ package actor SinkIndexes {
     func expire(_ storage: any SinkStorage) { entries[storage.text]?.listed = nil }
 
     /// A new index of some files of a sink. It is not kept.
-    func index(of files: [SinkJobFiles.File], in storage: any SinkStorage, _ label: SinkLabel) async throws -> SinkIndex
-    {
+    func index(of files: [SinkJobFiles.File], in storage: any SinkStorage) async throws -> SinkIndex {
         let index: SinkIndex = try await makeIndex()
-        _ = try await read(files, of: label.batch, in: storage, into: index)
+        _ = try await read(files, of: storage, into: index)
         return index
     }
 
@@ -176,7 +175,7 @@ package actor SinkIndexes {
             damaged: known?.damaged ?? [])
         // What was read before a transfer fails is not read again.
         entries[storage.text]?.contents = contents
-        let unreadable: [String] = try await read(unread, of: label?.batch, in: storage, into: index)
+        let unreadable: [String] = try await read(unread, of: storage, into: index)
         contents.damaged = try await (listing.damaged + unreadable + queue.run { try index.damagedSummaries() })
             .sorted()
         let found: [String] = Set(contents.damaged).subtracting(known?.damaged ?? []).sorted()
@@ -187,10 +186,8 @@ package actor SinkIndexes {
     }
 
     /// Adds files to an index. Returns the names of those that are damaged, or of another batch.
-    private func read(
-        _ files: [SinkJobFiles.File], of batch: String?, in storage: any SinkStorage, into index: SinkIndex
-    ) async throws
-        -> [String]
+    private func read(_ files: [SinkJobFiles.File], of storage: any SinkStorage, into index: SinkIndex)
+        async throws -> [String]
     {
         if files.count >= Self.manySegmentCount {
             logger.info("reading which jobs \(files.count) files of \(storage.text) hold")
@@ -201,14 +198,14 @@ package actor SinkIndexes {
             // Segments first, so that the journal entries which they supersede are never stored.
             for (number, file) in (trusted + files.filter { !$0.isSegment }).enumerated() {
                 if number >= Self.fetchCount, let failed = try await group.next() ?? nil { rest.append(failed) }
-                group.addTask { try await self.addSummary(file, of: batch, in: storage, to: index) ? nil : file }
+                group.addTask { try await self.addSummary(of: file, in: storage, to: index) ? nil : file }
             }
             for try await case let failed? in group { rest.append(failed) }
         }
         var damaged: [String] = []
         // One at a time: each is in memory as a whole.
         for file in rest {
-            if file.isSegment, try await addSegment(file, of: batch, in: storage, to: index) { continue }
+            if file.isSegment, try await addSegment(file, in: storage, to: index) { continue }
             damaged.append(file.name)
         }
         return damaged
@@ -216,7 +213,7 @@ package actor SinkIndexes {
 
     /// Adds a journal file, or a segment by its summary. Returns false if that is missing or damaged.
     private nonisolated func addSummary(
-        _ file: SinkJobFiles.File, of batch: String?, in storage: any SinkStorage, to index: SinkIndex
+        of file: SinkJobFiles.File, in storage: any SinkStorage, to index: SinkIndex
     )
         async throws -> Bool
     {
@@ -225,18 +222,17 @@ package actor SinkIndexes {
         guard byteCount ?? 0 <= SegmentSummary.byteLimit,
             let summary = try await storage.contents(name, limit: SegmentSummary.byteLimit)
         else { return false }
-        return try await queue.run { try index.add(file.name, summary: summary, batch: batch) }
+        return try await queue.run { try index.add(file.name, summary: summary, batch: file.batch) }
     }
 
     /// Adds a segment that has to be read, to prove it whole or for lack of a summary. Returns false if it is damaged.
     private nonisolated func addSegment(
-        _ file: SinkJobFiles.File, of batch: String?, in storage: any SinkStorage, to index: SinkIndex
+        _ file: SinkJobFiles.File, in storage: any SinkStorage, to index: SinkIndex
     )
         async throws -> Bool
     {
-        let segment: [UInt8] = try await storage.segment(file.name)
-        guard try await storage.isIntact(segment, as: file, of: batch) else { return false }
-        if try await addSummary(file, of: batch, in: storage, to: index) { return true }
+        guard let segment = try await storage.intactSegment(file) else { return false }
+        if try await addSummary(of: file, in: storage, to: index) { return true }
         return try await queue.run { try index.add(file.name, segment: segment, lacksSummary: file.expectsSummary) }
     }
 }

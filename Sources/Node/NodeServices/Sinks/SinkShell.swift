@@ -89,7 +89,7 @@ struct SinkShell: ClusterUser {
             return reply(try await select(records, where: SinkReconciler.isLost))
         case .remains(let inventory, let label, let reply):
             let files: [SinkJobFiles.File] = try await storage.jobFiles(label).files(of: inventory)
-            let earlier: SinkIndex = try await sinks.indexes.index(of: files, in: storage, label)
+            let earlier: SinkIndex = try await sinks.indexes.index(of: files, in: storage)
             let batch = BatchID(name: id.name, generation: inventory.generation)
             return reply(try await query { try $0.remains(in: earlier, of: batch) })
         case .fork(let listing, let own, let reply):

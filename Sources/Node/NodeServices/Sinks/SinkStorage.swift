@@ -125,13 +125,13 @@ extension SinkStorage {
         return bytes
     }
 
-    /// Whether the bytes of a segment are whole, of the named batch, and not those that a check has found damaged.
-    package func isIntact(_ bytes: [UInt8], as segment: SinkJobFiles.File, of batch: String?) async throws -> Bool {
-        let name: String = SinkName.mark(of: segment.name)
-        let sha256: [UInt8] = segment.isSuspect ? try await contents(name, limit: SinkLabel.byteLimit) ?? [] : []
+    /// The same; nil if they are damaged, of another batch, or those that a check has found damaged.
+    package func intactSegment(_ file: SinkJobFiles.File) async throws -> [UInt8]? {
+        let (bytes, mark): ([UInt8], String) = (try await segment(file.name), SinkName.mark(of: file.name))
+        let sha256: [UInt8] = file.isSuspect ? try await contents(mark, limit: SinkLabel.byteLimit) ?? [] : []
         return try await BlockingQueue("sink-audit").run {
-            try SegmentReader.isIntact(bytes, batch: batch)
-                && (sha256.isEmpty || sha256.elementsEqual(StreamDigest.sha256(of: bytes).utf8))
+            try SegmentReader.isIntact(bytes, batch: file.batch)
+                && (sha256.isEmpty || sha256.elementsEqual(StreamDigest.sha256(of: bytes).utf8)) ? bytes : nil
         }
     }
 }
