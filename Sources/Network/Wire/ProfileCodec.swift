@@ -48,6 +48,6 @@ extension Ocr_V1_BatchDetail {
     /// The options of the batch.
     package var profile: Profile {
         get { options.profile ?? .standard }
-        set { options = .init(newValue) }
+        set { (options, outputs) = (.init(newValue), newValue.outputs.map(\.rawValue)) }
     }
 }

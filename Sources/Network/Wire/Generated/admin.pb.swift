@@ -3641,6 +3641,8 @@ package nonisolated struct Ocr_V1_BatchDetail: Sendable {
 
   package var language: String = String()
 
+  package var outputs: [String] = []
+
   /// Seconds since 1970.
   package var createdSeconds: Int64 = 0
 
@@ -9841,7 +9843,7 @@ nonisolated extension Ocr_V1_RemovedBatch: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_BatchDetail: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BatchDetail"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}counts\0\u{1}language\0\u{4}\u{4}created_seconds\0\u{1}watches\0\u{2}\u{4}sink\0\u{1}improves\0\u{2}|\u{2}options\0\u{c}\u{3}\u{3}\u{c}\u{8}\u{3}\u{c}\u{14}\u{1}\u{c}\u{15}\u{1}\u{c}\u{1e}\u{1}")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}counts\0\u{1}language\0\u{2}\u{3}outputs\0\u{3}created_seconds\0\u{1}watches\0\u{2}\u{4}sink\0\u{1}improves\0\u{2}|\u{2}options\0\u{c}\u{3}\u{1}\u{c}\u{4}\u{1}\u{c}\u{8}\u{3}\u{c}\u{14}\u{1}\u{c}\u{15}\u{1}\u{c}\u{1e}\u{1}")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9851,6 +9853,7 @@ nonisolated extension Ocr_V1_BatchDetail: SwiftProtobuf.Message, SwiftProtobuf._
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._counts) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.language) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.outputs) }()
       case 6: try { try decoder.decodeSingularInt64Field(value: &self.createdSeconds) }()
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.watches) }()
       case 11: try { try decoder.decodeSingularStringField(value: &self._sink) }()
@@ -9871,6 +9874,9 @@ nonisolated extension Ocr_V1_BatchDetail: SwiftProtobuf.Message, SwiftProtobuf._
     } }()
     if !self.language.isEmpty {
       try visitor.visitSingularStringField(value: self.language, fieldNumber: 2)
+    }
+    if !self.outputs.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.outputs, fieldNumber: 5)
     }
     if self.createdSeconds != 0 {
       try visitor.visitSingularInt64Field(value: self.createdSeconds, fieldNumber: 6)
@@ -9893,6 +9899,7 @@ nonisolated extension Ocr_V1_BatchDetail: SwiftProtobuf.Message, SwiftProtobuf._
   package static func ==(lhs: Ocr_V1_BatchDetail, rhs: Ocr_V1_BatchDetail) -> Bool {
     if lhs._counts != rhs._counts {return false}
     if lhs.language != rhs.language {return false}
+    if lhs.outputs != rhs.outputs {return false}
     if lhs.createdSeconds != rhs.createdSeconds {return false}
     if lhs.watches != rhs.watches {return false}
     if lhs._sink != rhs._sink {return false}

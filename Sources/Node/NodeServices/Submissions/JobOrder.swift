@@ -109,7 +109,7 @@ extension JobOrder.Change {
             if request.jobs.isEmpty { words.append("--below-confidence \(request.belowConfidence)") }
             if request.hasLanguage { words.append("--language \(ShellWord.quoted(request.language))") }
             words += Profile.options.compactMap { option in
-                guard let value = request.asked[option.name] else { return nil }
+                guard let value = ((try? request.asked) ?? [:])[option.name] else { return nil }
                 guard case .flag = option.kind else { return "--\(option.flag) \(ShellWord.quoted(value))" }
                 return (value == "true" ? "--" : "--no-") + option.flag
             }
