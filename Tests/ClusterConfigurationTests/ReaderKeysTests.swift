@@ -1,5 +1,6 @@
 // `[readers.NAME]`: tables whose names an operator chooses.
 
+import ClusterModel
 import ClusterConfiguration
 import Foundation
 import TestHarness

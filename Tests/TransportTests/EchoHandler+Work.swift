@@ -107,8 +107,7 @@ extension EchoHandler {
             work.messageByteCounts += request.messages.map { $0.copies.copies.first?.result.count ?? 0 }
         }
         await pass()
-        var response = Ocr_V1_DeliverResponse()
-        return response
+        return Ocr_V1_DeliverResponse()
     }
 
     func deliver(_ requests: PeerStream<Ocr_V1_DeliverRequest>, peer: NodeID) async throws -> Ocr_V1_DeliverResponse {
