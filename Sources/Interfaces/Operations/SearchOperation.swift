@@ -110,7 +110,7 @@ extension OperationContext {
         if !reading.isChecked { report(.warning("\(storage.text) is too old to record whether jobs are missing")) }
         return try await reading.problem(
             holding: index.holdings(of: reading.keys).held, damage: skipped.first,
-            hasForeignLines: index.hasLines(of: reading.foreign.map(\.name))
+            hasForeignLines: index.hasLines(of: reading.foreign.map(\.indexedName))
         ).map {
             .missedPages($0.text, hint: skipped.isEmpty ? $0.hint : "restore those segments, or make them readable")
         }

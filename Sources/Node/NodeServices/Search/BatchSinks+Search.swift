@@ -90,11 +90,16 @@ extension TextIndex {
     ) async throws -> [String] {
         let segments: [SinkJobFiles.File] = listing.segments.filter { !last.contains($0) } + last
         return try await listing.damaged.filter { $0.hasSuffix(SegmentWriter.nameEnding) }.map { "\($0) is damaged" }
-            + update(to: segments.map(\.name), maySupersede: true, progress: progress) {
+            + update(to: segments.map(\.indexedName), maySupersede: true, progress: progress) {
                 guard let bytes = try await storage.intactSegment(segments[$0]) else {
                     throw ExportError("it is damaged")
                 }
                 return .segment(bytes)
             }
     }
+}
+
+extension SinkJobFiles.File {
+    /// Changes when the segment is written again or found damaged. Archiving it leaves the indexed text valid.
+    package var indexedName: String { "\(name) (\(isSuspect ? "suspect " : "")version \(object.tag))" }
 }
