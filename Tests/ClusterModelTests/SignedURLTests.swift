@@ -12,7 +12,6 @@ import Testing
         ("https://host/a?Expires=1&Signature=s&Key-Pair-Id=k", "https://host/a"),
         ("https://host/a.tif?token=0123456789abcdef", "https://host/a.tif"),
         ("https://host/get?signature=Cod.12&access_token=s", "https://host/get?signature=Cod.12"),
-        ("https://host/a.tif?token=abc", "https://host/a.tif"),
         ("https://user:p/w@host/a.tif", "https://host/a.tif"),
         ("https://host:8443/a@2x.tif", "https://host:8443/a@2x.tif"),
         ("ftp://user:pw@host/a.tif", "ftp://host/a.tif"),
@@ -32,6 +31,13 @@ import Testing
     func `an error has no password`(message: String, shown: String) {
         let error = OperationError(message, hint: message)
         #expect(error.message == shown && error.hint == shown)
+    }
+
+    @Test func `a short token is hidden, and tells files apart even if the path names an image`() {
+        let names = ["xyz1", "xyz2"].map {
+            SourceReference(bytes: Array("https://host/page.png?token=\($0)".utf8)).withoutSecrets
+        }
+        #expect(names[0] != names[1] && !names[0].text.contains("xyz") && names[0].withoutSecrets == names[0])
     }
 
     @Test func `a token that may identify the file is hidden, and still tells files apart`() {

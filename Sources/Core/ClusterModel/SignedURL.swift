@@ -119,8 +119,8 @@ private enum SecretParameters {
     private static let ambiguous: Set<String> = [
         "token", "sig", "signature", "auth", "authorization", "jwt", "hmac", "secret", "hdnts", "__token__",
     ]
-    /// A shorter value of `sig` or `signature` is a shelf mark, as in `?signature=Cod.12`.
-    private static let leastSignatureByteCount: Int = 16
+    /// A shorter value may tell files apart whatever the path is. In `sig` or `signature`, it is a shelf mark like `Cod.12`.
+    private static let leastSecretByteCount: Int = 16
     private static let hashMark: UInt8 = UInt8(ascii: "~")
 
     /// The parameters that stay in a job's name.
@@ -140,11 +140,12 @@ private enum SecretParameters {
             }
             if isSigning || certain.contains(name) { return nil }
             let value: ArraySlice<UInt8> = text[end...].dropFirst()
-            let leastCount: Int = name.hasPrefix("sig") ? leastSignatureByteCount : 1
-            guard ambiguous.contains(name), value.count >= leastCount, value.first != hashMark else {
+            let isShort: Bool = value.count < leastSecretByteCount
+            let isShelfMark: Bool = isShort && name.hasPrefix("sig")
+            guard ambiguous.contains(name), !value.isEmpty, !isShelfMark, value.first != hashMark else {
                 return Array(text)
             }
-            if namesFile { return nil }
+            if namesFile, !isShort { return nil }
             return Array(text[...end]) + [hashMark] + String(InventoryHash.of(Array(value)), radix: 16).utf8
         }
     }
