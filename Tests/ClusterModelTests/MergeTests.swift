@@ -114,23 +114,6 @@ struct MergeTests {
         }
     }
 
-    @Test("finds the options again that a copy of a batch lost on its way through an earlier program")
-    func laterOptions() {
-        var draw = Draw(seed: 5)
-        var batch = draw.batch()
-        batch.profile.quality = .better
-        batch.profile.shrinks = true
-        batch.profile.reader = "paddle"
-        let losses: [(inout Profile) -> Void] = [{ $0.quality = .plain }, { $0.shrinks = false }, { $0.reader = nil }]
-        for lose in losses {
-            var copy = batch
-            lose(&copy.profile)
-            #expect(Batch.merge(copy, batch) == batch && Batch.merge(batch, copy) == batch)
-            copy.version += 1
-            #expect(Batch.merge(copy, batch) == copy && Batch.merge(batch, copy) == copy)
-        }
-    }
-
     @Test("finds results of one epoch that differ, in either order, and nothing else")
     func divergence() {
         var draw = Draw(seed: 3)

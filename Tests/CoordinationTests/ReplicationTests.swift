@@ -16,7 +16,7 @@ struct ReplicationTests {
         for (member, signature) in zip(cluster.members, ["b", "a"]) {
             var specification = MiniCluster.submission(1).specification
             let url = SourceReference(bytes: Array("https://host/1.tif?sv=1&sig=\(signature)".utf8))
-            specification.signedURL = SignedURL(url)
+            (specification.source, specification.signedURL) = (url.withoutSecrets, SignedURL(url))
             let submission = Submission(key: MiniCluster.key(1), specification: specification)
             try cluster.step(member, [.submit(cluster.request(), [submission])])
             try cluster.settle()

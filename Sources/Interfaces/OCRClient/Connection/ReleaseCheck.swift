@@ -21,10 +21,10 @@ final class ReleaseCheck: ClientInterceptor {
         return try await client.use { try await body(AdminClient(connection: $0)) }
     }
 
-    func intercept<Input: Sendable, Output: Sendable>(
-        request: StreamingClientRequest<Input>, context: ClientContext,
-        next: (StreamingClientRequest<Input>, ClientContext) async throws -> StreamingClientResponse<Output>
-    ) async throws -> StreamingClientResponse<Output> {
+    func intercept<Request: Sendable, Reply: Sendable>(
+        request: StreamingClientRequest<Request>, context: ClientContext,
+        next: (StreamingClientRequest<Request>, ClientContext) async throws -> StreamingClientResponse<Reply>
+    ) async throws -> StreamingClientResponse<Reply> {
         if context.descriptor != Ocr_V1_Admin.Method.Ping.descriptor, let client = unchecked.withLock({ $0 }) {
             let version = try await Ocr_V1_Admin.Client(wrapping: client).ping(.init()).version
             guard !PeerRelease.isTooOld(version) else {

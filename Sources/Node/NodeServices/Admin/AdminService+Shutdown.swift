@@ -201,10 +201,10 @@ extension AdminService {
         (state.progress.batchCount, state.progress.jobCount) = (batches.count, UInt64(survey.total.total))
         state.progress.receivedCount = unfinished.reduce(0) { $0 &+ $1.count }
         state.progress.deliveredPDFCount = answers.reduce(0) { $0 &+ $1.last.deliveredPdfs }
-        let sick: Set<NodeID> = survey.passedOver
-        state.passedOverCount = outcomes.count { !$0.hasAnswered && sick.contains($0.id) }
-        // The slots of a sick node may never end their jobs.
-        if survey.nodes.contains(where: { !sick.contains($0.key) && $0.value.node.slots.contains(where: \.hasJob) }) {
+        let degraded: Set<NodeID> = survey.passedOver
+        state.passedOverCount = outcomes.count { !$0.hasAnswered && degraded.contains($0.id) }
+        // The slots of a degraded node may never end their jobs.
+        if survey.nodes.contains(where: { !degraded.contains($0.key) && $0.value.node.slots.contains(where: \.hasJob) }) {
             state.workingCount = batches.filter { ClusterQuestions.readerObstacle(of: [$0], survey).isEmpty }
                 .reduce(0) { $0 + survey.running($1.id) }
         }
