@@ -57,6 +57,15 @@ class Folder(InboxTest):
         self.pdf("barrel.png").unlink()
         self.assertIn("for the second time", self.ocr("wait", status=2))
 
+    def test_an_edited_pdf_is_copied_before_it_is_written_again(self) -> None:
+        self.submit("--sink", self.sink, *PDFS)
+        pdf = self.pdf("anchor.png")
+        edited = pdf.read_bytes() + b"% signed\n%%EOF\n"
+        pdf.write_bytes(edited)
+        self.ocr("wait")
+        self.assertNotEqual(pdf.read_bytes(), edited)
+        self.assertEqual([copy.read_bytes() for copy in pdf.parent.glob(f"{pdf.name}~*")], [edited])
+
     def test_a_pdf_without_its_scan_is_missed_until_it_is_restored_or_given_up(self) -> None:
         self.submit("--sink", self.sink, *PDFS)
         (self.inbox / "anchor.png").unlink()

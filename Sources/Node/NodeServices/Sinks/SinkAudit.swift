@@ -15,6 +15,8 @@ struct SinkAudit: Sendable {
     private static let fetchConcurrency: Int = 16
     /// A whole PDF has its end marker within this many bytes of its end.
     private static let trailerByteCount: Int = 1_024
+    /// A changed PDF is copied through memory.
+    private static let copyByteLimit: Int = 256 << 20
     private static let listingCount = Atomic<Int>(0)
 
     let storage: any SinkStorage
@@ -67,9 +69,9 @@ struct SinkAudit: Sendable {
             guard !sources.isEmpty else { break }
             last = sources.last
             let unproved = try await queue.run { try index.unprovedPDFs(of: sources, listing: listing) }
-            let receipts: [SinkReceipt?] = try await unproved.concurrentMap(limit: Self.fetchConcurrency) {
-                try await read($0)
-            }
+            let found = try await unproved.concurrentMap(limit: Self.fetchConcurrency) { try await read($0) }
+            for (pdf, found) in zip(unproved, found) where found.isAltered && records { try await keepCopy(of: pdf) }
+            let receipts: [SinkReceipt?] = found.map(\.receipt)
             audit.lost += zip(unproved, receipts).filter { $1 == nil }.map(\.0.record)
             try await queue.run { try index.add(receipts.compactMap(\.self), of: nil) }
             try await storeReceipts(of: index)
@@ -78,16 +80,38 @@ struct SinkAudit: Sendable {
         return audit
     }
 
-    /// Nil unless the PDF has the bytes of a receipt. Without one, as in a sink of an earlier release, it has to be whole.
-    private func read(_ pdf: SinkIndex.UnprovedPDF) async throws -> SinkReceipt? {
+    /// Gives a receipt only if the PDF has the bytes of one. Without any, as in a sink of an earlier release, it has to be whole.
+    ///
+    /// - Returns: also whether it is whole but has other bytes.
+    private func read(_ pdf: SinkIndex.UnprovedPDF) async throws -> (receipt: SinkReceipt?, isAltered: Bool) {
         var (digest, trailer): (StreamDigest, [UInt8]) = (StreamDigest(), [])
         let object: SinkObject? = try await storage.read(pdf.path) { piece in
             digest.update(piece)
             trailer = Array((trailer + piece.suffix(Self.trailerByteCount)).suffix(Self.trailerByteCount))
         }
         let isWhole: Bool = trailer.firstRange(of: "%%EOF".utf8) != nil
-        guard let object, pdf.checksums.isEmpty ? isWhole : pdf.checksums.contains(digest.sha256) else { return nil }
-        return SinkReceipt(object, sha256: digest.sha256, results: pdf.results)
+        guard let object, pdf.checksums.isEmpty ? isWhole : pdf.checksums.contains(digest.sha256) else {
+            return (nil, isWhole)
+        }
+        return (SinkReceipt(object, sha256: digest.sha256, results: pdf.results), false)
+    }
+
+    /// Copies a PDF to NAME~CHECKSUM before it is written again, because somebody may have signed or annotated it.
+    private func keepCopy(of pdf: SinkIndex.UnprovedPDF) async throws {
+        var bytes: [UInt8] = []
+        _ = try await storage.read(pdf.path) { piece throws(SinkError) in
+            bytes += piece
+            guard bytes.count <= Self.copyByteLimit else {
+                throw SinkError(
+                    "\(storage.text)/\(String(decoding: pdf.path, as: UTF8.self)) was changed, and is too large to copy",
+                    hint: "move it away to have it written again")
+            }
+        }
+        let (sha256, file): (String, OpenFile) = try await BlockingQueue("sink-audit").run { [bytes] in
+            (StreamDigest.sha256(of: bytes), try bytes.withUnsafeBytes { try OpenFile.holding($0) })
+        }
+        let path: [UInt8] = pdf.path + "~\(sha256.prefix(8))".utf8
+        try await storage.write(path.split(separator: UInt8(ascii: "/")).map(Array.init), from: file)
     }
 
     /// A lost, damaged or archived file costs only the downloads that it would have spared.
