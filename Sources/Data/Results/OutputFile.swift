@@ -113,7 +113,10 @@ package final class OutputFile: ByteOutput {
 
     private func keepEdits(at path: [UInt8]) throws(ExportError) {
         file_set_mark(descriptor, digest.prefix)
-        guard let earlier = try? FileDescriptor.open(bytes: path) else { return }
+        // Without extended attributes, every earlier output would look like an edit.
+        guard file_mark(descriptor) == digest.prefix, let earlier = try? FileDescriptor.open(bytes: path) else {
+            return
+        }
         defer { earlier.release() }
         let found: StreamDigest = try FileDigest.of(earlier.rawValue)
         guard found.byteCount > 0, ![digest.prefix, file_mark(earlier.rawValue)].contains(found.prefix) else { return }

@@ -8,6 +8,7 @@
 internal import CShims
 import ClusterModel
 internal import Glibc
+import SystemSupport
 
 /// Writes a folder of documents. Jobs without one (failed, cancelled, pending) are in the index only.
 final class TreeWriter: ExportWriter {
@@ -40,6 +41,7 @@ final class TreeWriter: ExportWriter {
         self.kind = kind
         temporary = OutputFile.partialName(for: self.path)
         let name = SourceReference(bytes: path).text
+        let replaced: FileStatus? = FileStatus(self.path)
         // rmdir on the wanted folder tells an empty one from a used one without a race with its rename.
         if CPath.with(self.path, { rmdir($0) }) != 0, errno != ENOENT {
             guard errno == ENOTEMPTY || errno == EEXIST else { throw .system("\(name) cannot be written") }
@@ -49,6 +51,10 @@ final class TreeWriter: ExportWriter {
             }
         }
         root = try Self.openRoot(temporary, name: name, isKept: resuming != nil)
+        // The tree replaces the folder, so it has to inherit the group with which that was shared.
+        if let replaced, replaced.permissions & S_ISGID != 0, fchown(root, .max, replaced.group) == 0 {
+            fchmod(root, S_ISGID | S_IRWXU)
+        }
         let tree = resuming?.tree
         let root = root
         do throws(ExportError) {

@@ -173,7 +173,9 @@ package struct ExportCommand: AsyncParsableCommand {
                 Output.show(.warning(HumanText.printable(warning)))
             }
             // An exported folder is built beside its path, and replaces what is there.
-            if let path = request.plan.path { try FileMask.share(at: path + Array("/..".utf8)) }
+            if let path = request.plan.path {
+                for folder in [path, path + Array("/..".utf8)] { try FileMask.share(at: folder) }
+            }
             request.sink = from
             request.documents = documents.options
             request.documents.fileGroup = fileGroup
