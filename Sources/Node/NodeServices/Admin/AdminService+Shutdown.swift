@@ -204,7 +204,8 @@ extension AdminService {
         let degraded: Set<NodeID> = survey.passedOver
         state.passedOverCount = outcomes.count { !$0.hasAnswered && degraded.contains($0.id) }
         // The slots of a degraded node may never end their jobs.
-        if survey.nodes.contains(where: { !degraded.contains($0.key) && $0.value.node.slots.contains(where: \.hasJob) }) {
+        if survey.nodes.contains(where: { !degraded.contains($0.key) && $0.value.node.slots.contains(where: \.hasJob) })
+        {
             state.workingCount = batches.filter { ClusterQuestions.readerObstacle(of: [$0], survey).isEmpty }
                 .reduce(0) { $0 + survey.running($1.id) }
         }
