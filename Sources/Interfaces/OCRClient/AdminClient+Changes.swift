@@ -102,7 +102,7 @@ extension AdminClient {
         guard total.gap != nil || total.count >= failed.count else {
             throw OperationError(
                 "only \(total.count) of \(failed.count) failures were dismissed",
-                hint: "upgrade every node, and repeat the command", kind: .incomplete)
+                hint: "another command may have changed them; repeat this one", kind: .incomplete)
         }
         return total
     }

@@ -51,7 +51,7 @@ package struct ExportHeader: Sendable {
     package let undelivered: UInt64
     /// Why the sink is not proved to have every result; empty if it is.
     package let sinkLoss: String
-    /// What the sink must hold at least. A node of an earlier release gives only its count.
+    /// What the sink must hold at least. Without an inventory, that is the number of jobs.
     package let sinkInventory: SinkInventory
 
     init(_ message: Ocr_V1_ExportHeader) {
