@@ -111,6 +111,19 @@ class VersionTests(DocumentTest):
         self.assertEqual(self.counts(*manifest), (0, 2, 4))
         self.assertEqual(self.words(*manifest), ["barrel", "cargo", "jetty", "jetty", "keel", "keel"])
 
+    def test_resuming_an_interrupted_batch_does_not_download_its_finished_urls(self) -> None:
+        self.store.objects = {"1.png": image("anchor"), "2.png": image("barrel")}
+        urls = [f"{self.store.url}/{name}" for name in self.store.objects]
+        self.node = Node(scratch(self.addCleanup) / "first", self.addCleanup)  # type: ignore[misc]
+        self.rows(*self.listed(urls[0]), "--sink", self.folder)
+        self.ocr("pause")
+        self.counts(*self.listed(*urls))
+        self.node.kill()
+        self.node = Node(scratch(self.addCleanup) / "next", self.addCleanup)  # type: ignore[misc]
+        self.store.requests = []
+        self.assertEqual(self.words(*self.listed(*urls), "--sink", self.folder), ["anchor", "barrel"])
+        self.assertEqual(self.store.requests, ["2.png"])
+
     def test_a_source_that_cannot_be_checked_is_reported_and_keeps_its_text(self) -> None:
         self.store.objects = {"1.png": image("anchor")}
         manifest = self.listed("s3://archive/1.png", f"{self.store.url}/1.png")

@@ -1,7 +1,8 @@
 // Finds the versions of the objects and URLs that a list names (docs/internals/sources.md#versions).
 //
-// Invariant: a source that the batch has is either compared with its job, or reported as unchecked. A new source needs no
-// version, so an outage never keeps it from becoming a job.
+// Invariant: a source that the batch has is either compared with its job, or reported as unchecked, unless it is a URL of an
+// interrupted batch that this cluster resumes. A new source needs no version, so an outage never keeps it from
+// becoming a job.
 
 import AdminCodec
 import ClusterModel
@@ -23,6 +24,9 @@ struct KnownJob: Sendable {
     /// The name of its origin; nil if only the sink has the job.
     var originName: String?
     var stub: StoredResult?
+
+    /// Whether an earlier cluster has finished it, and this one does not have it yet.
+    var isDelivered: Bool { originName == nil && part.outcome == .done }
 }
 
 /// The buckets that have just failed to answer, so that the chunks of a long list do not each wait for them.
@@ -84,7 +88,11 @@ extension Admissions {
         }
         let urls: [SourceReference] = isRepair ? [] : sources.filter(\.mayBeStamped)
         let (jobs, createdSeconds) = try await knownJobs(of: urls.map(\.withoutSecrets), in: batch)
-        let known: [(SourceReference, KnownJob)] = urls.compactMap { url in jobs[url.withoutSecrets].map { (url, $0) } }
+        var known: [(SourceReference, KnownJob)] = urls.compactMap { url in jobs[url.withoutSecrets].map { (url, $0) } }
+        // Resuming continues the request for which those files were read, and must not download them all again.
+        if known.contains(where: \.1.isDelivered), try await isResuming(batch) {
+            known.removeAll(where: \.1.isDelivered)
+        }
         let outages = Mutex<[String: [StoreError]]>([:])
         let changes: [SourceFingerprint?] = try await known.concurrentMap(limit: Self.urlConcurrency) { url, job in
             let host: String = job.specification.source.host ?? ""
@@ -105,6 +113,17 @@ extension Admissions {
             entries[index].fingerprint = versions[SourceReference(bytes: Array(entries[index].source))]
         }
         return (entries, unchecked)
+    }
+
+    /// Whether another cluster has written to the batch's sink, and has not closed it since.
+    private func isResuming(_ batch: Batch) async throws -> Bool {
+        guard let sink = batch.sink else { return false }
+        return try await sinks.using(sink) { root in
+            let storage = try root.child(batch.id.name)
+            let listing: SinkJobFiles = try await sinks.indexes.contents(of: storage, isFresh: false).listing
+            let closed = Set(try await storage.proof().inventory.map(listing.files) ?? [])
+            return listing.files.contains { !closed.contains($0) && SinkName.identity(in: $0.name) != batch.identity }
+        }
     }
 
     /// A new version for a URL whose job must run again; nil if it need not. Its time is that of this check.
