@@ -143,6 +143,25 @@ class Orders(APITest):
         self.bucket.is_open.set()
         self.assertEqual(self.languages(), ["eng"] * 4)
 
+    def test_a_removed_second_pass_does_not_come_back(self) -> None:
+        self.hold_listing("--language", "heb")
+        until("the first results exist", lambda: self.work()["done"] == 2)
+        self.node.run("redo", *BATCH, "--below", "90", "--language", "eng")
+        self.node.run("batch", "rm", "b.redo-eng", "--yes")
+        self.bucket.is_open.set()
+        self.node.run("wait", *BATCH)
+        self.assertNotIn("b.redo-eng", self.node.run("batches"))
+
+    def test_cancel_spares_later_arrivals_of_a_watch_with_a_stuck_file(self) -> None:
+        inbox = scratch(self.addCleanup)
+        (inbox / "stuck.gif").symlink_to("missing")
+        self.node.run("submit", "--watch", str(inbox), *BATCH)
+        self.node.run("cancel", *BATCH)
+        until("the cancellation has ended", lambda: "node cancel" not in json.dumps(self.work()))
+        (inbox / "late.gif").write_bytes(SCAN)
+        until("the arrival has a job that has ended", lambda: self.work()["done"] + self.work()["cancelled"] == 1)
+        self.assertEqual(self.work()["done"], 1)
+
     def test_a_new_cluster_continues_a_second_pass(self) -> None:
         submit = ("submit", PREFIX, *BATCH, *self.sink, "--language", "heb")
         self.node.run(*submit)

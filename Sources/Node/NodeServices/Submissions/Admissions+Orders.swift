@@ -65,6 +65,16 @@ extension Admissions {
         return record
     }
 
+    /// Withdraws the orders that would add jobs to a second pass, or create it again. Does nothing for another batch.
+    func withdrawOrders(filling pass: Batch) async throws {
+        guard let first = try await own.batches(named: nil).first(where: { $0.id == pass.improves }) else { return }
+        let withdrawn: [SubmissionRecord] = try JobOrder.all(in: try await changes.submissions(of: first.id)).filter {
+            guard $0.record.isUnfinished, case .redo(let bytes) = $0.order.change else { return false }
+            return try RedoParameters(Ocr_V1_RedoRequest(serializedBytes: bytes)).name(of: first) == pass.id.name
+        }.map(\.record.retired)
+        if !withdrawn.isEmpty { try await changes.announce(withdrawn, in: first.id) }
+    }
+
     /// Whether an order is still open after its batch's watches have had some time to scan.
     func outlastsScans(_ id: UInt64, in batch: BatchID) async throws -> Bool {
         let end: ContinuousClock.Instant =
@@ -210,10 +220,13 @@ extension Admissions {
                 isScanned = try await questions.scan(watches)
             }
             let survey: ClusterSurvey = try await questions.survey()
+            // One stuck file keeps a watch unfinished or failing, and a cancellation would then catch all that arrives later.
+            let sparesWatches: Bool = order.kind == .cancel && .now - begin >= Self.orderScanTimeout
             let unfinished: [SubmissionRecord] = survey.submissions[batch, default: []].filter {
-                $0.isUnfinished && order.covers.contains($0.id)
+                $0.isUnfinished && order.covers.contains($0.id) && !($0.isWatch && sparesWatches)
             }
-            if isScanned, !unfinished.contains(where: { $0.isActive(ownerBoot: survey.boots[$0.owner]) }) {
+            let isActive: Bool = unfinished.contains { $0.isActive(ownerBoot: survey.boots[$0.owner]) }
+            if isScanned || sparesWatches, !isActive {
                 guard unfinished.isEmpty, order.kind == nil else { return unfinished.isEmpty }
                 let isRepairing: Bool = survey.repairs[batch].map { $0.stage != .exhausted } ?? false
                 if survey.coversAllShards, survey.counts[batch]?.pending ?? 0 == 0, !isRepairing { return true }
