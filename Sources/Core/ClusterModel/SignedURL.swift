@@ -141,8 +141,8 @@ private enum SecretParameters {
             if isSigning || certain.contains(name) { return nil }
             let value: ArraySlice<UInt8> = text[end...].dropFirst()
             let isShort: Bool = value.count < leastSecretByteCount
-            let isShelfMark: Bool = isShort && name.hasPrefix("sig")
-            guard ambiguous.contains(name), !value.isEmpty, !isShelfMark, value.first != hashMark else {
+            let isCallNumber: Bool = isShort && name.hasPrefix("sig")
+            guard ambiguous.contains(name), !value.isEmpty, !isCallNumber, value.first != hashMark else {
                 return Array(text)
             }
             if namesFile, !isShort { return nil }
