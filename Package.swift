@@ -217,7 +217,8 @@ let package = Package(
         pixelCode(
             "CTesseract", uses: "CFastEngine CImages CLayout CLineModel CPageText",
             linking: [.linkedLibrary("tesseract")]),
-        library("Sources/Recognition/PageLayout", settings: hot + optimised),
+        library("Sources/Recognition/PageModel", settings: hot + optimised),
+        library("Sources/Recognition/PageLayout", uses: "PageModel", settings: hot + optimised),
         .target(
             name: "CPoppler", path: "Sources/Recognition/CPoppler",
             linkerSettings: [
@@ -232,7 +233,7 @@ let package = Package(
             uses:
                 """
                 CArchive CCompression CFriBidi CImages CLayout CLineModel CPageText CPoppler CTesseract ClusterModel
-                Crypto PageLayout SystemSupport
+                Crypto PageLayout PageModel SystemSupport
                 """, settings: hot),
         library(
             "Sources/Recognition/WorkerPool", uses: "CWorkerSandbox ClusterModel SystemPackage SystemSupport"),
