@@ -221,10 +221,13 @@ let package = Package(
         library("Sources/Recognition/PageLayout", uses: "PageModel", settings: hot + optimised),
         .target(
             name: "CPoppler", path: "Sources/Recognition/CPoppler",
-            linkerSettings: [
-                .linkedLibrary("poppler-cpp"), .linkedLibrary("qpdf"), .linkedLibrary("lcms2"), .linkedLibrary("z"),
-                .linkedLibrary("fribidi"),
-            ]),
+            cxxSettings: [
+                .unsafeFlags(["-std=gnu++23", "-isystem", "/usr/include/poppler"]),
+                .unsafeFlags(["-O1"], .when(configuration: .debug)),
+            ], linkerSettings: ["poppler", "qpdf", "lcms2", "z"].map { .linkedLibrary($0) }),
+        library(
+            "Sources/Recognition/NativeText", uses: "CFriBidi CPoppler PageModel SystemSupport",
+            settings: hot + optimised),
         .target(name: "CArchive", path: "Sources/Recognition/CArchive", linkerSettings: [.linkedLibrary("archive")]),
         .systemLibrary(name: "CFriBidi", path: "Sources/Recognition/CFriBidi"),
         .target(name: "CWorkerSandbox", path: "Sources/Recognition/CWorkerSandbox"),
@@ -232,8 +235,8 @@ let package = Package(
             "Sources/Recognition/OCR",
             uses:
                 """
-                CArchive CCompression CFriBidi CImages CLayout CLineModel CPageText CPoppler CTesseract ClusterModel
-                Crypto PageLayout PageModel SystemSupport
+                CArchive CCompression CImages CLayout CLineModel CPageText CPoppler CTesseract ClusterModel
+                Crypto NativeText PageLayout PageModel SystemSupport
                 """, settings: hot),
         library(
             "Sources/Recognition/WorkerPool", uses: "CWorkerSandbox ClusterModel SystemPackage SystemSupport"),

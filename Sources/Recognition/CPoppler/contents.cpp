@@ -2,7 +2,6 @@
 // resolution its scans are. poppler draws pages and does not tell.
 
 #include "contents.h"
-#include "graphics_state.h"
 
 #include <qpdf/QPDFAnnotationObjectHelper.hh>
 #include <qpdf/QPDFMatrix.hh>
@@ -13,13 +12,11 @@
 #include <cmath>
 #include <cstring>
 #include <memory>
-#include <optional>
 #include <set>
 
 using pdf::Box;
 using pdf::Findings;
 using pdf::Image;
-using pdf::State;
 using pdf::follow;
 using pdf::is_opaque;
 using pdf::page_turns;
@@ -34,10 +31,21 @@ constexpr int depth_limit = 32;
 constexpr int annotation_limit = 10000;
 // Units by which an image may fall short of the sheet that it covers.
 constexpr double cover_slack = 1;
-// In units. A wider stroke may be a marker that redacts a line of text.
-constexpr double widest_line = 5;
 // In units, and in its height. What is wider may have words, also as an image or as outlines.
 constexpr double widest_icon = 32, icon_aspect = 1.5;
+
+struct State {
+    QPDFMatrix place;
+    Box clip;
+    // Anything but a rectangle, transparency or a blend: what is drawn is not what is seen.
+    bool is_special = false;
+    int text_mode = 0;
+    bool is_fill_transparent = false;
+    QPDFObjectHandle form = QPDFObjectHandle::newNull();
+    // In a form that can be switched off, or in an annotation.
+    bool is_optional = false;
+    bool is_annotation = false;
+};
 
 Box box_of(const QPDFMatrix &place, double x0, double y0, double x1, double y1) {
     Box box{1e30, 1e30, -1e30, -1e30};
@@ -87,8 +95,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
 
     void handleObject(QPDFObjectHandle object) override {
         if (object.isInlineImage()) {
-            findings.run_style.clear();
-            findings.has_other = findings.has_graphics = true;
+            findings.has_other = true;
             if (!is_optional()) findings.overlay_text(false);
             if (!state.is_annotation) findings.unlisted_area += box_of(state.place, 0, 0, 1, 1).common(findings.sheet).area();
             return;
@@ -103,16 +110,14 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     void handleEOF() override {}
 
     // Follows a form or the appearance of an annotation.
-    void enter(QPDFObjectHandle object, bool is_repeated = false) {
+    void enter(QPDFObjectHandle object) {
         if (depth >= depth_limit || findings.operator_bytes >= operator_byte_limit || findings.form_count++ >= form_limit) {
-            findings.is_partial = findings.has_other = findings.has_graphics = true;
+            findings.is_partial = findings.has_other = true;
             return;
         }
         auto dictionary = object.getDict();
         State inner = state;
-        inner.drawing = static_cast<int>(findings.drawings.size());
-        inner.mark_count += marks.size();
-        findings.drawings.push_back({object, state.drawing, drawn_count, is_repeated});
+        inner.form = object;
         inner.is_optional = is_optional() || !dictionary.getKey("/OC").isNull();
         auto matrix = dictionary.getKey("/Matrix"), bounds = dictionary.getKey("/BBox");
         if (matrix.isMatrix()) inner.place.concat(QPDFMatrix(matrix.getArrayAsMatrix()));
@@ -120,13 +125,11 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
             auto box = bounds.getArrayAsRectangle();
             inner.clip = inner.clip.common(box_of(inner.place, box.llx, box.lly, box.urx, box.ury));
         }
-        findings.run_style.clear();
         auto own = dictionary.getKey("/Resources");
         Follower follower(scratch, findings, own.isDictionary() ? own : resources, inner, depth + 1);
         const bool is_followed = follower.follow_all(
             [&](Pipeline &pipe) { object.pipeStreamData(&pipe, nullptr, 0, qpdf_dl_specialized, true, false); });
-        if (!is_followed) findings.is_partial = findings.has_other = findings.has_graphics = true;
-        findings.run_style.clear();
+        if (!is_followed) findings.is_partial = findings.has_other = true;
     }
 
   private:
@@ -141,10 +144,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     }
 
     void follow(const std::string &name) {
-        pdf::move_baseline(text_matrix, state.leading, name, [this](size_t index) { return number(index); });
-        if (name == "w") {
-            state.line_width = number(0);
-        } else if (name == "q") {
+        if (name == "q") {
             if (stack.size() < 256) stack.push_back(state);
         } else if (name == "Q" && !stack.empty()) {
             state = stack.back();
@@ -152,116 +152,49 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
         } else if (name == "cm") {
             state.place.concat(QPDFMatrix(number(0), number(1), number(2), number(3), number(4), number(5)));
         } else if (name == "re") {
-            const Box box = box_of(state.place, number(0), number(1), number(0) + number(2), number(1) + number(3));
+            path = box_of(state.place, number(0), number(1), number(0) + number(2), number(1) + number(3));
             path_count += 1;
-            path = box;
-            if (rectangles.size() < pdf::patch_limit) rectangles.push_back(box);
         } else if (name == "m" || name == "l" || name == "c" || name == "v" || name == "y") {
             path_count += 2;
         } else if (name == "W" || name == "W*") {
-            state.clip_path = path_count == 1 ? "" : std::to_string(text_count);
             if (path_count == 1) {
                 state.clip = state.clip.common(path);
             } else {
                 state.is_special = true;
             }
         } else if (name == "n") {
-            rectangles.clear();
             path_count = 0;
         } else if (pdf::is_painting(name)) {
-            if (pdf::is_stroking(name)) note_stroke();
-            // The even-odd rule makes a frame of two rectangles.
-            const bool is_solid = name[0] != 's' && name != "S" && !state.is_special && (name.size() == 1 || path_count == 1);
-            for (const Box &box : rectangles) {
-                if (is_solid && !is_optional()) findings.note_patch(box.common(state.clip));
-            }
-            rectangles.clear();
             path_count = 0;
-            findings.has_other = findings.has_graphics = true;
-            findings.run_style.clear();
-        } else if (name == "g" || name == "rg" || name == "k" || name == "sc" || name == "scn") {
-            state.colour.clear();
+            findings.has_other = true;
+        } else if (name == "scn") {
             if (resource("/Pattern").isStream()) findings.has_pattern = true;
-            for (auto &operand : operands) state.colour += operand.unparse() + " ";
-        } else if (name == "Tf" && !operands.empty()) {
-            state.font_size = number(1) != 0 ? number(1) : 1;
-            operands.pop_back();
-            auto font = resource("/Font");
-            state.font = findings.fonts.emplace(font.unparse(), findings.fonts.size()).first->second;
-            if (findings.font_objects.size() < findings.fonts.size()) findings.font_objects.push_back(font);
-            state.type3_font = font.isDictionaryOfType("", "/Type3") ? std::optional(font.getObjGen()) : std::nullopt;
-        } else if (name == "Tz") {
-            state.scaling_sign = number(0) < 0 ? -1 : 1;
         } else if (name == "Tr") {
             state.text_mode = static_cast<int>(std::clamp(number(0), 0.0, 7.0));
         } else if (pdf::shows_text(name)) {
             show_text();
         } else if (name == "gs") {
-            state.graphics = operands.empty() ? "" : operands.back().unparse();
             check(resource("/ExtGState"));
         } else if (name == "BDC" || name == "BMC") {
-            if (operands.size() == 2 && operands[1].isDictionary() && operands[1].hasKey("/ActualText")) {
-                actual_text = {marks.size() + 1, findings.texts.size(), {}};
-            }
             if (marks.size() < 256) marks.push_back(!operands.empty() && operands[0].isNameAndEquals("/OC"));
         } else if (name == "EMC") {
-            if (!marks.empty() && marks.size() == actual_text.depth) end_actual_text();
-            if (!marks.empty() && marks.back()) findings.run_style.clear();
             if (!marks.empty()) marks.pop_back();
         } else if (name == "Do") {
-            findings.run_style.clear();
             draw(resource("/XObject"));
-            drawn_count += 1;
         }
-    }
-
-    void note_stroke() {
-        const double scale = std::max(std::hypot(state.place.a, state.place.b), std::hypot(state.place.c, state.place.d));
-        const bool is_thin = std::abs(state.line_width) * scale <= widest_line;
-        findings.drawings[state.drawing].thin_strokes.push_back(is_thin);
-        findings.has_lines = findings.has_lines || is_thin;
-    }
-
-    void end_actual_text() {
-        actual_text.depth = 0;
-        actual_text.line.reset();
-        if (findings.texts.size() == actual_text.first) return;
-        pdf::Text &last = findings.texts.back();
-        last.ended_count = last.mark_count + 1 - state.mark_count - marks.size();
-        const auto first = findings.texts.begin() + static_cast<long>(actual_text.first);
-        const auto advances = [](const pdf::Text &text) { return std::count(text.marks.begin(), text.marks.end(), false) > 0; };
-        if (!first->begins_wrapped_span && std::any_of(first, findings.texts.end(), advances)) return;
-        std::for_each(first, findings.texts.end(), [](pdf::Text &text) { text.marks.clear(); });
     }
 
     void show_text() {
         const bool is_unpainted = state.text_mode == 3 || (state.text_mode == 0 && state.is_fill_transparent);
         const unsigned kind = is_unpainted && !state.is_annotation ? PDF_TEXT_HIDDEN : is_optional() ? PDF_TEXT_OPTIONAL : PDF_TEXT_IN_FRONT;
-        QPDFMatrix line = findings.shown;
-        line.concat(state.place);
-        line.concat(text_matrix);
-        line.scale(state.font_size * state.scaling_sign, state.font_size);
-        if (actual_text.line && pdf::is_wrapped(*actual_text.line, line)) findings.texts.at(actual_text.first).begins_wrapped_span = true;
-        if (actual_text.depth > 0 && actual_text.first == findings.texts.size()) actual_text.line = line;
-        const bool is_flipped = line.a * line.d > line.b * line.c, is_mirrored = is_flipped && !state.type3_font;
-        if (state.type3_font) findings.type3_balances[*state.type3_font] += is_flipped ? -1 : 1;
-        const double degrees = std::round(std::atan2(line.b, line.a) * 1800 / M_PI) / 10;
-        const double numbers[] = {degrees, 1.0 * is_mirrored, 1.0 * kind, 1.0 * state.font, 1.0 * state.text_mode, state.clip.left, state.clip.bottom, state.clip.right, state.clip.top};
-        std::string style = std::string(reinterpret_cast<const char *>(numbers), sizeof numbers) + state.colour + state.graphics + state.clip_path;
-        if (style != findings.run_style) findings.runs.push_back({kind, state.font, std::isfinite(degrees) ? degrees : 0, is_mirrored});
-        findings.run_style = std::move(style);
-        findings.texts.push_back({text_count++, kind, findings.runs.size() - 1, state.place, state.drawing, state.mark_count + marks.size()});
-        findings.texts.back().x = line.e;
-        findings.texts.back().y = line.f;
-        if (actual_text.depth > 0 && !operands.empty()) findings.note_marks(state.font, operands.back());
-        if (state.text_mode >= 4) findings.texts.back().is_clip = state.is_special = true;
+        findings.texts.push_back({text_count++, kind, state.form});
+        if (state.text_mode >= 4) state.is_special = true;
         if (kind != PDF_TEXT_HIDDEN) findings.has_other = true;
     }
 
     void check(QPDFObjectHandle graphics) {
         if (!graphics.isDictionary()) return;
         auto mask = graphics.getKey("/SMask"), blend = graphics.getKey("/BM"), alpha = graphics.getKey("/ca");
-        if (auto width = graphics.getKey("/LW"); width.isNumber()) state.line_width = width.getNumericValue();
         if (alpha.isNumber()) state.is_fill_transparent = alpha.getNumericValue() == 0;
         if ((!mask.isNull() && !mask.isNameAndEquals("/None")) || (alpha.isNumber() && alpha.getNumericValue() != 1)
             || (!blend.isNull() && !blend.isNameAndEquals("/Normal") && !blend.isNameAndEquals("/Compatible"))) {
@@ -276,10 +209,9 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     }
 
     void draw(QPDFObjectHandle object) {
-        const bool is_repeated = object.isStream() && !findings.drawn.insert(object.getObjGen()).second;
+        if (object.isStream()) findings.drawn.insert(object.getObjGen());
         auto kind = object.isStream() ? object.getDict().getKey("/Subtype") : QPDFObjectHandle::newNull();
-        if (kind.isNameAndEquals("/Form")) return enter(object, is_repeated);
-        findings.has_graphics = true;
+        if (kind.isNameAndEquals("/Form")) return enter(object);
         if (state.is_annotation) return;
         if (!object.isStream()) {
             findings.missing_count += 1;
@@ -296,12 +228,10 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
                               && turns_of(state.place) >= 0 && is_opaque(object);
         if (is_cover) {
             findings.images.clear();
-            findings.patches.clear();
             findings.has_other = false;
             findings.missing_count = 0;
             findings.missing_area = findings.unlisted_area = 0;
         }
-        if (is_certain && !state.is_special && is_opaque(object)) findings.note_patch(box.common(state.clip));
         if (is_certain) findings.overlay_text(is_cover);
         if (findings.images.size() == image_limit) findings.unlisted_area += box.common(findings.sheet).area();
         if (findings.images.size() < image_limit) findings.images.push_back({object, state.place, box});
@@ -317,28 +247,10 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     std::vector<QPDFObjectHandle> operands;
     // The open marked contents, and whether each can be switched off.
     std::vector<bool> marks;
-    QPDFMatrix text_matrix;
     Box path;
-    std::vector<Box> rectangles;
     int path_count = 0;
     int text_count = 0;
-    int drawn_count = 0;
-    // Of the open marked content with an /ActualText: its depth from 1, and the index and line of its first text.
-    struct {
-        size_t depth = 0, first = 0;
-        std::optional<QPDFMatrix> line;
-    } actual_text;
 };
-
-// The matrix that fits an appearance into the rectangle of its annotation (ISO 32000-1 §12.5.5).
-QPDFMatrix place_of(QPDFObjectHandle annotation, QPDFObjectHandle appearance) {
-    auto matrix = appearance.getDict().getKey("/Matrix");
-    const auto bounds = appearance.getDict().getKey("/BBox").getArrayAsRectangle(), to = annotation.getKey("/Rect").getArrayAsRectangle();
-    const Box from = box_of(matrix.isMatrix() ? QPDFMatrix(matrix.getArrayAsMatrix()) : QPDFMatrix(), bounds.llx, bounds.lly, bounds.urx, bounds.ury);
-    if (from.area() <= 0) return {};
-    const double across = (to.urx - to.llx) / from.width(), up = (to.ury - to.lly) / from.height();
-    return {across, 0, 0, up, to.llx - across * from.left, to.lly - up * from.bottom};
-}
 
 // Whether an annotation only marks where a comment or an attachment is, instead of showing words of its own.
 bool is_icon(QPDF &scratch, Findings &findings, QPDFObjectHandle annotation, QPDFObjectHandle appearance, const State &state) {
@@ -360,7 +272,6 @@ bool is_icon(QPDF &scratch, Findings &findings, QPDFObjectHandle annotation, QPD
 void follow_annotations(QPDF &scratch, Findings &findings, QPDFObjectHandle page) {
     auto annotations = page.getKey("/Annots");
     if (!annotations.isArray()) return;
-    findings.has_graphics = findings.has_graphics || annotations.getArrayNItems() > 0;
     findings.is_partial = findings.is_partial || annotations.getArrayNItems() > annotation_limit;
     State state;
     state.is_optional = state.is_annotation = true;
@@ -375,13 +286,12 @@ void follow_annotations(QPDF &scratch, Findings &findings, QPDFObjectHandle page
             findings.icons.insert(annotation.getObjGen());
         } else if (appearance.isStream()) {
             const size_t text_count = findings.texts.size();
-            state.place = place_of(annotation, appearance);
             Follower(scratch, findings, QPDFObjectHandle::newNull(), state, 0).enter(appearance);
             if (kind.isNameAndEquals("/Widget") && findings.texts.size() > text_count) findings.has_stored_values = true;
         }
         pdf::note_value(findings, annotation);
         // A viewer may draw these from their values, for which no operator stands.
-        if (kind.isNameAndEquals("/Widget") || kind.isNameAndEquals("/FreeText")) findings.texts.push_back({-1, PDF_TEXT_OPTIONAL, 0, {}});
+        if (kind.isNameAndEquals("/Widget") || kind.isNameAndEquals("/FreeText")) findings.texts.push_back({-1, PDF_TEXT_OPTIONAL, state.form});
     }
 }
 
@@ -420,20 +330,6 @@ double density_of(const Findings &findings) {
         if (sum >= 0.02) return density;
     }
     return 0;
-}
-
-// Around the images that have at least a density.
-pdf_box bounds_of(const Findings &findings, double density) {
-    pdf_box bounds{};
-    for (const Image &image : findings.images) {
-        const Box own = image.box.common(findings.sheet);
-        if (own.area() <= 0 || density_of(image) < density) continue;
-        // There y counts downward.
-        const Box box = box_of(findings.shown, own.left, own.bottom, own.right, own.top);
-        if (bounds.right == 0) bounds = {box.left, box.bottom, box.right, box.top};
-        bounds = {std::min(bounds.left, box.left), std::min(bounds.top, box.bottom), std::max(bounds.right, box.right), std::max(bounds.bottom, box.top)};
-    }
-    return bounds;
 }
 
 double unit_of(QPDFObjectHandle page) {
@@ -482,7 +378,7 @@ QPDFMatrix pdf::layer_matrix(QPDFObjectHandle page) {
     }
 }
 
-bool pdf::follow(pdf_contents &contents, int index) {
+bool pdf::follow(pdf_contents &contents, int index, bool follows_contents) {
     if (contents.page_index == index) return true;
     contents.page_index = -1;
     auto page = contents.pages[static_cast<size_t>(index)];
@@ -490,18 +386,15 @@ bool pdf::follow(pdf_contents &contents, int index) {
     Findings &findings = contents.findings;
     findings = Findings();
     findings.sheet = shown_box(page);
-    const QPDFMatrix square = layer_matrix(page);
-    findings.shown.scale(std::hypot(square.a, square.b), std::hypot(square.c, square.d));
-    findings.shown.concat(inverse(square));
     State state;
     state.clip = findings.sheet;
     QPDF scratch;
     scratch.setSuppressWarnings(true);
     scratch.emptyPDF();
     Follower follower(scratch, findings, helper.getAttribute("/Resources", false), state, 0);
-    if (!follower.follow_all([&](Pipeline &pipe) { helper.pipeContents(&pipe); })) return false;
+    if (follows_contents && !follower.follow_all([&](Pipeline &pipe) { helper.pipeContents(&pipe); })) return false;
     follow_annotations(scratch, findings, page);
-    contents.page_index = index;
+    if (follows_contents) contents.page_index = index;
     return true;
 }
 
@@ -536,14 +429,14 @@ bool pdf_contents_is_page(pdf_contents *contents, int index) {
     }
 }
 
-bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
+bool pdf_contents_look(pdf_contents *contents, int index, bool follows_contents, pdf_look *look) {
     *look = pdf_look{};
     look->user_unit = 1;
     if (index < 0 || static_cast<size_t>(index) >= contents->pages.size()) return false;
     try {
         auto page = contents->pages[static_cast<size_t>(index)];
         look->user_unit = unit_of(page);
-        if (!follow(*contents, index)) return false;
+        if (!follow(*contents, index, follows_contents)) return false;
         const Findings &findings = contents->findings;
         if (findings.sheet.area() <= 0) return false;
         double covered = findings.unlisted_area / findings.sheet.area();
@@ -554,18 +447,11 @@ bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
         look->missing_count = findings.missing_count;
         look->missing_share = std::min(findings.missing_area / findings.sheet.area(), 1.0);
         look->is_complete = !findings.is_partial;
-        look->operator_byte_count = findings.operator_bytes;
         look->has_other = findings.has_other;
         look->choice_count = findings.choice_count;
-        look->needs_substitutes = findings.needs_substitutes;
-        look->has_graphics = findings.has_graphics;
-        look->has_lines = findings.has_lines;
-        look->finest_images = bounds_of(findings, density_of(findings));
-        for (const pdf::Text &text : findings.texts) look->text_kinds |= text.kind | (text.ended_count > 0 ? PDF_TEXT_ACTUAL : 0);
-        if (!findings.icons.empty()) look->text_kinds |= PDF_TEXT_ICON;
-        if (findings.has_stored_values && pdf::needs_appearances(contents->document.getRoot().getKey("/AcroForm"))) {
-            look->text_kinds |= PDF_TEXT_REDRAWN;
-        }
+        look->needs_excerpt = findings.needs_substitutes || !findings.icons.empty()
+                              || (findings.has_stored_values && pdf::needs_appearances(contents->document.getRoot().getKey("/AcroForm")));
+        for (const pdf::Text &text : findings.texts) look->text_kinds |= text.kind;
         look->is_one_image = findings.images.size() == 1 && findings.missing_count == 0 && !findings.has_other
                              && !findings.is_special && covered >= 0.5 && is_opaque(findings.images[0].object)
                              && turns_of(findings.images[0].place) >= 0;

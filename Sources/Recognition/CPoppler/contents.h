@@ -17,13 +17,8 @@
 #include <vector>
 
 #include "CPoppler.h"
-#include "advances.h"
 
 namespace pdf {
-
-constexpr size_t patch_limit = 2000;
-// Of the sheet. What is larger may be a scan on a background.
-constexpr double patch_share = 0.1;
 
 struct Box {
     double left = 0, bottom = 0, right = 0, top = 0;
@@ -48,35 +43,11 @@ struct Image {
 
 // An operator that shows text: the how-manieth, from 0, of the page's own contents or of a form.
 struct Text {
-    // -1 where the value of an annotation is the text.
     int index = 0;
     // One bit of PDF_TEXT_*.
     unsigned kind = 0;
-    size_t run = 0;
-    // From the coordinates of the operator to those of the page.
-    QPDFMatrix place;
-    // Its index in `Findings::drawings`.
-    int drawing = 0;
-    // The marked contents that are open, and how many of them end with this last text of an /ActualText.
-    size_t mark_count = 0, ended_count = 0;
-    // Its glyphs become the clip.
-    bool is_clip = false;
-    // It begins an /ActualText that ends on another line. poppler would squeeze all of that into the first.
-    bool begins_wrapped_span = false;
-    // Where its line begins, on the page as it is shown.
-    double x = 0, y = 0;
-    // Within an /ActualText on one line that has other glyphs too: whether each of its strings shows only marks.
-    std::vector<bool> marks = {};
-};
-
-// The page's own contents, or a form each time that it is drawn.
-struct Drawing {
+    // Null for the page's own contents.
     QPDFObjectHandle form;
-    // The drawing that draws it, and with which of its `Do` operators, from 0.
-    int parent = 0, index = 0;
-    bool is_repeated = false;
-    // For each of its operators that stroke a path, whether that is one of PDF_TEXT_LINES.
-    std::vector<bool> thin_strokes = {};
 };
 
 // What the operators of a page draw.
@@ -85,19 +56,7 @@ struct Findings {
     std::vector<Image> images;
     // Of the images that are inline, or too many to be listed.
     double unlisted_area = 0;
-    // Opaque rectangles and images that are painted onto an image.
-    std::vector<Box> patches;
     std::vector<Text> texts;
-    std::vector<Drawing> drawings = {{QPDFObjectHandle::newNull()}};
-    std::vector<pdf_run> runs;
-    // What the operators of the last run have in common; empty once something else was painted.
-    std::string run_style;
-    std::map<std::string, int> fonts;
-    // By those numbers.
-    std::vector<QPDFObjectHandle> font_objects;
-    std::map<int, Advances> advances;
-    // From the coordinates of the page to units from its upper left corner as it is shown.
-    QPDFMatrix shown;
     std::set<QPDFObjGen> icons;
     // The images and forms that are drawn.
     std::set<QPDFObjGen> drawn;
@@ -112,11 +71,6 @@ struct Findings {
     bool needs_substitutes = false;
     // The stored appearance of a field has text.
     bool has_stored_values = false;
-    // Anything but text may be seen.
-    bool has_graphics = false;
-    bool has_lines = false;
-    // The operators that draw each Type 3 font upright, less those with a mirrored text matrix, which the font's may undo.
-    std::map<QPDFObjGen, long> type3_balances;
     // An image that is drawn in a way of its own.
     bool is_special = false;
     // A form or an annotation was beyond the limits.
@@ -126,28 +80,12 @@ struct Findings {
     bool has_pattern = false;
     size_t operator_bytes = 0;
 
-    // Fills `marks` of the last text. `shown` is the last operand of its operator.
-    void note_marks(int font, QPDFObjectHandle shown) {
-        if (font < 0 || static_cast<size_t>(font) >= font_objects.size()) return;
-        const Advances &own = advances.try_emplace(font, font_objects[static_cast<size_t>(font)]).first->second;
-        for (QPDFObjectHandle part : shown.isArray() ? shown.getArrayAsVector() : std::vector{shown}) {
-            if (part.isString()) texts.back().marks.push_back(own.has_only_marks(part.getStringValue()));
-        }
-    }
-
-    void note_patch(const Box &box) {
-        if (patches.size() == patch_limit || box.area() <= 0 || box.area() > patch_share * sheet.area()) return;
-        const auto is_under = [&](const Image &image) { return 2 * image.box.common(box).area() > box.area(); };
-        if (std::any_of(images.begin(), images.end(), is_under)) patches.push_back(box);
-    }
-
     // Notes that an image is drawn over the text so far. A cover is opaque, and fills the sheet.
     void overlay_text(bool is_cover) {
         for (auto text = texts.rbegin(); text != texts.rend(); ++text) {
             if (!is_cover && (text->kind & PDF_TEXT_BEHIND) != 0) break;
             if (is_cover) text->kind = PDF_TEXT_HIDDEN;
             if (text->kind == PDF_TEXT_IN_FRONT) text->kind = PDF_TEXT_BEHIND;
-            runs[text->run].kind = text->kind;
         }
     }
 };
@@ -174,7 +112,7 @@ bool is_jpeg(QPDFObjectHandle image);
 
 // Follows a page, from 0, into `contents.findings`, or remembers what was found; false where it has too many operators.
 // Throws what qpdf throws.
-bool follow(pdf_contents &contents, int index);
+bool follow(pdf_contents &contents, int index, bool follows_contents = true);
 
 // Clockwise quarter turns of a page, 0...3.
 int page_turns(QPDFObjectHandle page);
@@ -212,8 +150,6 @@ inline bool is_painting(const std::string &name) {
     return names.count(name) != 0;
 }
 
-inline bool is_stroking(const std::string &name) { return is_painting(name) && name != "sh" && name[0] != 'f' && name != "F"; }
-
 inline bool shows_text(const std::string &name) { return name == "Tj" || name == "TJ" || name == "'" || name == "\""; }
 
 // Keeps the first bytes of a stream, and what was unpacked before an error: qpdf's own buffer gives all or nothing.
@@ -240,11 +176,9 @@ class Collector : public Pipeline {
 struct pdf_contents {
     QPDF document;
     std::vector<QPDFObjectHandle> pages;
-    // Of the page that was looked at last; -1 before the first.
+    // Of the page that was looked at last with its contents, or -1.
     int page_index = -1;
     pdf::Findings findings;
-    // The areas that were asked for last.
-    std::vector<pdf_box> areas;
     // The image file that was asked for last.
     std::string file;
     // Whether qpdf had to repair the file's structure.

@@ -130,12 +130,4 @@ void pdf::note_value(Findings &findings, Object annotation) {
     }
 }
 
-const char *pdf_contents_field_values(pdf_contents *contents, int index) {
-    try {
-        const bool exists = index >= 0 && static_cast<size_t>(index) < contents->pages.size();
-        return exists && pdf::follow(*contents, index) ? contents->findings.values.c_str() : "";
-    } catch (...) {
-        // `pdf_contents_look` fails too, and reports the page as incomplete.
-        return "";
-    }
-}
+const char *pdf_contents_field_values(const pdf_contents *contents) { return contents->findings.values.c_str(); }

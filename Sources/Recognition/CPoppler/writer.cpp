@@ -6,9 +6,6 @@
 #include <deque>
 
 #include "conformance.h"
-#include "ligatures.h"
-#include "shared_characters.h"
-#include "type3.h"
 #include "writing.h"
 
 #include <qpdf/QPDFPageObjectHelper.hh>
@@ -26,30 +23,6 @@ struct HeldWidget {
     QPDFObjGen id;
     std::string keys, appearance;
 };
-
-// In thousandths of a font's size. poppler takes the boxes of glyphs from what a font claims of these.
-constexpr int least_ascent = 550, usual_ascent = 850, greatest_ascent = 1100, usual_descent = 220, greatest_descent = 400;
-
-bool is_credible(const std::string &key, double value) {
-    return key == "/Ascent" ? value >= least_ascent && value <= greatest_ascent : key != "/Descent" || value <= greatest_descent;
-}
-
-// A simple font that is not embedded, with an "x" for each glyph that it names. Any other dictionary stays as it is.
-Object with_placeholders(Object font) {
-    Object encoding = font.getKey("/Encoding"), descriptor = font.getKey("/FontDescriptor");
-    if (!font.hasKey("/Widths") || font.hasKey("/CharProcs") || !encoding.isDictionary() || !encoding.getKey("/Differences").isArray()) return font;
-    for (const char *key : {"/FontFile", "/FontFile2", "/FontFile3"}) {
-        if (descriptor.isDictionary() && descriptor.hasKey(key)) return font;
-    }
-    std::vector<Object> differences = encoding.getKey("/Differences").getArrayAsVector();
-    for (Object &entry : differences) {
-        if (entry.isName() && entry.getName() != "/space") entry = Object::newName("/x");
-    }
-    font = font.shallowCopy();
-    font.replaceKeyAndGetNew("/Encoding", encoding.shallowCopy()).replaceKey("/Differences", Object::newArray(differences));
-    font.removeKey("/ToUnicode");
-    return font;
-}
 
 std::string reference(int number) { return std::to_string(number) + " 0 R"; }
 
@@ -117,21 +90,12 @@ struct pdf_writer {
     bool has_loose_fields = false;
 
     // The only page of a document that is rendered and thrown away.
-    void copy_excerpt(pdf_contents &contents, int index, unsigned removed_text, const std::vector<pdf_move> &moves) {
+    void copy_excerpt(pdf_contents &contents, int index, unsigned removed_text) {
         use(contents);
-        replaced = pdf::without_text(contents, index, removed_text, moves);
-        repairs_metrics = pdf::is_read(removed_text);
-        if (repairs_metrics) type3_balances = contents.findings.type3_balances;
-        draws_placeholders = (removed_text & PDF_TEXT_NAMED_GLYPHS) != 0;
-        separates_shared = (removed_text & PDF_TEXT_SHARED) != 0;
+        replaced = pdf::without_text(contents, index, removed_text);
         keeps_appearances = pdf::needs_appearances(contents.document.getRoot().getKey("/AcroForm"));
-        omits_redrawing = (removed_text & PDF_TEXT_REDRAWN) != 0;
         substitutes_values = contents.findings.needs_substitutes;
-        omits_values = (removed_text & PDF_TEXT_OPTIONAL) != 0;
-        if ((removed_text & PDF_TEXT_ICON) != 0) omitted = contents.findings.icons;
-        for (const pdf::Image &image : contents.findings.images) {
-            if ((removed_text & PDF_TEXT_GRAPHICS) != 0) omitted.insert(image.object.getObjGen());
-        }
+        omitted = contents.findings.icons;
         Object page = contents.pages.at(static_cast<size_t>(index)), root = contents.document.getRoot();
         Object resources = QPDFPageObjectHelper(page).getAttribute("/Resources", false);
         // What a pattern draws is not followed.
@@ -141,13 +105,7 @@ struct pdf_writer {
             }
         }
         if (page.getKey("/Thumb").isStream()) omitted.insert(page.getKey("/Thumb").getObjGen());
-        std::string copies;
-        for (const auto &[id, operators] : replaced) {
-            if (id.getObj() >= 0) break;
-            copies += " " + pdf::name_of_copy(id) + " " + reference(++last_number);
-            write_form(QPDFObjGen(last_number, 0), contents.findings.drawings[-id.getObj()].form, operators);
-        }
-        write_page(page, copies);
+        write_page(page);
         // Colours, and the fields that a viewer draws itself, depend on these.
         if (root.hasKey("/OutputIntents")) catalogue_keys += " /OutputIntents " + text_of(root.getKey("/OutputIntents"));
         if (root.hasKey("/AcroForm") && page.hasKey("/Annots")) catalogue_keys += " /AcroForm " + text_of(root.getKey("/AcroForm"));
@@ -296,8 +254,7 @@ struct pdf_writer {
         output.write_stream(id, keys_of(dictionary, true), operators);
     }
 
-    // `forms` are further entries for its resources, in which poppler also looks for what a form draws.
-    void write_page(Object page, const std::string &forms = "") {
+    void write_page(Object page) {
         const int number = numbers[page.getObjGen()] = ++last_number;
         Object own = page.shallowCopy();
         for (const char *key : {"/Resources", "/MediaBox", "/CropBox", "/Rotate"}) {
@@ -305,13 +262,6 @@ struct pdf_writer {
         }
         for (const char *key : {"/Parent", "/StructParents", "/B"}) own.removeKey(key);
         std::string keys = " /Parent " + reference(page_tree);
-        if (!forms.empty()) {
-            Object resources = own.getKey("/Resources").isDictionary() ? own.getKey("/Resources").shallowCopy() : Object::newDictionary();
-            const std::string others = resources.getKey("/XObject").isDictionary() ? keys_of(resources.getKey("/XObject"), false) : "";
-            resources.removeKey("/XObject");
-            own.removeKey("/Resources");
-            keys += " /Resources <<" + keys_of(resources, false) + " /XObject <<" + others + forms + " >> >>";
-        }
         if (replaced.count(QPDFObjGen()) != 0) {
             own.removeKey("/Contents");
             output.write_stream(QPDFObjGen(++last_number, 0), "", replaced[QPDFObjGen()]);
@@ -339,41 +289,25 @@ struct pdf_writer {
         }
     }
 
-    // A map that cannot be unpacked is copied as it is.
-    void rewrite_map(Object font) {
-        const QPDFObjGen id = font.getKey("/ToUnicode").getObjGen();
-        if (replaced.count(id) != 0) return;
-        const std::optional<std::string> map = pdf::character_map_of(font);
-        if (map) replaced[id] = pdf::with_visual_ligatures(*map) + (separates_shared ? pdf::distinct_characters(font, *map) : "");
-    }
-
     std::string keys_of(Object dictionary, bool is_of_stream) {
         std::string text;
         for (auto [key, value] : dictionary.ditems()) {
-            if (repairs_metrics && value.isNumber() && !is_credible(key, std::abs(value.getNumericValue()))) {
-                value = Object::newInteger(key == "/Ascent" ? usual_ascent : -usual_descent);
-            }
-            if (repairs_metrics && key == "/FontMatrix" && value.isMatrix()) {
-                value = pdf::text_matrix_of(dictionary, type3_balances[dictionary.getObjGen()] > 0);
-            }
             if (keeps_appearances && key == "/Subtype" && value.isNameAndEquals("/Widget") && pdf::cannot_be_redrawn(dictionary)) {
                 value = Object::newName("/Stamp");
             }
-            if (repairs_metrics && key == "/ToUnicode" && value.isStream()) rewrite_map(dictionary);
             const bool is_value = ((key == "/V" || key == "/DV" || key == "/Opt") && !value.isName())
                                   || ((key == "/Contents" || key == "/RC" || key == "/CA") && value.isString());
-            if (omits_redrawing && key == "/NeedAppearances") continue;
             // It may use schemas that only the metadata of its own document declares.
             if (key == "/Metadata" && value.isStream() && conformance.is_wanted()) continue;
             if (is_value && substitutes_values) value = pdf::drawable_value(value, dictionary);
-            if (!(is_value && omits_values) && (!is_of_stream || key != "/Length")) text += " " + Object::newName(key).unparse() + " " + text_of(value);
+            if (!is_of_stream || key != "/Length") text += " " + Object::newName(key).unparse() + " " + text_of(value);
         }
         return text;
     }
 
     std::string value_of(Object object) {
         conformance.add_object(object);
-        if (object.isDictionary()) return "<<" + keys_of(draws_placeholders ? with_placeholders(object) : object, false) + " >>";
+        if (object.isDictionary()) return "<<" + keys_of(object, false) + " >>";
         if (!object.isArray()) return object.unparseResolved();
         std::string text = "[";
         for (auto element : object.aitems()) text += " " + text_of(element);
@@ -428,15 +362,8 @@ struct pdf_writer {
     std::string catalogue_keys;
     pdf::Operators replaced;
     std::set<QPDFObjGen> omitted;
-    // The texts of form fields and comments.
-    bool omits_values = false;
     bool keeps_appearances = false;
-    bool omits_redrawing = false;
     bool substitutes_values = false;
-    bool repairs_metrics = false;
-    std::map<QPDFObjGen, long> type3_balances;
-    bool draws_placeholders = false;
-    bool separates_shared = false;
 };
 
 pdf_writer *pdf_writer_create(pdf_sink sink) {
@@ -459,11 +386,10 @@ bool pdf_writer_copy_page(pdf_writer *writer, pdf_contents *contents, int index)
     return pdf::attempt([&] { writer->copy_page(*contents, index); });
 }
 
-bool pdf_contents_write_excerpt(
-    pdf_contents *contents, int index, unsigned removed_text, const pdf_move *moves, size_t move_count, pdf_sink sink) {
+bool pdf_contents_write_excerpt(pdf_contents *contents, int index, unsigned removed_text, pdf_sink sink) {
     return pdf::attempt([&] {
         pdf_writer writer(sink);
-        writer.copy_excerpt(*contents, index, removed_text, {moves, moves + move_count});
+        writer.copy_excerpt(*contents, index, removed_text);
         writer.finish();
     });
 }

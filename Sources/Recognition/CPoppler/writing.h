@@ -51,14 +51,9 @@ QPDFObjectHandle add_stream(pdf_contents &contents, const std::string &bytes);
 
 // Unpacked operators by their form; those of the page itself under 0 0.
 using Operators = std::map<QPDFObjGen, std::string>;
-// A negative number among them is that of a `Drawing`, whose copy of its form the page's resources must have under this name.
-inline std::string name_of_copy(QPDFObjGen id) { return "/OCRCopy" + std::to_string(-id.getObj()); }
 
-// Whether an excerpt without some kinds is read rather than rendered.
-inline bool is_read(unsigned kinds) { return (kinds & (PDF_TEXT_GRAPHICS | PDF_TEXT_LINES)) == PDF_TEXT_GRAPHICS; }
-
-// What changes when a page, from 0, loses the text of some kinds (PDF_TEXT_*), and its first runs are moved.
-Operators without_text(pdf_contents &contents, int index, unsigned kinds, const std::vector<pdf_move> &moves = {});
+// What changes when a page, from 0, loses the text of some kinds (PDF_TEXT_*).
+Operators without_text(pdf_contents &contents, int index, unsigned kinds);
 
 void add_layer(pdf_contents &contents, int index, const pdf_layer &layer);
 

@@ -10,6 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "drawing.h"
+
 #ifdef __cplusplus
 extern "C" {
 #endif
@@ -42,6 +44,10 @@ bool pdf_page_size(pdf_document *document, int index, double *width, double *hei
 typedef struct pdf_region {
     double dpi;
     int left, top, width, height;
+    /// For each glyph of the last `pdf_page_drawing`, whether it is left out; or null.
+    const bool *is_omitted;
+    /// Paths are not smoothed, so that adjacent ones have no seam.
+    bool has_hard_edges;
 } pdf_region;
 
 /// Renders a part of a page into 8-bit grey rows, white behind it. As in Leptonica, the first of four pixels is the highest
@@ -50,40 +56,13 @@ bool pdf_render_grey(pdf_document *document, int index, pdf_region region, uint3
 /// The same into rows without gaps of pixels 0xRRGGBB00.
 bool pdf_render_colour(pdf_document *document, int index, pdf_region region, uint32_t *pixels);
 
-/// On the page as it is shown, in units from the upper left corner.
-typedef struct pdf_box {
-    double left, top, right, bottom;
-} pdf_box;
-
-/// A character of a page's text. Those of a ligature share its box in equal parts.
-typedef struct pdf_character {
-    uint32_t code;
-    /// Equal for the fonts of a page that have one name.
-    int font;
-    pdf_box box;
-} pdf_character;
-
-/// Characters without a gap or a change of size between them.
-typedef struct pdf_word {
-    /// In the order in which they stand, also in a right-to-left script.
-    const pdf_character *characters;
-    size_t character_count;
-    /// Of the font, in units.
-    double size;
-    /// Clockwise, 0...3.
-    int quarter_turns;
-    bool has_space_after;
-} pdf_word;
-
-/// Loads what `pdf_page_words` needs and a sandbox would forbid. Call it before the first document is opened.
-///
-/// `data_directory` has poppler's character maps; null for those of the system.
+/// Tells poppler where its character maps are, before the first document is opened; null for those of the system.
 void pdf_prepare(const char *data_directory);
 
-/// The words of a page in reading order, visible or not, which live until the next call. Returns their number.
-size_t pdf_page_words(pdf_document *document, int index, const pdf_word **words);
+/// Follows the operators of a page at a resolution, without rendering it. The result lives until the next call.
+bool pdf_page_drawing(pdf_document *document, int index, double dpi, pdf_drawing *drawing);
 
-/// The first complaint of poppler since the last call of `pdf_open` or `pdf_render_grey` began, "" if there was none.
+/// The first complaint of poppler since it last began to open, follow or render, "" if there was none.
 void pdf_message(char *buffer, size_t capacity);
 
 // MARK: Contents
@@ -103,52 +82,11 @@ enum {
     PDF_TEXT_OPTIONAL = 4,
     /// Not painted, or under an opaque image of the whole sheet: mostly an earlier OCR layer.
     PDF_TEXT_HIDDEN = 8,
-    /// The icon of a comment or an attachment, which hides the page only until it is moved.
-    PDF_TEXT_ICON = 16,
-    /// No text, but images and paths. Forms without text keep their paths, unless PDF_TEXT_LINES goes too.
-    PDF_TEXT_GRAPHICS = 32,
-    /// The glyphs that fonts name without embedding them. An excerpt has a letter for each that any substitute can draw.
-    PDF_TEXT_NAMED_GLYPHS = 64,
-    /// The /ActualText of marked content. An excerpt without it has the characters of the glyphs instead.
-    PDF_TEXT_ACTUAL = 128,
-    /// No text, but the strokes that are too thin for a redaction.
-    PDF_TEXT_LINES = 256,
-    /// The glyphs whose /ActualText is empty or invisible. Other excerpts have them as they are drawn.
-    PDF_TEXT_INVISIBLE_MARKS = 512,
-    /// The fields that a viewer draws anew. An excerpt without them has their stored appearances instead.
-    PDF_TEXT_REDRAWN = 1024,
-    /// The letters and digits that several glyphs of a font claim. An excerpt without them has a private-use character for
-    /// each of those glyphs.
-    PDF_TEXT_SHARED = 2048,
 };
 
-/// Text operators in a row that have one font, angle, colour and clip, with nothing painted between them.
-typedef struct pdf_run {
-    /// One of PDF_TEXT_*.
-    unsigned kind;
-    /// From 0, and equal for the runs of one font object.
-    int font;
-    /// Of the baseline on the page as it is shown, clockwise.
-    double degrees;
-    bool is_mirrored;
-} pdf_run;
-
-/// The runs of a page, from 0, which live until another page is looked at. Returns their number.
-size_t pdf_contents_runs(pdf_contents *contents, int index, const pdf_run **runs);
-
-/// Whether a font of a page, from 0, has PDF_TEXT_SHARED. It takes reading their character maps, so `pdf_look` does not tell.
-bool pdf_contents_shares_characters(pdf_contents *contents, int index);
-
-/// Opaque rectangles and small images that are painted onto an image, the form fields, or for each operator that paints
-/// text, in their order, the point at which its line begins.
-typedef enum pdf_area_kind { PDF_AREA_PATCH, PDF_AREA_FIELD, PDF_AREA_TEXT_ORIGIN } pdf_area_kind;
-
-/// Areas of a page, from 0, which live until the next call. Returns their number.
-size_t pdf_contents_areas(pdf_contents *contents, int index, pdf_area_kind kind, const pdf_box **areas);
-
-/// The values of the form fields and text boxes that a page, from 0, shows, as UTF-8 that lives until another page is
-/// looked at.
-const char *pdf_contents_field_values(pdf_contents *contents, int index);
+/// The values of the form fields and text boxes that the last page of `pdf_contents_look` shows, as UTF-8 that lives until
+/// another page is looked at.
+const char *pdf_contents_field_values(const pdf_contents *contents);
 
 /// Whether an entry of the page tree, from 0, is a page. poppler skips those that are not.
 bool pdf_contents_is_page(pdf_contents *contents, int index);
@@ -170,18 +108,10 @@ typedef struct pdf_look {
     bool has_other;
     /// List boxes of a form, and its check boxes and radio buttons that are on.
     int choice_count;
-    /// Whether a form value has a tab, a minus sign or the like, which only an excerpt draws.
-    bool needs_substitutes;
-    /// Whether there may be anything to see that is no text.
-    bool has_graphics;
-    /// Whether it has any of PDF_TEXT_LINES.
-    bool has_lines;
+    /// Whether poppler draws the page's annotations rightly only from `pdf_contents_write_excerpt`.
+    bool needs_excerpt;
     /// Whether all drawing operators were followed.
     bool is_complete;
-    /// Of those operators.
-    size_t operator_byte_count;
-    /// Around the images of at least `dpi`.
-    pdf_box finest_images;
     /// A sum of PDF_TEXT_*.
     unsigned text_kinds;
     /// Whether the page is one image and nothing else to see, whose pixels can be taken as they are once it was turned
@@ -196,7 +126,8 @@ typedef struct pdf_look {
 } pdf_look;
 
 /// Looks at a page, from 0, without drawing it. False where that cannot be told; the user unit is right all the same.
-bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look);
+/// Without `follows_contents` it looks only at the annotations, which is quick.
+bool pdf_contents_look(pdf_contents *contents, int index, bool follows_contents, pdf_look *look);
 
 /// The part of a page that an image covers, 0 to 1, whether it is damaged in a way that poppler does not tell, and whether it is a
 /// JPEG. False if there is no such image.
@@ -253,15 +184,9 @@ bool pdf_contents_add_layer(pdf_contents *contents, int index, int page_count, p
 /// or encrypted.
 bool pdf_contents_write(pdf_contents *contents, const uint8_t *bytes, size_t byte_count, pdf_sink sink);
 
-/// An affine map of the page as it is shown, in units from the upper left corner.
-typedef struct pdf_move {
-    double a, b, c, d, x, y;
-} pdf_move;
-
-/// Writes one page, from 0, as a document of its own that renders alike, without the text of some kinds. Its first `move_count`
-/// runs are moved. Changes nothing.
-bool pdf_contents_write_excerpt(
-    pdf_contents *contents, int index, unsigned removed_text, const pdf_move *moves, size_t move_count, pdf_sink sink);
+/// Writes one page, from 0, as a document of its own: without the text of some kinds and the icons of comments, and with form
+/// values that poppler can draw. Changes nothing.
+bool pdf_contents_write_excerpt(pdf_contents *contents, int index, unsigned removed_text, pdf_sink sink);
 
 /// A new document. Each page goes to the sink when it is added.
 typedef struct pdf_writer pdf_writer;

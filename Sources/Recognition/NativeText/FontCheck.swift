@@ -1,0 +1,263 @@
+// Finds the glyphs whose shapes disagree with the characters that their font claims, and what they are instead
+// (docs/internals/workers.md#text-of-pdfs).
+//
+// Invariant: the burden of proof is on recognition. What it cannot read, or misreads now and then, stays as the PDF has it.
+
+import PageModel
+
+/// The one test for letters, accents, ligatures, digits and signs: a glyph is wrong if its words are read with the same
+/// other characters in its position, and make more sense that way.
+struct FontCheck {
+    private enum Rules {
+        /// Confidences from which a reading is evidence against a character, and for one that the font does not name.
+        static let confident: Float = 80
+        static let plausible: Float = 55
+        /// Readings that must agree against a font, and how many are taken of a glyph that is in question.
+        static let proofCount: Int = 2
+        static let retryCount: Int = 3
+        /// The most words of a page that are read in each round.
+        static let sampleLimit: Int = 250
+        /// Words that are read of a font in a script which the models lack, in case it hides one that they have.
+        static let foreignSampleCount: Int = 3
+        /// Words of a glyph among which the best is chosen.
+        static let choiceCount: Int = 12
+        /// Letters from which a word says something of its whole font.
+        static let wordLength: Int = 3
+        /// Distinct glyphs from which an unmapped font is an alphabet rather than a set of symbols.
+        static let alphabetCount: Int = 12
+
+        /// Characters that recognition takes for each other in sound print.
+        static let lookalikes: [Set<Unicode.Scalar>] = ["il1j|!/[]", "o0", "s5", "g9", "z2", "fſ", "uv"].map {
+            Set($0.unicodeScalars)
+        }
+    }
+
+    /// What one reading has in the position of a glyph.
+    private struct Vote {
+        let text: [Unicode.Scalar]
+        let agrees: Bool
+        /// Whether it counts against the font's claim.
+        let isEvidence: Bool
+        let confidence: Float
+    }
+
+    /// Reads a strip. The second argument asks for another way than before, which makes other errors.
+    typealias Reader<Problem: Error> = (SampleStrip, _ isRetry: Bool) throws(Problem) -> [Word]
+
+    private let words: [LetterRun]
+    private let shapes: [GlyphShape]
+    private let model: ModelKnowledge
+    /// The words in which each shape can be checked, without repetitions.
+    private var occurrences: [[Int]]
+    private var votes: [[Vote]]
+    /// By font: its words that were read as claimed, as something else entirely, and in all.
+    private var tallies: [Int: (agreeing: Int, contradicting: Int, total: Int)] = [:]
+    /// The fonts most of whose letters the models lack.
+    let foreignFonts: Set<Int>
+    /// By shape, the characters that replace its own.
+    private(set) var corrections: [Int: [Unicode.Scalar]] = [:]
+    /// By word, the reading that replaces it because its whole font is wrong; nil if nothing was read there.
+    private(set) var replacements: [Int: Word?] = [:]
+
+    init(_ words: [LetterRun], shapes: [GlyphShape], model: ModelKnowledge) {
+        (self.words, self.shapes, self.model) = (words, shapes, model)
+        occurrences = Array(repeating: [], count: shapes.count)
+        votes = Array(repeating: [], count: shapes.count)
+        foreignFonts = Set(
+            Dictionary(grouping: shapes, by: \.font).filter { model.cannotRead($1.lazy.flatMap(\.text)) }.keys)
+        var seen: Set<[Int]> = []
+        for (index, word) in words.enumerated() where word.count <= SampleStrip.wordLimit {
+            let own = word.map(\.shape)
+            // Single letters are misread with confidence.
+            let isLegible =
+                own.count > 1 || shapes[own[0]].isUnmapped || shapes[own[0]].text.allSatisfy(\.isASCIIDigit)
+            guard isLegible, seen.insert(own).inserted else { continue }
+            for letter in word where letter.actualText == nil && shapes[letter.shape].mayBeWrong {
+                if occurrences[letter.shape].last != index { occurrences[letter.shape].append(index) }
+            }
+        }
+    }
+
+    /// Reads samples, and sets `corrections` and `replacements`.
+    mutating func run<Problem>(_ reader: Reader<Problem>) throws(Problem) {
+        for isRetry in [false, true] {
+            let samples = Array((isRetry ? retries() : coveringWords()).prefix(Rules.sampleLimit))
+            for (index, reading) in zip(samples, try read(samples, reader, isRetry: isRetry)) {
+                take(reading, of: words[index])
+            }
+        }
+        let wrongFonts = wrongFonts()
+        let proven = Set(shapes.indices.filter { verdict(on: $0, isFontSuspect: false) != nil }.map { shapes[$0].font })
+        for shape in shapes.indices where !wrongFonts.contains(shapes[shape].font) {
+            corrections[shape] = verdict(on: shape, isFontSuspect: proven.contains(shapes[shape].font))
+        }
+        guard !wrongFonts.isEmpty else { return }
+        let wrong = words.indices.filter { words[$0].contains { wrongFonts.contains(shapes[$0.shape].font) } }
+        for (index, reading) in zip(wrong, try read(wrong, reader, isRetry: true)) {
+            replacements.updateValue(reading, forKey: index)
+        }
+    }
+
+    private func read<Problem>(_ chosen: [Int], _ reader: Reader<Problem>, isRetry: Bool) throws(Problem) -> [Word?] {
+        let runs = chosen.map { words[$0] }
+        var readings: [Word?] = []
+        while readings.count < runs.count {
+            let strip = SampleStrip(runs[readings.count...], shapes: shapes)
+            readings += strip.readings(from: try reader(strip, isRetry))
+        }
+        return readings
+    }
+
+    // MARK: Samples
+
+    /// Few words that together have every glyph which can be checked, the rarest first.
+    private func coveringWords() -> [Int] {
+        var isOpen = shapes.indices.map { !occurrences[$0].isEmpty && isWorthReading($0) }
+        var (chosen, foreignCounts): ([Int], [Int: Int]) = ([], [:])
+        for shape in shapes.indices.sorted(by: { (occurrences[$0].count, $0) < (occurrences[$1].count, $1) })
+        where isOpen[shape] {
+            if foreignFonts.contains(shapes[shape].font), !shapes[shape].isUnmapped {
+                foreignCounts[shapes[shape].font, default: 0] += 1
+                guard foreignCounts[shapes[shape].font, default: 0] <= Rules.foreignSampleCount else { continue }
+            }
+            let worths = occurrences[shape].prefix(Rules.choiceCount).map { index in
+                Double(Set(words[index].lazy.map(\.shape).filter { isOpen[$0] }).count) / Double(words[index].count + 2)
+            }
+            guard let best = worths.indices.max(by: { worths[$0] < worths[$1] }) else { continue }
+            chosen.append(occurrences[shape][best])
+            for letter in words[occurrences[shape][best]] { isOpen[letter.shape] = false }
+        }
+        return chosen.sorted()
+    }
+
+    /// A sign is read only where it may be a ligature, before a small letter.
+    private func isWorthReading(_ shape: Int) -> Bool {
+        guard !shapes[shape].isUnmapped, !shapes[shape].text.contains(where: \.isAlphanumeric) else { return true }
+        return occurrences[shape].contains { index in
+            zip(words[index], words[index].dropFirst()).contains {
+                $0.shape == shape && shapes[$1.shape].text.first?.properties.isLowercase == true
+            }
+        }
+    }
+
+    /// Further words of the glyphs that a reading has contradicted, or that have no character.
+    private func retries() -> [Int] {
+        let wrongFonts = wrongFonts()
+        let questioned = shapes.indices.filter { shape in
+            let font = shapes[shape].font
+            let isContradicted = votes[shape].contains(where: \.isEvidence) || tallies[font]?.contradicting ?? 0 > 0
+            return !wrongFonts.contains(font) && (shapes[shape].isUnmapped || isContradicted)
+                && !votes[shape].contains(where: \.agrees)
+        }
+        return Set(
+            questioned.flatMap { shape in
+                occurrences[shape].prefix(Rules.choiceCount).sorted { words[$0].count > words[$1].count }
+                    .prefix(Rules.retryCount)
+            }
+        ).sorted()
+    }
+
+    // MARK: Evidence
+
+    private mutating func take(_ reading: Word?, of word: LetterRun) {
+        let isRightToLeft = word.contains { shapes[$0.shape].text.contains(where: BidiOrder.isRightToLeft) }
+        let own = isRightToLeft ? word.reversed().map(\.shape) : word.map(\.shape)
+        let claimed = String(scalars: own.flatMap { shapes[$0].text })
+        let (text, confidence) = (reading?.text ?? "", reading?.confidence ?? 0)
+        let parts = parts(of: Array(text.unicodeScalars), for: own)
+        let agreements = zip(own, parts).map { !shapes[$0].isUnmapped && Self.resemble(shapes[$0].text, $1) }
+        // Two numbers make equal sense, so only their shapes decide.
+        let makesMoreSense = claimed != text && model.knows(text) && (text.isNumeral || !model.knows(claimed))
+        for (index, shape) in own.enumerated() {
+            let isEvidence = !agreements[index] && makesMoreSense && mayBeEvidence(parts[index], against: shape)
+            votes[shape].append(
+                Vote(
+                    text: parts[index], agrees: agreements[index],
+                    isEvidence: isEvidence && confidence >= Rules.confident, confidence: confidence))
+        }
+        let font = shapes[own[0]].font
+        guard Set(own).count >= Rules.wordLength, own.allSatisfy({ shapes[$0].font == font }) else { return }
+        let agrees = 2 * agreements.count(where: \.self) >= own.count
+        // A model reads something into any script, so there only a word of its dictionary counts.
+        let isCredible = !foreignFonts.contains(font) || own.count > Rules.wordLength && model.hasWord(text.core)
+        let contradicts = !agrees && isCredible && confidence >= Rules.confident && text.core.count >= Rules.wordLength
+        let tally = tallies[font] ?? (0, 0, 0)
+        tallies[font] = (tally.agreeing + (agrees ? 1 : 0), tally.contradicting + (contradicts ? 1 : 0), tally.total + 1)
+    }
+
+    /// The characters of a reading that stand for each glyph of its word.
+    private func parts(of read: [Unicode.Scalar], for own: [Int]) -> [[Unicode.Scalar]] {
+        let claims = own.indices.flatMap { index in
+            (shapes[own[index]].isUnmapped ? ["\u{FFFD}"] : shapes[own[index]].text).map { (glyph: index, scalar: $0) }
+        }
+        let partners: [Int?] =
+            claims.count == read.count
+            ? Array(read.indices)
+            : Alignment.partners(claims.count, read.count) { Self.resemble([claims[$0].scalar], [read[$1]]) ? 0 : 1.2 }
+        var owners = [Int?](repeating: nil, count: read.count)
+        var isMatched = [Bool](repeating: true, count: own.count)
+        for (claim, partner) in zip(claims, partners) {
+            if let partner { owners[partner] = claim.glyph }
+            if partner.map({ Self.resemble([claim.scalar], [read[$0]]) }) != true { isMatched[claim.glyph] = false }
+        }
+        var parts = [[Unicode.Scalar]](repeating: [], count: own.count)
+        for index in read.indices {
+            // A surplus character belongs to the neighbour that was misread, or else to the wider one: a ligature.
+            let neighbours = [owners[...index].last { $0 != nil }, owners[index...].first { $0 != nil }].compactMap { $0 ?? nil }
+            let owner = neighbours.first { !isMatched[$0] } ?? neighbours.max { shapes[own[$0]].advance < shapes[own[$1]].advance }
+            if let owner { parts[owner].append(read[index]) }
+        }
+        return parts
+    }
+
+    /// Whether two texts differ at most in case, or in characters that are easily confused.
+    private static func resemble(_ one: [Unicode.Scalar], _ other: [Unicode.Scalar]) -> Bool {
+        guard one != other else { return true }
+        let (first, second) = (String(scalars: one).lowercased(), String(scalars: other).lowercased())
+        return first.unicodeScalars.elementsEqual(second.unicodeScalars) { own, read in
+            own == read || Rules.lookalikes.contains { $0.contains(own) && $0.contains(read) }
+        }
+    }
+
+    /// For a character that it lacks, a model reads plain ones: `l` for `ł`, `ii` for `ü`, `+` for `±`.
+    private func mayBeEvidence(_ read: [Unicode.Scalar], against shape: Int) -> Bool {
+        let own = shapes[shape].text
+        guard !shapes[shape].isUnmapped else { return !read.isEmpty }
+        guard !read.isEmpty, read.allSatisfy(\.isAlphanumeric) else { return false }
+        guard read.count == 1 else { return read.allSatisfy(\.isLetter) && "ftT".unicodeScalars.contains(read[0]) }
+        return own.allSatisfy(\.isASCII) ? own.count == 1 && read[0].isASCII : !read[0].isASCII
+    }
+
+    // MARK: Verdicts
+
+    private func wrongFonts() -> Set<Int> {
+        let unmapped = Dictionary(grouping: shapes.filter { !$0.ink.isEmpty }, by: \.font).filter { _, own in
+            let count = own.count(where: \.isUnmapped)
+            return count >= Rules.alphabetCount && 3 * count > own.count
+        }
+        let contradicted = tallies.filter { _, tally in
+            tally.contradicting > tally.agreeing && tally.contradicting >= Rules.proofCount
+                && 3 * tally.contradicting >= tally.total
+        }
+        return Set(unmapped.keys.filter { tallies[$0] != nil }).union(contradicted.keys)
+    }
+
+    /// The characters that a glyph stands for, if they are not its own.
+    ///
+    /// - Parameter isFontSuspect: another glyph of its font is wrong, so that less evidence is needed.
+    private func verdict(on shape: Int, isFontSuspect: Bool) -> [Unicode.Scalar]? {
+        let (all, isUnmapped) = (votes[shape], shapes[shape].isUnmapped)
+        guard !all.contains(where: \.agrees) || all.count(where: \.isEvidence) > Rules.proofCount else { return nil }
+        // A bullet is read as some letter or sign.
+        let standsAlone = occurrences[shape].allSatisfy { words[$0].count == 1 }
+        let counted = all.filter { vote in
+            guard isUnmapped || isFontSuspect else { return vote.isEvidence }
+            guard !standsAlone else { return vote.isEvidence && vote.text.allSatisfy(\.isASCIIDigit) }
+            return !vote.agrees && vote.confidence >= Rules.plausible && mayBeEvidence(vote.text, against: shape)
+        }
+        let counts = counted.map { vote in counted.count { $0.text == vote.text } }
+        guard let best = counts.indices.max(by: { counts[$0] < counts[$1] }) else { return nil }
+        let isProven = counts[best] >= Rules.proofCount && 2 * all.count { $0.text == counted[best].text } > all.count
+        return isProven || isUnmapped && !standsAlone ? counted[best].text : nil
+    }
+}

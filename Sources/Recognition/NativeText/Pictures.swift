@@ -1,0 +1,95 @@
+// The parts of a page that may show words which are no text: images, and outlines of the size of letters.
+
+import CPoppler
+import PageModel
+
+/// A part of a page that is to be recognised.
+package struct Picture {
+    package var box: PageBox
+    /// The pixels of its finest image in one of the page; 1 for outlines.
+    package var density: Double
+}
+
+/// Lengths are in points.
+private enum Rules {
+    /// Marks that are closer belong to one picture.
+    static let cellSide: Double = 8
+    /// The heights of legible letters.
+    static let letterHeights: ClosedRange<Double> = 2.5...100
+    /// An image with fewer pixels in a point is a gradient or a fill.
+    static let leastDensity: Double = 0.4
+    /// Points of paths in a short word. A bullet, an arrow or a rounded box has fewer.
+    static let wordPointCount: Int = 24
+    /// A picture is at least so high and wide.
+    static let leastSide: Double = 5
+    /// Beyond this number, all pictures of a page are read as one.
+    static let pictureLimit: Int = 8
+    /// Cells along a side of the page.
+    static let cellLimit: Double = 400
+}
+
+extension PageDrawing {
+    /// The share of the page that images cover, 0...1.
+    package var imageShare: Double {
+        min(marks.reduce(0) { $0 + ($1.kind == PDF_MARK_IMAGE ? sheet.share(in: PageBox($1.box)) : 0) }, 1)
+    }
+
+    /// From top to bottom. They do not overlap.
+    package var pictures: [Picture] {
+        guard hasAllMarks else { return [Picture(box: sheet, density: 1)] }
+        var found: [Picture] = []
+        for cluster in clusters(of: marks.filter(mayShowLetters)) {
+            let box = cluster.reduce(PageBox(cluster[0].box)) { $0.union(PageBox($1.box)) }
+            let hasOutlines = cluster.reduce(0) { $0 + Int($1.point_count) } >= Rules.wordPointCount
+            let density = cluster.reduce(hasOutlines ? 1 : 0) { max($0, $1.density) }
+            if density > 0, min(box.width, box.height) >= Rules.leastSide * point {
+                found.append(Picture(box: box.grown(point, point).intersection(sheet), density: density))
+            }
+        }
+        var pictures: [Picture] = []
+        for var picture in found {
+            while let index = pictures.firstIndex(where: {
+                found.count > Rules.pictureLimit || $0.box.intersection(picture.box).area > 0
+            }) {
+                let other = pictures.remove(at: index)
+                picture = Picture(box: picture.box.union(other.box), density: max(picture.density, other.density))
+            }
+            pictures.append(picture)
+        }
+        return pictures.filter { $0.box.area > 0 }.sorted { $0.box.top < $1.box.top }
+    }
+
+    private func mayShowLetters(_ mark: pdf_mark) -> Bool {
+        let box = PageBox(mark.box)
+        return switch mark.kind {
+        case PDF_MARK_IMAGE: mark.density * point >= Rules.leastDensity
+        case PDF_MARK_OUTLINE: Rules.letterHeights.contains(box.height / point)
+        default: false
+        }
+    }
+
+    /// The marks whose cells touch, group by group.
+    private func clusters(of marks: [pdf_mark]) -> [[pdf_mark]] {
+        guard !marks.isEmpty else { return [] }
+        let side = max(Rules.cellSide * point, max(sheet.width, sheet.height) / Rules.cellLimit)
+        let columnCount = Int(sheet.width / side) + 1
+        var owners = [Int?](repeating: nil, count: columnCount * (Int(sheet.height / side) + 1))
+        var parents = Array(marks.indices)
+        func root(of index: Int) -> Int {
+            var own = index
+            while parents[own] != own { (parents[own], own) = (parents[parents[own]], parents[own]) }
+            return own
+        }
+        for (index, mark) in marks.enumerated() {
+            let box = PageBox(mark.box).grown(side / 2, side / 4).intersection(sheet)
+            guard box.area > 0 else { continue }
+            for row in Int(box.top / side)...Int(box.bottom / side) {
+                for cell in row * columnCount + Int(box.left / side)...row * columnCount + Int(box.right / side) {
+                    if let other = owners[cell] { parents[root(of: other)] = root(of: index) }
+                    owners[cell] = index
+                }
+            }
+        }
+        return Dictionary(grouping: marks.indices, by: root).sorted { $0.key < $1.key }.map { $1.map { marks[$0] } }
+    }
+}

@@ -1,0 +1,66 @@
+// Whether a scan shows writing where its OCR layer has a word, rather than a bar, hatching or blank paper.
+
+import PageModel
+
+/// Looks for the strokes of letters in the grey levels of a scan.
+package struct StrokeTest {
+    private enum Rules {
+        /// Of 255: the least difference between ink and paper.
+        static let contrast: Int = 24
+        /// The strokes that a line through the middle of a word crosses for each of its letters.
+        static let strokesPerLetter: ClosedRange<Double> = 0.6...4.5
+        /// The heights of those lines, as shares of the word's box from its top.
+        static let crossings: [Double] = [0.4, 0.52, 0.64]
+        /// A word is cut into parts of about so many letters, most of which must have strokes.
+        static let partLength: Int = 2
+        static let coveredShare: Double = 0.7
+        /// Of the pixels along the top and the bottom of a box, the most that are ink. More is a bar with a label.
+        static let edgeShare: Double = 0.8
+    }
+
+    private let grey: (_ x: Int, _ y: Int) -> Int
+    private let sheet: PageBox
+    /// Whether most words stand on a dark ground.
+    private var isNegative: Bool = false
+
+    /// - Parameter grey: the level of a pixel within `sheet`, from 0 for black.
+    package init(layer: [Line], on sheet: PageBox, grey: @escaping (_ x: Int, _ y: Int) -> Int) {
+        (self.grey, self.sheet) = (grey, sheet)
+        let dark = layer.count { line in line.words.first.flatMap { measure($0, line) }?.isOnDarkGround == true }
+        isNegative = 2 * dark > layer.count
+    }
+
+    /// Whether the strokes in the box of a word fit its length.
+    package func shows(_ word: Word, in line: Line) -> Bool {
+        guard let found = measure(word, line), found.isOnDarkGround == isNegative else { return false }
+        let count = word.text.unicodeScalars.count(where: \.isAlphanumeric)
+        // A sign may lie above or below those lines.
+        guard count > 0 else { return true }
+        return Rules.strokesPerLetter.contains(found.strokeCount / Double(count)) && found.coveredShare >= Rules.coveredShare
+    }
+
+    /// Nil where the box is even.
+    private func measure(_ word: Word, _ line: Line) -> (strokeCount: Double, coveredShare: Double, isOnDarkGround: Bool)? {
+        let box = word.box.intersection(sheet)
+        guard box.area > 0 else { return nil }
+        let isLevel = line.quarterTurns % 2 == 0 && !line.isVerticalScript
+        func levels(at share: Double) -> [Int] {
+            let depth = line.quarterTurns == 0 || line.quarterTurns == 3 ? share : 1 - share
+            return isLevel
+                ? (Int(box.left)..<Int(box.right)).map { grey($0, Int(box.top + depth * box.height)) }
+                : (Int(box.top)..<Int(box.bottom)).map { grey(Int(box.left + depth * box.width), $0) }
+        }
+        let (rows, edges) = (Rules.crossings.map(levels), levels(at: 0.02) + levels(at: 0.98))
+        guard let darkest = (rows.joined() + edges).min(), let lightest = (rows.joined() + edges).max(),
+            lightest - darkest >= Rules.contrast
+        else { return nil }
+        let middle = (darkest + lightest) / 2
+        let steps = rows.map { row in row.indices.dropFirst().filter { (row[$0] > middle) != (row[$0 - 1] > middle) } }
+        let partCount = max(word.text.count / Rules.partLength, 1)
+        let parts = Set(steps.joined().map { $0 * partCount / rows[0].count })
+        return (
+            Double(steps.map(\.count).max() ?? 0) / 2, Double(parts.count) / Double(partCount),
+            Double(edges.count { $0 <= middle }) > Rules.edgeShare * Double(edges.count)
+        )
+    }
+}

@@ -1,0 +1,155 @@
+// Which glyphs a page shows. Their state and the marks around them decide most cases, and two renderings the rest.
+//
+// Invariant: a glyph counts as shown without a rendering only if nothing but a thin line is drawn over it, and its colour
+// differs from everything that may be under it.
+
+import CPoppler
+import PageModel
+
+/// Whether a glyph is seen.
+package enum Visibility: Sendable {
+    case shown
+    /// Only a rendering can tell.
+    case uncertain
+    /// Not painted, or painted where it cannot be seen on an image. OCR layers are written in these ways.
+    case layer
+    /// Covered, or in the colour of its ground.
+    case concealed
+    /// Outside its clip or the page.
+    case clipped
+}
+
+private enum Rules {
+    /// The share of a glyph's box that its clip must leave. A page that is drawn in bands cuts glyphs in two.
+    static let unclippedShare: Double = 0.3
+    /// In ems: the height of most letters.
+    static let bodyHeight: Double = 0.6
+    /// Shares of a glyph's box: a solid mark hides it from the first, and any mark concerns it from the second.
+    static let coveredShare: Double = 0.9
+    static let touchedShare: Double = 0.1
+    /// In points. A line up to this width strikes text through without hiding it.
+    static let thinLine: Double = 1.6
+    /// Of 255, in any channel: the difference that can be seen.
+    static let contrast: Int = 12
+    /// Colours up to this level are the same black. CMYK black is rendered as 35, and #333 as 51.
+    static let lightestBlack: Int = 55
+    /// The share of a glyph's ink that a rendering must show.
+    static let shownShare: Double = 0.4
+    /// In square ems. A glyph with more ink is a block, with which some programs redact.
+    static let blockArea: Double = 0.55
+    /// Among more marks than this, a rendering is quicker than comparing each.
+    static let markLimit: Int = 400
+}
+
+extension PageDrawing {
+    /// Of each glyph, as far as it can be told without a rendering.
+    package func visibility() -> [Visibility] {
+        let thick = marks.indices.lazy.map { (index: $0, box: PageBox(marks[$0].box)) }.filter {
+            min($0.box.width, $0.box.height, marks[$0.index].line_width) > Rules.thinLine * point
+        }
+        let markGrid = BoxGrid(thick, on: sheet)
+        let blocks = glyphs.indices.filter { shapes[Int(glyphs[$0].shape)].inkArea > Rules.blockArea }
+        let blockGrid = BoxGrid(blocks.map { ($0, box(of: glyphs[$0])) }, on: sheet)
+        return glyphs.indices.map { index in
+            let (glyph, box) = (glyphs[index], box(of: glyphs[index]))
+            guard !isClipped(glyph, in: box) else { return .clipped }
+            guard glyph.paint != PDF_PAINT_NONE else { return .layer }
+            let verdict = visibility(of: glyph, in: box, among: markGrid.indices(near: box))
+            // A rendering shows nothing of a missing font, and cannot leave out a stencil.
+            let canBeRendered = !shapes[Int(glyph.shape)].ink.isEmpty && glyph.paint != PDF_PAINT_STENCIL
+            guard canBeRendered else { return verdict == .uncertain ? .shown : verdict }
+            let meetsBlock = blockGrid.indices(near: box).contains {
+                $0 != index && box.share(in: self.box(of: glyphs[$0])) > Rules.coveredShare / 2
+            }
+            return verdict == .shown && meetsBlock ? .uncertain : verdict
+        }
+    }
+
+    /// A clip that cuts off the foot of a line leaves its full stops readable from their neighbours.
+    private func isClipped(_ glyph: pdf_glyph, in box: PageBox) -> Bool {
+        let clip = PageBox(glyph.clip).intersection(sheet)
+        guard box.share(in: clip) < Rules.unclippedShare else { return false }
+        var body = shapes[Int(glyph.shape)].bounds
+        (body.top, body.bottom) = (-Rules.bodyHeight, 0)
+        return body.mapped(glyph.map).share(in: clip) < Rules.unclippedShare
+    }
+
+    private func visibility(of glyph: pdf_glyph, in box: PageBox, among near: [Int]) -> Visibility {
+        guard hasAllMarks, near.count <= Rules.markLimit else { return .uncertain }
+        var isCertain = glyph.paint == PDF_PAINT_DIRECT
+        for index in near.reversed() {
+            let (mark, share) = (marks[index], box.share(in: PageBox(marks[index].box)))
+            guard share > Rules.touchedShare else { continue }
+            let fillsBox = mark.is_solid && share >= Rules.coveredShare
+            if index >= glyph.mark_count {
+                if fillsBox { return mark.kind == PDF_MARK_IMAGE ? .layer : .concealed }
+                isCertain = false
+                continue
+            }
+            let hasOneColour = mark.kind == PDF_MARK_RECTANGLE || mark.kind == PDF_MARK_OUTLINE
+            isCertain = isCertain && hasOneColour && Self.differ(glyph.colour, mark.colour)
+            if fillsBox { return isCertain ? .shown : .uncertain }
+        }
+        return isCertain && Self.differ(glyph.colour, Self.paper) ? .shown : .uncertain
+    }
+
+    /// The box around the glyphs that need a rendering; nil if none does.
+    package func uncertainArea(_ visibility: [Visibility]) -> PageBox? {
+        let boxes = glyphs.indices.lazy.filter { visibility[$0] == .uncertain }.map { box(of: glyphs[$0]) }
+        return boxes.first.map { boxes.reduce($0) { $0.union($1) }.intersection(sheet) }
+    }
+
+    /// Decides the uncertain glyphs by the pixels that they change.
+    ///
+    /// - Parameters:
+    ///   - whole: a rendering in rows of pixels 0xRRGGBB00.
+    ///   - ground: the same without the uncertain glyphs.
+    ///   - toPixels: from the page to those renderings.
+    package func resolve(
+        _ visibility: inout [Visibility], whole: [UInt32], ground: [UInt32], width: Int, toPixels: PageMap
+    ) {
+        let frame = PageBox(left: 0, top: 0, right: Double(width), bottom: Double(whole.count / width))
+        let images = marks.lazy.filter { $0.kind == PDF_MARK_IMAGE }.map { PageBox($0.box) }
+        let imageGrid = BoxGrid(images.enumerated().map { ($0, $1) }, on: sheet)
+        for index in glyphs.indices where visibility[index] == .uncertain {
+            let (glyph, box) = (glyphs[index], box(of: glyphs[index]))
+            let pixels = box.mapped(toPixels).intersection(frame)
+            let inkCount = shapes[Int(glyph.shape)].inkArea * glyph.emArea * toPixels.a * toPixels.d
+            var changedCount = 0
+            if pixels.area > 0 {
+                for row in Int(pixels.top)..<Int(pixels.bottom.rounded(.up)) {
+                    let span = row * width + Int(pixels.left)..<row * width + Int(pixels.right.rounded(.up))
+                    changedCount += span.count { Self.differ(whole[$0] >> 8, ground[$0] >> 8) }
+                }
+            }
+            let isShown = Double(changedCount) >= Rules.shownShare * inkCount * box.share(in: PageBox(glyph.clip))
+            visibility[index] = isShown ? .shown : imageGrid.indices(near: box).isEmpty ? .concealed : .layer
+        }
+    }
+
+    /// Whether two colours 0xRRGGBB can be told apart.
+    private static func differ(_ one: UInt32, _ other: UInt32) -> Bool {
+        guard one != other else { return false }
+        var (difference, lightest) = (0, 0)
+        for shift in stride(from: 0, through: 16, by: 8) {
+            let (first, second) = (Int(one >> UInt32(shift) & 0xFF), Int(other >> UInt32(shift) & 0xFF))
+            (difference, lightest) = (max(difference, abs(first - second)), max(lightest, first, second))
+        }
+        return difference >= Rules.contrast && lightest > Rules.lightestBlack
+    }
+
+    /// Shows the end of a form value that is too long for its field, unless it would run into other text.
+    package func showOverflow(in visibility: inout [Visibility]) {
+        guard glyphs.contains(where: \.is_in_field) else { return }
+        let shown = glyphs.indices.lazy.filter { [visibility] in visibility[$0] == .shown }
+        let grid = BoxGrid(shown.map { ($0, box(of: glyphs[$0])) }, on: sheet)
+        let lines = Array(glyphs.indices).runs { glyphs[$0].y == glyphs[$1].y && glyphs[$0].x <= glyphs[$1].x }
+        for line in lines where line.contains(where: { glyphs[$0].is_in_field && visibility[$0] == .shown }) {
+            let overflow = line.filter { glyphs[$0].is_in_field && visibility[$0] == .clipped }
+            let meetsText = overflow.map { box(of: glyphs[$0]) }.contains { own in
+                grid.indices(near: own).contains { !line.contains($0) && own.share(in: box(of: glyphs[$0])) > 0 }
+            }
+            for index in overflow where !meetsText { visibility[index] = .shown }
+        }
+    }
+}
