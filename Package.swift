@@ -218,6 +218,7 @@ let package = Package(
             "CTesseract", uses: "CFastEngine CImages CLayout CLineModel CPageText",
             linking: [.linkedLibrary("tesseract")]),
         library("Sources/Recognition/PageModel", settings: hot + optimised),
+        library("Sources/Recognition/PageFormats", uses: "PageModel", settings: hot + optimised),
         library("Sources/Recognition/PageLayout", uses: "PageModel", settings: hot + optimised),
         .target(
             name: "CPoppler", path: "Sources/Recognition/CPoppler",
@@ -233,7 +234,7 @@ let package = Package(
             uses:
                 """
                 CArchive CCompression CFriBidi CImages CLayout CLineModel CPageText CPoppler CTesseract ClusterModel
-                Crypto PageLayout PageModel SystemSupport
+                Crypto PageFormats PageLayout PageModel SystemSupport
                 """, settings: hot),
         library(
             "Sources/Recognition/WorkerPool", uses: "CWorkerSandbox ClusterModel SystemPackage SystemSupport"),

@@ -90,6 +90,7 @@ std::vector<Word> LineReading::words(size_t begin, size_t end) const {
         const double right = (static_cast<double>(characters[last - 1].frame) + 1.5) * step;
         const Area area{std::max(left, 0.0), 0.07 * band.height, std::min(right, band.length), 0.93 * band.height};
         result.push_back({encoded(text.substr(first, last - first)), on_tesseract_scale(probabilities(first, last).second), band.box(area)});
+        result.back().is_from_line_model = true;
     }
     return result;
 }

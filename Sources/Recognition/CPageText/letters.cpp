@@ -102,6 +102,6 @@ bool ocr::is_letter_at(const std::string &text, size_t begin) {
     return begin < text.size() && is_letter(character_at(text, begin));
 }
 
-std::string ocr::mended_fraktur(const std::string &text, const std::string &less, const std::string &greater) {
-    return with_letters(with_letters(text, less, 'h', true), greater, 'k', false);
+std::string ocr::mended_fraktur(const std::string &text) {
+    return with_letters(with_letters(text, "<", 'h', true), ">", 'k', false);
 }

@@ -14,13 +14,30 @@ namespace {
 // A line of prose in a column has more characters.
 constexpr int longest_cell = 24;
 
-bool has_words(const Block &block) { return block.kind == Block::Kind::text || block.kind == Block::Kind::table; }
-
 template <typename Item, typename Test> void erase_where(std::vector<Item> &items, const Test &test) {
     items.erase(std::remove_if(items.begin(), items.end(), test), items.end());
 }
 
+// Applies `move_box` to every box of a page, and `move_line` to every line.
+template <typename MoveBox, typename MoveLine> void move_all(PageText &text, const MoveBox &move_box, const MoveLine &move_line) {
+    for (Block &block : text.blocks) {
+        move_box(block.box);
+        for (Paragraph &paragraph : block.has_words() ? block.paragraphs : block.placeholders) {
+            move_box(paragraph.box);
+            for (Line &line : paragraph.lines) {
+                move_box(line.box);
+                move_line(line);
+                for (Word &word : line.words) {
+                    move_box(word.box);
+                    for (Detail &detail : word.details) move_box(detail.box);
+                }
+            }
+        }
+    }
+}
+
 void tidy_block(Block &block) {
+    block.placeholders.clear();
     for (Paragraph &paragraph : block.paragraphs) erase_where(paragraph.lines, [](const Line &line) { return line.words.empty(); });
     erase_where(block.paragraphs, [](const Paragraph &paragraph) { return paragraph.lines.empty(); });
     int row = 0, row_before = 0;
@@ -40,21 +57,17 @@ void tidy_block(Block &block) {
 }  // namespace
 
 void PageText::tidy() {
+    is_verbatim = false;
     for (Block &block : blocks) tidy_block(block);
-    erase_where(blocks, [](const Block &block) { return has_words(block) && block.paragraphs.empty(); });
+    erase_where(blocks, [](const Block &block) { return block.has_words() && block.paragraphs.empty(); });
 }
 
 void PageText::scale(double x, double y) {
     if (x == 1 && y == 1) return;
-    const auto scaled = [&](const Rectangle &box) {
-        return Rectangle::around({box.left * x, box.top * y}, {box.right * x, box.bottom * y});
-    };
-    for (Block &block : blocks) block.box = scaled(block.box);
-    each_line([&](Line &line, Block &) {
-        line.box = scaled(line.box);
+    const auto scale_box = [&](Rectangle &box) { box = Rectangle::around({box.left * x, box.top * y}, {box.right * x, box.bottom * y}); };
+    move_all(*this, scale_box, [&](Line &line) {
         for (Point *point : {&line.from, &line.to}) *point = {point->x * x, point->y * y};
         for (double *size : {&line.height, &line.descenders, &line.ascenders}) *size *= y;
-        for (Word &word : line.words) word.box = scaled(word.box);
     });
 }
 
@@ -63,24 +76,21 @@ void PageText::move(const std::function<Point(Point)> &moved) {
         const double left = box.left, top = box.top, right = box.right, bottom = box.bottom;
         box = Rectangle::around(moved({left, top}), moved({right, bottom})).united(Rectangle::around(moved({left, bottom}), moved({right, top})));
     };
-    for (Block &block : blocks) move_box(block.box);
-    each_line([&](Line &line, Block &) {
+    move_all(*this, move_box, [&](Line &line) {
         line.from = moved(line.from);
         line.to = moved(line.to);
-        move_box(line.box);
-        for (Word &word : line.words) move_box(word.box);
     });
 }
 
 void PageText::insert(Block block) {
     const Rectangle box = block.box;
-    const auto is_lower = [&](const Block &other) { return has_words(other) && other.box.middle().y > box.middle().y; };
+    const auto is_lower = [&](const Block &other) { return other.has_words() && other.box.middle().y > box.middle().y; };
     const auto shares_column = [&](const Block &other) { return other.box.left < box.right && other.box.right > box.left; };
     auto place = std::find_if(blocks.begin(), blocks.end(), [&](const Block &other) { return is_lower(other) && shares_column(other); });
     if (place == blocks.end()) {
         // Behind the last block that is above it, or beside it to its left.
         place = std::find_if(blocks.rbegin(), blocks.rend(), [&](const Block &other) {
-            return has_words(other) && (!is_lower(other) || (other.box.top < box.bottom && other.box.right <= box.left));
+            return other.has_words() && (!is_lower(other) || (other.box.top < box.bottom && other.box.right <= box.left));
         }).base();
     }
     blocks.insert(place, std::move(block));

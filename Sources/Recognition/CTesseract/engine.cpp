@@ -21,13 +21,11 @@
 #include "engine.h"
 #include "images/pix.h"
 #include "layout/unread_ink.h"
-#include "outputs.h"
 #include "reading/completion.h"
 #include "recognised_text.h"
 #include "settings.h"
 #include "text/letters.h"
 
-using ocr::copied;
 using ocr::PixOwner;
 using ocr::ProcessorMonitor;
 
@@ -40,28 +38,15 @@ void copy_text(const std::string &text, char *buffer, size_t capacity) {
     if (capacity > 0) std::snprintf(buffer, capacity, "%s", text.c_str());
 }
 
-// Words, confidence and text after a successful Recognize, with one walk over the words. Asking a page without a word
-// for its text would make Tesseract analyse its layout a second time.
-void collect(tesseract::TessBaseAPI &api, bool mends_fraktur, ocr_page &page) {
-    bool has_word = false;
-    const std::unique_ptr<tesseract::ResultIterator> words(api.GetIterator());
-    if (words != nullptr) {
-        do {
-            if (words->Empty(tesseract::RIL_WORD)) continue;
-            has_word = true;
-            const std::unique_ptr<const char[]> text(words->GetUTF8Text(tesseract::RIL_WORD));
-            if (text == nullptr || ocr::is_blank(text.get())) continue;
-            page.word_count += 1;
-            page.confidence_sum += words->Confidence(tesseract::RIL_WORD);
-        } while (words->Next(tesseract::RIL_WORD));
-    }
-    std::unique_ptr<const char[]> text;
-    if (has_word) text.reset(api.GetUTF8Text());
-    if (text != nullptr && mends_fraktur) {
-        page.text = copied(ocr::mended_fraktur(text.get(), "<", ">"));
-    } else {
-        page.text = copied(text != nullptr ? text.get() : "");
-    }
+bool has_words(const ocr::PageText &text) { return ocr::sureness(text).characters > 0; }
+
+// Whether a page has words, and their mean confidence is at least this.
+bool is_credible(const ocr::PageText &text, double least_confidence) {
+    double surplus = 0;
+    text.each_line([&](const ocr::Line &line, const ocr::Block &) {
+        for (const ocr::Word &word : line.words) surplus += word.confidence - least_confidence;
+    });
+    return has_words(text) && surplus >= 0;
 }
 
 // Pixels of an 8-bit image that differ from its most frequent grey, as one of so many; the margins, where scanners leave
@@ -101,42 +86,23 @@ PixOwner without_specks(Pix *grey) {
     return cleaned;
 }
 
-// Recognises a page of which no word was read once more, cleaned, where that may help; leaves the engine with the reading that
-// counts. What a second try finds in a photograph is read without confidence.
-void read_cleaned(
-    tesseract::TessBaseAPI &api, ProcessorMonitor &monitor, bool needs_state, bool mends_fraktur, ocr_page &page) {
-    const float credible = 60;
+// Recognises a page of which no word was read once more, cleaned, where that may help. What a second try finds in a photograph
+// is read without confidence.
+void read_cleaned(tesseract::TessBaseAPI &api, ProcessorMonitor &monitor, bool mends_fraktur, ocr::PageText &text, ocr_page &page) {
+    const double credible = 60;
     const PixOwner grey(pixConvertTo8(api.GetInputImage(), 0));
     if (grey == nullptr) return;
     page.has_ink = ink_share(grey.get()) > 0.001;
     if (!page.has_ink || pixGetWidth(grey.get()) < 100 || pixGetHeight(grey.get()) < 100) return;
     const PixOwner cleaned = without_specks(grey.get());
     if (cleaned == nullptr) return;
-    const PixOwner original(pixCopy(nullptr, api.GetInputImage()));
-    if (original == nullptr) return;
-    ocr_page second{};
     api.SetImage(cleaned.get());
-    if (api.Recognize(&monitor) == 0) collect(api, mends_fraktur, second);
-    if (second.text != nullptr && second.word_count > 0 && second.confidence_sum >= credible * second.word_count) {
-        std::free(page.text);
-        page = second;
-        return;
-    }
-    std::free(second.text);
-    if (!needs_state) return;
-    api.SetImage(original.get());
-    if (api.Recognize(&monitor) != 0) throw std::runtime_error("no time to read the page again");
-}
-
-// What is wanted besides the text, after `collect`.
-void collect_outputs(
-    tesseract::TessBaseAPI &api, const ocr_request &request, const ocr::Corrections &corrections, const ocr::PageText &text,
-    const ocr::Frame &file, ocr_page &page) {
-    if (request.outputs & OCR_OUTPUT_HOCR) page.hocr = copied(ocr::hocr(api, request.number, corrections));
-    if (request.outputs & OCR_OUTPUT_ALTO) page.alto = copied(ocr::alto(api, request.number, corrections));
-    if (request.outputs & OCR_OUTPUT_TSV) page.tsv = copied(ocr::tsv(api, request.number, corrections));
-    if (request.outputs & OCR_OUTPUT_WORDS) page.words = copied(ocr::words(text, corrections.frame));
-    if (request.outputs & OCR_OUTPUT_LAYER) page.layer = copied(ocr::layer(text, file));
+    if (api.Recognize(&monitor) != 0) return;
+    ocr::PageText second = ocr::page_text(api, mends_fraktur);
+    if (!is_credible(second, credible)) return;
+    text = std::move(second);
+    page.has_ink = page.is_doubtful = false;
+    page.resolution = api.GetSourceYResolution();
 }
 
 // Leaves out of a doubtful page what is no line. That does not make the rest of it certain.
@@ -150,33 +116,34 @@ void recognise(tesseract::TessBaseAPI &api, PixOwner pix, const ocr_request &req
     const ocr::Variables variables(api, request.variables);
     const bool is_copied = look != nullptr && look->page != nullptr;
     Pix *original = is_copied ? reinterpret_cast<Pix *>(const_cast<ocr_image *>(look->page)) : pix.get();
-    const int width = pixGetWidth(original), height = pixGetHeight(original);
-    const double scale_x = static_cast<double>(width) / pixGetWidth(pix.get());
-    const double scale_y = static_cast<double>(height) / pixGetHeight(pix.get());
-    const ocr::Corrections corrections{{request.boxes, scale_x, scale_y}, look != nullptr && look->is_fraktur};
+    page.width = pixGetWidth(original);
+    page.height = pixGetHeight(original);
+    const double scale_x = static_cast<double>(page.width) / pixGetWidth(pix.get());
+    const double scale_y = static_cast<double>(page.height) / pixGetHeight(pix.get());
+    const bool mends_fraktur = look != nullptr && look->is_fraktur;
+    const bool is_compared = look != nullptr && look->certain_confidence > 0;
     // The library has a copy or a reference of its own.
     api.SetImage(pix.get());
     pix.reset();
     ProcessorMonitor monitor(request.deadline_milliseconds);
     monitor.recognise(api);
-    if (look != nullptr) judge(api, *look, page);
-    collect(api, corrections.mends_fraktur, page);
-    const bool has_words = page.word_count > 0;
-    if (!has_words && page.dropped_line_count > 0) {
+    if (is_compared) judge(api, *look, page);
+    ocr::PageText text = ocr::page_text(api, mends_fraktur);
+    page.resolution = api.GetSourceYResolution();
+    if (has_words(text)) {
+        page.has_ink = ocr::has_unread_letters(PixOwner(api.GetThresholdedImage()).get(), text);
+    } else if (page.dropped_line_count > 0) {
         page.has_ink = true;
-    } else if (!has_words && (look == nullptr || look->tables == nullptr)) {
-        read_cleaned(api, monitor, request.outputs != 0, corrections.mends_fraktur, page);
+    } else if (look == nullptr || look->tables == nullptr) {
+        read_cleaned(api, monitor, mends_fraktur, text, page);
         // That a blank page has no text is certain.
-        if (page.word_count == 0 && !page.has_ink) page.is_doubtful = false;
+        if (!page.has_ink) page.is_doubtful = false;
     }
-    ocr::PageText text = page.word_count > 0 ? ocr::page_text(api, corrections.mends_fraktur) : ocr::PageText();
-    if (has_words) page.has_ink = ocr::has_unread_letters(PixOwner(api.GetThresholdedImage()).get(), text);
-    collect_outputs(api, request, corrections, text, {request.file, scale_x, scale_y}, page);
-    page.resolution = static_cast<int>(std::lround(scale_y * api.GetSourceYResolution()));
     api.Clear();
-    if (look == nullptr) return;
+    page.resolution = static_cast<int>(std::lround(scale_y * page.resolution));
     text.scale(scale_x, scale_y);
-    ocr::keep_layout(std::move(text), {request.number, width, height, page.resolution}, *look, page);
+    page.layout = new ocr_layout{std::move(text)};
+    if (is_compared) ocr::measure_layout(*look, page);
 }
 
 // Letters of a word, roughly: ASCII letters, and whatever begins a character beyond ASCII.
@@ -207,7 +174,8 @@ void read(tesseract::TessBaseAPI &api, ocr_reading &reading) {
             if (letters > 2 && words->WordIsFromDictionary()) reading.known_letters += letters * confidence;
         } while (words->Next(tesseract::RIL_WORD));
     }
-    reading.text = copied(text);
+    reading.text = strdup(text.c_str());
+    if (reading.text == nullptr) throw std::bad_alloc();
 }
 
 // Only the legacy classifier learns from what it reads. It takes over for a model without a network, and Tesseract tells
@@ -321,12 +289,12 @@ ocr_status ocr_engine_read_line(
 }
 
 void ocr_page_free(ocr_page *page) {
-    for (char **text : {&page->text, &page->hocr, &page->alto, &page->tsv, &page->words, &page->layer}) {
-        std::free(*text);
-        *text = nullptr;
-    }
     delete page->layout;
     page->layout = nullptr;
+}
+
+bool ocr_page_elements(const ocr_page *page, ocr_elements *elements) {
+    return ocr::status_of([&] { *elements = page->layout->elements.list(page->layout->text); }) == OCR_STATUS_DONE;
 }
 
 }  // extern "C"

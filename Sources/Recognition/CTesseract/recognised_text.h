@@ -11,7 +11,4 @@ namespace ocr {
 // Of the page that `api` has recognised last. With `mends_fraktur`, `<` and `>` at letters become `ch` and `ck`.
 PageText page_text(tesseract::TessBaseAPI &api, bool mends_fraktur);
 
-// The box and the baseline of the line at `place`.
-Line line_outline(const tesseract::PageIterator &place);
-
 }  // namespace ocr

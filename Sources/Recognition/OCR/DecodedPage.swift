@@ -2,9 +2,8 @@
 
 import CImages
 import CLayout
-import CPageText
 import ClusterModel
-import PageLayout
+import PageModel
 
 /// A decoded page, upright as far as its file says. Owns leptonica's Pix until it is handed to Tesseract.
 struct DecodedPage: ~Copyable {
@@ -19,7 +18,7 @@ struct DecodedPage: ~Copyable {
     /// What is to be done to its samples for a picture that people look at; Tesseract reads them as they are.
     var picture = ocr_picture()
     /// Where its pixels are in the file as that is stored. Of a PDF's page, in the picture that was made of it.
-    private(set) var inFile: ocr_placement
+    private(set) var inFile: PagePlacement
     /// From those pixels to shares of the sides of the page as a viewer shows it.
     private(set) var shown: PageMap
     /// By how much it was scaled along and across its present rows, to make its pixels square.
@@ -39,7 +38,7 @@ struct DecodedPage: ~Copyable {
         rotationDegrees = 90 * orientation.quarterTurns
         isMirrored = orientation.isMirrored
         let turn = PageMap.turn(orientation, width: Double(stored.width), height: Double(stored.height))
-        inFile = ocr_placement(
+        inFile = PagePlacement(
             width: stored.width, height: stored.height, turn.inverse, degrees: Double(rotationDegrees))
         shown = turn.then(.scale(1 / Double(width), 1 / Double(height)))
         // Tesseract falls back in the same way by itself, after a complaint about the value.
@@ -72,19 +71,24 @@ struct DecodedPage: ~Copyable {
     /// - Throws: `outOfMemory`.
     mutating func setPlacement(in area: PageBox, quarterTurns: Int = 0) throws(Failure) {
         if quarterTurns % 4 != 0 { try replace { ocr_image_turned($0, Int32(quarterTurns % 4), false) } }
-        inFile = ocr_placement(width: width, height: height, .identity)
+        inFile = PagePlacement(width: width, height: height, .identity)
         shown = PageMap.scale(area.width / Double(width), area.height / Double(height)).then(
             .shift(area.left, area.top))
         squaring = (1, 1)
     }
 
-    /// The picture in whose pixels boxes are given.
-    func placement(_ coordinates: Profile.Coordinates) -> ocr_placement {
-        guard coordinates == .upright else { return inFile }
+    /// How its pixels relate to the file, and to the picture in whose pixels boxes are given.
+    func geometry(_ coordinates: Profile.Coordinates) -> PageGeometry {
+        PageGeometry(
+            output: coordinates == .upright ? upright : inFile, file: inFile, shown: shown,
+            rotationDegrees: rotationDegrees)
+    }
+
+    private var upright: PagePlacement {
         let size = (width: (Double(width) / squaring.x).rounded(), height: (Double(height) / squaring.y).rounded())
-        var upright = ocr_placement(
+        var upright = PagePlacement(
             width: Int(size.width), height: Int(size.height), .scale(1 / squaring.x, 1 / squaring.y))
-        (upright.left_degrees, upright.right_degrees) = (inFile.left_degrees, inFile.right_degrees)
+        (upright.leftDegrees, upright.rightDegrees) = (inFile.leftDegrees, inFile.rightDegrees)
         return upright
     }
 
@@ -169,8 +173,8 @@ struct DecodedPage: ~Copyable {
         var halves = (left: left.inFile, right: right.inFile)
         halves.left.follow(.shift(0, Double((height - left.height) / 2)))
         halves.right.follow(.shift(Double(left.width), Double((height - right.height) / 2)))
-        (inFile.left, inFile.left_degrees) = (halves.left.left, halves.left.left_degrees)
-        (inFile.right, inFile.right_degrees) = (halves.right.right, halves.right.right_degrees)
+        (inFile.left, inFile.leftDegrees) = (halves.left.left, halves.left.leftDegrees)
+        (inFile.right, inFile.rightDegrees) = (halves.right.right, halves.right.rightDegrees)
         inFile.side = .shift(-Double(left.width), 0)
     }
 

@@ -100,8 +100,8 @@ final class Engine {
         _ image: OpaquePointer?, of page: borrowing DecodedPage, number: Int, profile: Profile, remaining: Duration,
         pass: ocr_look? = nil, resolution: Int? = nil
     ) throws(Failure) -> PageReading {
-        let reading = PageReading()
-        withRequest(for: page, number: number, profile: profile, remaining: remaining, resolution: resolution) {
+        let reading = PageReading(number: number)
+        withRequest(profile, remaining: remaining, resolution: resolution) {
             if var pass {
                 ocr_engine_recognise(handle, image, $0, &pass, &reading.page)
             } else {
@@ -120,9 +120,9 @@ final class Engine {
         -> Int?
     {
         var turns: Int32 = 0
-        let status: ocr_status = withRequest(
-            for: page, number: context.number, profile: context.profile, remaining: context.remaining
-        ) { ocr_survey_sample_tables(survey.handle, handle, $0, context.repairsLigatures, &turns) }
+        let status: ocr_status = withRequest(context.profile, remaining: context.remaining) {
+            ocr_survey_sample_tables(survey.handle, handle, $0, context.repairsLigatures, &turns)
+        }
         try Self.check(status, page, message: "Tesseract gave up on a cell of a table")
         return turns < 0 ? nil : Int(turns)
     }
@@ -131,9 +131,9 @@ final class Engine {
     ///
     /// - Throws: as `read`.
     func readTables(_ survey: PageSurvey, of page: borrowing DecodedPage, _ context: PageContext) throws(Failure) {
-        let status: ocr_status = withRequest(
-            for: page, number: context.number, profile: context.profile, remaining: context.remaining
-        ) { ocr_survey_read_tables(survey.handle, handle, $0, context.repairsLigatures) }
+        let status: ocr_status = withRequest(context.profile, remaining: context.remaining) {
+            ocr_survey_read_tables(survey.handle, handle, $0, context.repairsLigatures)
+        }
         try Self.check(status, page, message: "Tesseract gave up on a row of a table")
     }
 
@@ -144,9 +144,9 @@ final class Engine {
         _ column: ocr_column, of survey: PageSurvey, in reading: PageReading, of page: borrowing DecodedPage,
         _ context: PageContext
     ) throws(Failure) {
-        let status: ocr_status = withRequest(
-            for: page, number: context.number, profile: context.profile, remaining: context.remaining
-        ) { ocr_page_reread_column(&reading.page, handle, $0, survey.handle, column) }
+        let status: ocr_status = withRequest(context.profile, remaining: context.remaining) {
+            ocr_page_reread_column(&reading.page, handle, $0, survey.handle, column)
+        }
         try Self.check(status, page, message: "Tesseract gave up on a line of a column")
     }
 
@@ -157,23 +157,10 @@ final class Engine {
         _ reading: PageReading, of page: borrowing DecodedPage, _ requested: ocr_completion, _ context: PageContext
     ) throws(Failure) {
         var requested: ocr_completion = requested
-        let status: ocr_status = withRequest(
-            for: page, number: context.number, profile: context.profile, remaining: context.remaining
-        ) { ocr_page_complete(&reading.page, handle, $0, &requested) }
-        try Self.check(status, page, message: reading.message)
-    }
-
-    /// Finds the lines of a page as `read` does, and reads none of them.
-    ///
-    /// - Throws: as `read`.
-    func analyse(_ page: borrowing DecodedPage, _ job: PageJob, findsLines: Bool) throws(Failure) -> PageReading {
-        let reading = PageReading()
-        let image: OpaquePointer? = page.image
-        withRequest(for: page, number: job.number, profile: job.profile, remaining: .zero) {
-            ocr_engine_analyse(findsLines ? handle : nil, image, $0, &reading.page)
+        let status: ocr_status = withRequest(context.profile, remaining: context.remaining) {
+            ocr_page_complete(&reading.page, handle, $0, &requested)
         }
-        try Self.check(reading.page.status, page, message: reading.message)
-        return reading
+        try Self.check(status, page, message: reading.message)
     }
 
     /// The page segmentation mode of a job. A model of a vertical script brings its own, which "auto" leaves it, as the
@@ -197,10 +184,9 @@ final class Engine {
     func readsRows(_ profile: Profile) -> Bool { mode(of: profile) == 6 }
 
     private func withRequest<Value>(
-        for page: borrowing DecodedPage, number: Int, profile: Profile, remaining: Duration, resolution: Int? = nil,
-        _ body: (UnsafePointer<ocr_request>) -> Value
+        _ profile: Profile, remaining: Duration, resolution: Int? = nil, _ body: (UnsafePointer<ocr_request>) -> Value
     ) -> Value {
-        var request = ocr_request(page, number: number, profile: profile)
+        var request = ocr_request()
         (request.mode, request.resolution) = (Int32(mode(of: profile)), Int32(resolution ?? profile.dpi ?? 0))
         request.deadline_milliseconds = Self.milliseconds(remaining)
         return profile.variables.withCString { variables in
@@ -262,39 +248,5 @@ final class Engine {
         // Bounded first: a day is as good as for ever, and the sum cannot overflow.
         let bounded = min(max(seconds, 0), 86_400)
         return max(Int32(bounded * 1_000 + attoseconds / 1_000_000_000_000_000), 1)
-    }
-}
-
-extension ocr_request {
-    /// With all that writing a page's outputs needs.
-    init(_ page: borrowing DecodedPage, number: Int, profile: Profile) {
-        self.init()
-        (self.number, outputs) = (Int32(clamping: number), PageOutputs.flags(profile.outputs))
-        (boxes, file) = (page.placement(profile.coordinates), page.inFile)
-    }
-}
-
-/// What one reading of a page gave.
-final class PageReading {
-    var page = ocr_page()
-    /// Whether `arrange` could not tell rows from columns.
-    var hasAmbiguousLayout: Bool = false
-
-    deinit { ocr_page_free(&page) }
-
-    /// What went wrong, if something did.
-    fileprivate var message: String {
-        withUnsafeBytes(of: &page.error) { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) }
-    }
-
-    func result(of decoded: borrowing DecodedPage, _ coordinates: Profile.Coordinates) -> PageResult {
-        let words = Int(page.word_count)
-        let size: ocr_placement = decoded.placement(coordinates)
-        return PageResult(
-            text: page.text.map { String(cString: $0) } ?? "",
-            confidence: words > 0 ? Float(page.confidence_sum / Double(words)) : nil, wordCount: words,
-            width: Int(size.width), height: Int(size.height), dpi: Int(page.resolution),
-            rotationDegrees: decoded.rotationDegrees, isBlank: words == 0,
-            notes: PageNotes(damage: decoded.damage, hasUnreadInk: page.has_ink))
     }
 }

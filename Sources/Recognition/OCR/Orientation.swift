@@ -1,5 +1,7 @@
 // How a page lies in its file: the eight orientations that TIFF and EXIF share.
 
+import PageModel
+
 /// What to do to the stored pixels to see the page upright: turn, then mirror.
 struct Orientation: Hashable, Sendable {
     /// Clockwise quarter turns, 0...3.
@@ -47,5 +49,17 @@ struct Orientation: Hashable, Sendable {
             }
         }
         self = .upright
+    }
+}
+
+extension PageMap {
+    /// What an orientation does to the points of a picture of this size.
+    static func turn(_ orientation: Orientation, width: Double, height: Double) -> PageMap {
+        var (map, width, height) = (identity, width, height)
+        for _ in 0..<orientation.quarterTurns {
+            map = map.then(PageMap(a: 0, b: 1, c: -1, d: 0, x: height, y: 0))
+            swap(&width, &height)
+        }
+        return orientation.isMirrored ? map.then(PageMap(a: -1, b: 0, c: 0, d: 1, x: width, y: 0)) : map
     }
 }

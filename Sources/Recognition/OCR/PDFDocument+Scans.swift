@@ -4,7 +4,7 @@
 import CPoppler
 import CTesseract
 import ClusterModel
-import PageLayout
+import PageModel
 
 extension PDFDocument {
     /// Longer sheets are rather scans whose resolution nobody wrote down: 72 dpi is what programs put there.

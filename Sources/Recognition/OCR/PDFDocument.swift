@@ -4,7 +4,7 @@
 import CPoppler
 import CTesseract
 import ClusterModel
-import PageLayout
+import PageModel
 
 /// An opened PDF over bytes that must outlive it.
 final class PDFDocument {

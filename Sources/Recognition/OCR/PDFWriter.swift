@@ -1,9 +1,10 @@
 // Writing PDFs: a new one page by page, or an existing one with text layers.
 
-import CPageText
 import CPoppler
 import CTesseract
 import ClusterModel
+import PageFormats
+import PageModel
 
 /// Passes the bytes of a PDF from C to a closure.
 private final class ByteSink {

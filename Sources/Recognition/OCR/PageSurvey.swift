@@ -1,9 +1,9 @@
 // A page as `--quality better` sees it before Tesseract does.
 
-import CPageText
 import CTesseract
 import ClusterModel
 import PageLayout
+import PageModel
 
 /// A page with its background flattened, its ink analysed and its columns found. `Engine.readTables` adds its tables.
 final class PageSurvey {
@@ -64,7 +64,7 @@ final class PageSurvey {
     /// - Parameter width: of the page, in pixels.
     /// - Throws: `outOfMemory`.
     func dewarped(width: Int) throws(Failure) -> PageSurvey? {
-        let toPage: PageMap = facts.to_level.inverse
+        let toPage: PageMap = toLevel.inverse
         guard !facts.is_sideways, let curl = PageCurl(ink.pieces.map { $0.mapped(toPage) }, size: facts.letter_size)
         else { return nil }
         let columns: [ocr_curl] = (0..<width).map { curl.heights(atColumn: Double($0)) }
@@ -75,6 +75,22 @@ final class PageSurvey {
     }
 
     var facts: ocr_survey_facts { ocr_survey_facts_of(handle) }
+
+    /// Removes the page's skew.
+    var toLevel: PageMap {
+        let map: ocr_map = facts.to_level
+        return PageMap(a: map.a, b: map.b, c: map.c, d: map.d, x: map.x, y: map.y)
+    }
+
+    /// If this survey was dewarped, moves the words that were read on it back to where the page has them.
+    func restoreCurl(of page: inout Page) {
+        guard let columns = removedCurl else { return }
+        let height = Double(page.height)
+        page.move { point in
+            let column: ocr_curl = columns[Int(min(max(point.x, 0), Double(columns.count - 1)))]
+            return PagePoint(x: point.x, y: min(max(column.offset + column.factor * point.y, 0), height))
+        }
+    }
 
     /// By geometry alone: only reading their cells tells that they are tables.
     var proposesTables: Bool { ocr_survey_proposes_tables(handle) }

@@ -8,10 +8,11 @@
 import CTesseract
 import ClusterModel
 import PageLayout
+import PageModel
 
-/// The outcome of all passes over a page: the chosen reading, the enhancements applied, a remark about skipped steps,
+/// The outcome of all passes over a page: its words, the enhancements applied, a remark about skipped steps,
 /// and the survey of the page in its final orientation.
-typealias RecognisedPage = (reading: PageReading, enhancement: PageEnhancement, remark: String?, survey: PageSurvey?)
+typealias RecognisedPage = (page: Page, enhancement: PageEnhancement, remark: String?, survey: PageSurvey?)
 
 /// The parameters of one recognition pass over a page: which image is read, at what scale and with which thresholds.
 private struct RecognitionPass {
@@ -85,11 +86,11 @@ extension Recogniser {
         guard context.profile.quality != .plain else {
             let pass: RecognitionPass = shrunk(RecognitionPass(), page, context)
             let enhancement = PageEnhancement(scale: pass.scale ?? 1, readings: 1, droppedLines: 0)
-            return (try read(page, pass, context), enhancement, nil, nil)
+            return (try read(page, pass, context).model(), enhancement, nil, nil)
         }
         let findsLayout: Bool = try withEngine(context) { $0.seeksColumns(context.profile) }
         var best: BestReading = try firstReading(&page, context, seeksColumns: findsLayout)
-        if let regions = best.survey.regions, regions.areFields(by: try best.reading.lines().layout(in: best.survey)) {
+        if let regions = best.survey.regions, regions.areFields(by: try best.reading.model().layout(in: best.survey)) {
             best = try firstReading(&page, context, seeksColumns: false)
             best.count += 1
         }
@@ -101,14 +102,13 @@ extension Recogniser {
             guard error.code == .timeout else { throw error }
             omission = omission ?? error
         }
-        if findsLayout {
-            try best.reading.arrange(by: best.survey, of: page, number: context.number, profile: context.profile)
-        }
-        try best.reading.restoreCurl(of: best.survey, on: page, context)
+        var words: Page = try best.reading.model()
+        if findsLayout { words = try arranged(words, by: best.survey, of: page) }
+        best.survey.restoreCurl(of: &words)
         let enhancement = PageEnhancement(
             scale: best.pass.scale ?? 1, readings: best.count, droppedLines: Int(best.reading.page.dropped_line_count))
         return (
-            best.reading, enhancement,
+            words, enhancement,
             omission.map {
                 "page \(context.number): some steps of --quality \(context.profile.quality.rawValue) were skipped: \($0.text)"
             }, best.survey
@@ -150,7 +150,7 @@ extension Recogniser {
         throws(Failure)
     {
         guard let regions = best.survey.regions else { return }
-        for region in regions.crossed(by: try best.reading.lines().layout(in: best.survey)) {
+        for region in regions.crossed(by: try best.reading.model().layout(in: best.survey)) {
             guard let body = regions.bodies[region] else { continue }
             let column = ocr_column(
                 region: Int32(region),
@@ -241,7 +241,7 @@ extension Recogniser {
         // Not `isBeaten`: curved cells share no baseline, so only the straight ones would count as separated.
         guard reading.page.score >= Rules.dewarpedMargin * max(best.reading.page.score, 0) else { return }
         // Straightening can shift the columns of a table against each other, and turn stacked letters into a rule.
-        guard try reading.lines().layout(in: survey).loseNothing(of: best.reading.lines().layout(in: best.survey))
+        guard try reading.model().layout(in: survey).loseNothing(of: best.reading.model().layout(in: best.survey))
         else { return }
         (best.reading, best.pass, best.survey) = (reading, pass, survey)
     }

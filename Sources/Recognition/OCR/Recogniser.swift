@@ -170,7 +170,7 @@ package final class Recogniser {
                 let isOfMember: Bool = member != nil && [.emptyFile, .tooManyBytes, .tooManyPages].contains(error.code)
                 guard isOfMember || tolerance.allows(error, of: number), !decoder.isCutOff else { throw failure }
                 firstFailure = firstFailure ?? failure
-                page = Self.unread(own, job)
+                page = ReadPage(unread: own, job)
                 for part in parts { page.result.notes.add(remark: part) }
             }
             page.result.notes.member = member
@@ -179,7 +179,7 @@ package final class Recogniser {
                 page.result.notes.damage = page.result.notes.damage.map { "\($0); \(damage)" } ?? damage
             }
             results.append(page.result)
-            try outputs.take(page.outputs)
+            try outputs.take(page.stored)
         }
         // The first part of a long file must succeed, for the others to become jobs.
         let leadsOthers: Bool = pages == .all && decoder.pageNumbers.count < decoder.pageCount && decoder.archive != nil

@@ -4,6 +4,7 @@
 
 import CImages
 import ClusterModel
+import PageFormats
 
 /// Puts one document together. Parses the originals: use it inside the sandbox only.
 package final class SearchablePDF {

@@ -14,6 +14,10 @@ package struct Page: Hashable, Sendable {
     package var resolution: Int
     package var regions: [Region]
     package var warnings: [PageWarning] = []
+    /// Whether it is Tesseract's reading as it is, so that the writers give Tesseract's bytes. `tidy` ends that.
+    package var isVerbatim: Bool = false
+    /// Tesseract ends the last paragraph like any other if a picture or a separator follows it.
+    package var endsWithBlankLine: Bool = false
 
     package init(number: Int, width: Int, height: Int, resolution: Int, regions: [Region] = []) {
         (self.number, self.width, self.height, self.resolution) = (number, width, height, resolution)
@@ -28,7 +32,10 @@ package struct Page: Hashable, Sendable {
 
 /// A block of text, a table, a picture or a rule.
 package struct Region: Hashable, Sendable {
-    package enum Kind: Hashable, Sendable { case text, table, picture, separator }
+    /// The raw values are stored.
+    package enum Kind: Int, Hashable, Sendable { case text, table, picture, separator }
+    /// What Tesseract takes a block of text for. The raw values are stored.
+    package enum Role: Int, Hashable, Sendable { case body, heading, pullout, caption }
 
     package var kind: Kind
     package var box: PageBox
@@ -38,9 +45,29 @@ package struct Region: Hashable, Sendable {
     package var columnCount: Int = 0
     /// On a page that is set in columns, the number of its column in reading order, from 1.
     package var pageColumn: Int?
+    package var role: Role = .body
+    /// The blank words that Tesseract puts into a picture or a separator, and lists in its TSV.
+    package var placeholders: [Paragraph] = []
 
     package init(kind: Kind = .text, box: PageBox, paragraphs: [Paragraph] = []) {
         (self.kind, self.box, self.paragraphs) = (kind, box, paragraphs)
+    }
+
+    /// False for a picture or a separator.
+    package var hasWords: Bool { kind == .text || kind == .table }
+
+    /// The cells of a table, with nil for the empty ones. All rows have the same length.
+    package var rows: [[Paragraph?]] {
+        let width: Int = paragraphs.reduce(columnCount) { max($0, ($1.cell?.column ?? 0) + 1) }
+        var (rows, last): ([[Paragraph?]], Int?) = ([], nil)
+        for var paragraph in paragraphs {
+            if paragraph.cell == nil || paragraph.cell?.row != last { rows.append(.init(repeating: nil, count: width)) }
+            last = paragraph.cell?.row
+            let column: Int = paragraph.cell?.column ?? 0
+            paragraph.lines.insert(contentsOf: rows[rows.count - 1][column]?.lines ?? [], at: 0)
+            rows[rows.count - 1][column] = paragraph
+        }
+        return rows
     }
 }
 
@@ -58,10 +85,16 @@ package struct Paragraph: Hashable, Sendable {
     /// The name of the model that read it.
     package var language: String?
     package var cell: Cell?
+    /// What Tesseract states on a verbatim page. Otherwise `box` and `isRightToLeft` follow from the words.
+    package var statedBox: PageBox?
+    package var isStatedRightToLeft: Bool?
 
     package init(lines: [Line], language: String? = nil, cell: Cell? = nil) {
         (self.lines, self.language, self.cell) = (lines, language, cell)
     }
+
+    package var box: PageBox { statedBox ?? PageBox(around: lines.map(\.box)) }
+    package var isRightToLeft: Bool { isStatedRightToLeft ?? lines.first?.words.first?.isRightToLeft ?? false }
 }
 
 /// Words on one baseline.
@@ -79,10 +112,26 @@ package struct Line: Hashable, Sendable {
     package var quarterTurns: Int = 0
     /// Whether its characters stand one below the other.
     package var isVerticalScript: Bool = false
+    /// Spaces before its first word, whose `spacesBefore` does not count.
+    package var indent: Int = 0
 
     package init(words: [Word], box: PageBox, start: PagePoint, end: PagePoint, height: Double) {
         (self.words, self.box, self.start, self.end, self.height) = (words, box, start, end, height)
     }
+
+    /// Whether it runs across the page, with upright letters.
+    package var isLevel: Bool { quarterTurns == 0 && !isVerticalScript }
+    /// Of the baseline of a level line.
+    package var slope: Double { end.x > start.x ? (end.y - start.y) / (end.x - start.x) : 0 }
+    /// Its words with the spaces between them.
+    package var text: String {
+        words.dropFirst().reduce(into: words.first?.text ?? "") {
+            $0 += String(repeating: " ", count: $1.spacesBefore) + $1.text
+        }
+    }
+
+    /// The height of the baseline of a level line at `x`.
+    package func baseline(at x: Double) -> Double { start.y + slope * (x - start.x) }
 }
 
 /// A word, and where it comes from.
@@ -97,9 +146,23 @@ package struct Word: Hashable, Sendable {
         case ocrLayer
         /// A fallback engine, by its name.
         case fallback(String)
+    }
 
-        /// Whether the PDF has the word already, so that a new text layer must not repeat it.
-        package var isInPDF: Bool { self == .nativeText || self == .ocrLayer }
+    /// What `hocr_char_boxes` and `lstm_choice_mode` tell about the characters of a word.
+    package struct Detail: Hashable, Sendable {
+        /// A `symbol` owns the timesteps that follow it. A `timestep` or `choices` owns each `choice` that follows it.
+        /// The raw values are stored.
+        package enum Kind: Int, Hashable, Sendable { case character, symbol, timestep, choices, choice }
+
+        package var kind: Kind
+        package var text: String
+        /// Of a character.
+        package var box: PageBox
+        package var confidence: Float
+
+        package init(kind: Kind, text: String, box: PageBox, confidence: Float) {
+            (self.kind, self.text, self.box, self.confidence) = (kind, text, box, confidence)
+        }
     }
 
     /// In logical order.
@@ -108,12 +171,22 @@ package struct Word: Hashable, Sendable {
     /// 0...100.
     package var confidence: Float
     package var source: Source
+    /// Whether the PDF has the word already, so that a new text layer must not repeat it.
+    package var isInPDF: Bool
     /// Between the word before it and this one.
     package var spacesBefore: Int = 1
     package var isRightToLeft: Bool = false
+    /// A number or a sign is neither.
+    package var isLeftToRight: Bool = false
+    /// The name of the model that read it, where that is not the paragraph's.
+    package var language: String?
+    /// The size of its font, where `hocr_font_info` asks for it.
+    package var pointSize: Int?
+    package var details: [Detail] = []
 
     package init(text: String, box: PageBox, confidence: Float = 100, source: Source) {
         (self.text, self.box, self.confidence, self.source) = (text, box, confidence, source)
+        isInPDF = source == .nativeText
     }
 }
 
@@ -125,10 +198,10 @@ package struct PagePoint: Hashable, Sendable {
     package init(x: Double, y: Double) { (self.x, self.y) = (x, y) }
 }
 
-/// What a reader of a page's text should know.
-package enum PageWarning: Hashable, Sendable {
+/// What a reader of a page's text should know. The raw values are stored.
+package enum PageWarning: String, Hashable, Sendable {
     /// Much that resembles letters gave no words.
-    case unreadInk
+    case unreadInk = "unread-ink"
     /// The reading order is a guess.
-    case ambiguousLayout
+    case ambiguousLayout = "ambiguous-layout"
 }

@@ -13,6 +13,11 @@
         (self.left, self.top, self.right, self.bottom) = (left, top, right, bottom)
     }
 
+    /// The smallest box around others; an empty one at the origin if there is none.
+    package init(around boxes: [PageBox]) {
+        self = boxes.dropFirst().reduce(boxes.first ?? PageBox(left: 0, top: 0, right: 0, bottom: 0)) { $0.union($1) }
+    }
+
     @inlinable package var middle: (x: Double, y: Double) { ((left + right) / 2, (top + bottom) / 2) }
     @inlinable package var width: Double { right - left }
     @inlinable package var height: Double { bottom - top }

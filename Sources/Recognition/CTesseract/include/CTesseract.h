@@ -98,15 +98,6 @@ typedef enum ocr_status {
     OCR_STATUS_OUT_OF_MEMORY = 3,
 } ocr_status;
 
-// What a page gives besides its text; a sum of these.
-enum {
-    OCR_OUTPUT_HOCR = 1,
-    OCR_OUTPUT_ALTO = 2,
-    OCR_OUTPUT_TSV = 4,
-    OCR_OUTPUT_WORDS = 8,
-    OCR_OUTPUT_LAYER = 16,
-};
-
 // A page with its background flattened and its ink analysed.
 typedef struct ocr_survey ocr_survey;
 // The words of a reading with their layout.
@@ -115,13 +106,14 @@ typedef struct ocr_layout ocr_layout;
 // How a page is read that may be read several times.
 typedef struct ocr_look {
     // The page as it was scanned, of which `image` is a copy in grey, of any size; null where it is the page itself. The
-    // placements and the resolution are those of the page. Not consumed.
+    // boxes and the resolution are those of the page. Not consumed.
     const ocr_image *page;
     // Black is what is darker than its surroundings (Sauvola), not what is darker than one threshold.
     bool has_local_thresholds;
     // The model frk reads: it takes `ch` for `<` and `ck` for `>`, which are mended.
     bool is_fraktur;
-    // Below this confidence of its characters, 0...100, a page is doubtful: lines of dirt are left out. 0: no page is.
+    // Below this confidence of its characters, 0...100, a page is doubtful: lines of dirt are left out. 0: the page is read only once,
+    // and Tesseract's words count as they are.
     float certain_confidence;
     // The survey whose tables are missing in `image`, and become part of the reading; or null.
     const ocr_survey *tables;
@@ -129,21 +121,8 @@ typedef struct ocr_look {
 
 typedef struct ocr_page {
     ocr_status status;
-    // NUL-terminated UTF-8, to be freed by ocr_page_free; null unless done.
-    char *text;
-    // The same, where they were asked for: an element div class="ocr_page"; an element Page of ALTO, whose ids are
-    // unique in the file; lines of TSV without the heading; a JSON array of the words, in one line.
-    char *hocr;
-    char *alto;
-    char *tsv;
-    char *words;
-    // PDF operators in one line that place the words in the pixels of the file, in the font /OCRLayer.
-    char *layer;
-    // Over words that are not only white space.
-    int word_count;
-    double confidence_sum;
-    // Pixels per inch that recognition assumed.
-    int resolution;
+    // Of the page, in pixels, and the pixels per inch that recognition assumed.
+    int width, height, resolution;
     // Something is on a page without words, or much that looks like letters gave none.
     bool has_ink;
     // Only with a look. Whether it was read with doubt, and how many lines of dirt were left out for that; then, without these,
@@ -154,6 +133,7 @@ typedef struct ocr_page {
     double score;
     // Characters of table cells that were separated from their rows.
     int torn_character_count;
+    // Null unless done.
     ocr_layout *layout;
     // What went wrong, if something did.
     char error[200];
@@ -165,12 +145,6 @@ typedef struct ocr_request {
     // 0 takes the image's own.
     int resolution;
     int deadline_milliseconds;
-    // Of the page in its file, from 1.
-    int number;
-    // A sum of OCR_OUTPUT_*.
-    unsigned outputs;
-    // The pictures in which boxes are given, and the text layer.
-    ocr_placement boxes, file;
     // Lines of NAME=VALUE, which hold for this page only; may be null.
     const char *variables;
 } ocr_request;
@@ -180,6 +154,8 @@ typedef struct ocr_request {
 void ocr_engine_recognise(
     ocr_engine *engine, ocr_image *image, const ocr_request *request, const ocr_look *look, ocr_page *page);
 void ocr_page_free(ocr_page *page);
+// Lists the words of a page that is done. They are valid until the page changes. False if out of memory.
+bool ocr_page_elements(const ocr_page *page, ocr_elements *elements);
 
 // Null if out of memory.
 ocr_survey *ocr_survey_create(const ocr_image *page);
@@ -188,6 +164,11 @@ ocr_survey *ocr_survey_turned(const ocr_survey *survey, int quarter_turns);
 void ocr_survey_free(ocr_survey *survey);
 // The flattened page, which belongs to the survey; perhaps with white in the place of the tables that were read.
 const ocr_image *ocr_survey_image(const ocr_survey *survey, bool without_tables);
+
+// An affine map: (u, v) goes to (a u + c v + x, b u + d v + y).
+typedef struct ocr_map {
+    double a, b, c, d, x, y;
+} ocr_map;
 
 typedef struct ocr_survey_facts {
     // The lines of the page's body run up or down.
@@ -205,6 +186,8 @@ typedef struct ocr_survey_facts {
 } ocr_survey_facts;
 
 ocr_survey_facts ocr_survey_facts_of(const ocr_survey *survey);
+// Whether the ink of a page lies like a table. Only reading its cells tells that it is one.
+bool ocr_survey_proposes_tables(ocr_survey *survey);
 // Reads a few cells of what may be tables. `*quarter_turns` is 0, 2 where they are upside down, or -1 where there is nothing legible.
 // After any status but DONE the engine is to be freed.
 ocr_status ocr_survey_sample_tables(
@@ -225,8 +208,8 @@ typedef struct ocr_completion {
     bool keeps_accents;
 } ocr_completion;
 
-// Completes a page that was read with a look, and writes its outputs again if its words have changed. After any status but DONE
-// the engine is to be freed; the page then has the steps that were finished, unless its own status has changed.
+// Completes a page that was read with a look. After any status but DONE the engine is to be freed; the page then has the
+// steps that were finished.
 ocr_status ocr_page_complete(ocr_page *page, ocr_engine *engine, const ocr_request *request, const ocr_completion *wish);
 
 // What an engine makes of a line of text, to be compared with other engines and other ways to hold the page.

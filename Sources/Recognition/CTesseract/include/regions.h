@@ -3,7 +3,7 @@
 #ifndef CTESSERACT_REGIONS_H
 #define CTESSERACT_REGIONS_H
 
-#include "typeset.h"
+#include "CTesseract.h"
 
 #ifdef __cplusplus
 extern "C" {
@@ -43,8 +43,6 @@ typedef struct ocr_curl {
 
 // The survey of the same page with straight lines. `columns` has an entry for each column of pixels. Null if out of memory.
 ocr_survey *ocr_survey_dewarped(const ocr_survey *survey, const ocr_curl *columns);
-// Moves the words of a reading of that survey to their places on the page, and writes its outputs again.
-ocr_status ocr_page_warp(ocr_page *page, const ocr_request *request, const ocr_curl *columns);
 
 typedef struct ocr_column {
     int region;
@@ -53,22 +51,9 @@ typedef struct ocr_column {
     bool is_fraktur;
 } ocr_column;
 
-// Reads a column again line by line, and keeps that unless it is less confident. `ocr_page_complete` writes the outputs. After any
+// Reads a column again line by line, and keeps that unless it is less confident. After any
 // status but DONE the engine is to be freed.
 ocr_status ocr_page_reread_column(ocr_page *page, ocr_engine *engine, const ocr_request *request, ocr_survey *survey, ocr_column column);
-
-// Words of one of the `ocr_page_lines`, and the number of their region.
-typedef struct ocr_line_part {
-    size_t line, first_word, word_count;
-    int region;
-    // It belongs to the line of the part before it.
-    bool continues_line;
-    // From 1, for a part that leaves its block for one of records: that block, its paragraph or row, and in a table its column.
-    int block, row, column;
-} ocr_line_part;
-
-// Gives the page these lines in this order, and writes its outputs again.
-ocr_status ocr_page_arrange(ocr_page *page, const ocr_request *request, const ocr_line_part *parts, size_t count);
 
 #ifdef __cplusplus
 }

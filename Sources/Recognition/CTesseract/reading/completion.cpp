@@ -3,8 +3,6 @@
 #include "completion.h"
 
 #include <algorithm>
-#include <cstdlib>
-#include <cstring>
 
 #include "../settings.h"
 #include "layout/unread_ink.h"
@@ -52,39 +50,11 @@ void complete(ocr_layout &layout, ocr_engine &engine, const ocr_request &request
 
 }  // namespace
 
-char *ocr::copied(const std::string &text) {
-    auto *copy = static_cast<char *>(std::malloc(text.size() + 1));
-    if (copy == nullptr) throw std::bad_alloc();
-    return static_cast<char *>(std::memcpy(copy, text.c_str(), text.size() + 1));
-}
-
-void ocr::write_outputs(const ocr_request &request, ocr_page &page) {
-    const PageText &text = page.layout->text;
-    const Sheet &sheet = page.layout->sheet;
-    const Frame frame(request.boxes, 1, 1);
-    const auto replace = [](char *&output, const std::string &content) {
-        char *copy = copied(content);
-        std::free(output);
-        output = copy;
-    };
-    replace(page.text, plain_text(text));
-    if (request.outputs & OCR_OUTPUT_HOCR) replace(page.hocr, frame.hocr(hocr(text, sheet)));
-    if (request.outputs & OCR_OUTPUT_ALTO) replace(page.alto, frame.alto(alto(text, sheet)));
-    if (request.outputs & OCR_OUTPUT_TSV) replace(page.tsv, frame.tsv(tsv(text, sheet)));
-    if (request.outputs & OCR_OUTPUT_WORDS) replace(page.words, words(text, frame));
-    if (request.outputs & OCR_OUTPUT_LAYER) replace(page.layer, layer(text, Frame(request.file, 1, 1)));
-    page.word_count = 0;
-    page.confidence_sum = 0;
-    text.each_line([&](const Line &line, const Block &) {
-        page.word_count += static_cast<int>(line.words.size());
-        for (const Word &word : line.words) page.confidence_sum += word.confidence;
-    });
-}
-
-void ocr::keep_layout(PageText text, const Sheet &sheet, const ocr_look &look, ocr_page &page) {
+void ocr::measure_layout(const ocr_look &look, ocr_page &page) {
+    PageText &text = page.layout->text;
     const bool has_tables = look.tables != nullptr && !look.tables->tables.empty();
     if (has_tables) {
-        text.move([&](Point point) { return Point{point.x, point.y + look.tables->rest_slope * (point.x - sheet.width / 2)}; });
+        text.move([&](Point point) { return Point{point.x, point.y + look.tables->rest_slope * (point.x - page.width / 2)}; });
         const ocr_survey &survey = *look.tables;
         text.each_line([&](Line &line, Block &) {
             const auto shares_region = [&](const Area &table) {
@@ -110,15 +80,15 @@ void ocr::keep_layout(PageText text, const Sheet &sheet, const ocr_look &look, o
     page.character_confidence = all.confidence();
     page.score = all.score();
     page.torn_character_count = torn_character_count(text);
-    page.layout = new ocr_layout{std::move(text), sheet, has_tables, {}, {}};
+    page.layout->has_changed = has_tables;
 }
 
 extern "C" ocr_status ocr_page_complete(ocr_page *page, ocr_engine *engine, const ocr_request *request, const ocr_completion *wish) {
     const ocr_status status = status_of([&] { complete(*page->layout, *engine, *request, *wish); }, page->error, sizeof page->error);
     if (!page->layout->has_changed) return status;
-    page->status = status_of([&] {
-        write_outputs(*request, *page);
-        page->has_ink = page->word_count == 0 || has_unread_letters(wish->survey->ink.black.get(), page->layout->text);
+    const ocr_status judged = status_of([&] {
+        const PageText &text = page->layout->text;
+        page->has_ink = sureness(text).characters == 0 || has_unread_letters(wish->survey->ink.black.get(), text);
     });
-    return page->status != OCR_STATUS_DONE ? page->status : status;
+    return judged != OCR_STATUS_DONE ? judged : status;
 }

@@ -11,55 +11,6 @@ using namespace ocr;
 
 namespace {
 
-PageText arranged(const PageText &text, const ocr_line_part *parts, size_t count) {
-    struct Source {
-        const Block *block;
-        const Paragraph *paragraph;
-        const Line *line;
-    };
-    std::vector<Source> sources;
-    for (const Block &block : text.blocks) {
-        for (const Paragraph &paragraph : block.paragraphs) {
-            for (const Line &line : paragraph.lines) sources.push_back({&block, &paragraph, &line});
-        }
-    }
-    PageText result;
-    Source last{};
-    for (const ocr_line_part *part = parts; part != parts + count; part++) {
-        const Source &source = sources.at(part->line);
-        const auto first = source.line->words.begin() + static_cast<long>(part->first_word);
-        const std::vector<Word> words(first, first + static_cast<long>(part->word_count));
-        if (!part->continues_line) {
-            const bool is_record = part->block > 0, is_cell = part->column > 0;
-            const bool begins_block = part == parts || part->block != part[-1].block || (!is_record && source.block != last.block)
-                || part->region != result.blocks.back().region;
-            const Block::Kind kind = is_cell ? Block::Kind::table : is_record ? Block::Kind::text : source.block->kind;
-            if (begins_block) result.blocks.push_back({kind, {}, {}, is_record ? 0 : source.block->column_count, part->region});
-            result.blocks.back().column_count = std::max(result.blocks.back().column_count, part->column);
-            std::vector<Paragraph> &paragraphs = result.blocks.back().paragraphs;
-            if (is_record && (begins_block || part->row != part[-1].row || part->column != part[-1].column)) {
-                paragraphs.push_back({{}, source.paragraph->language, is_cell ? part->row : 0, part->column});
-            } else if (!is_record && (begins_block || source.paragraph != last.paragraph)) {
-                paragraphs.push_back({{}, source.paragraph->language, source.paragraph->row, source.paragraph->column});
-            }
-            paragraphs.back().lines.emplace_back(*source.line).words.clear();
-            last = source;
-        }
-        Line &line = result.blocks.back().paragraphs.back().lines.back();
-        const size_t known = line.words.size();
-        line.words.insert(line.words.end(), words.begin(), words.end());
-        line.words[known].spaces = 1;
-        if (line.is_level()) {
-            const Rectangle box = box_around(line.words);
-            line.from = {static_cast<double>(box.left), last.line->baseline_at(box.left)};
-            line.to = {static_cast<double>(box.right), last.line->baseline_at(box.right)};
-        }
-    }
-    std::copy_if(text.blocks.begin(), text.blocks.end(), std::back_inserter(result.blocks), [](const Block &block) { return block.paragraphs.empty(); });
-    result.tidy();
-    return result;
-}
-
 PixOwner dewarped(Pix *flat, const ocr_curl *columns) {
     const PixOwner grey = owned(pixConvertTo8(flat, 0));
     PixOwner result = owned(pixCreateTemplate(grey.get()));
@@ -123,29 +74,10 @@ ocr_survey *ocr_survey_dewarped(const ocr_survey *survey, const ocr_curl *column
     return straight;
 }
 
-ocr_status ocr_page_warp(ocr_page *page, const ocr_request *request, const ocr_curl *columns) {
-    const Sheet &sheet = page->layout->sheet;
-    return status_of([&] {
-        page->layout->text.move([&](Point point) {
-            const ocr_curl &column = columns[std::clamp(static_cast<int>(point.x), 0, sheet.width - 1)];
-            return Point{point.x, std::clamp<double>(column.offset + column.factor * point.y, 0, sheet.height)};
-        });
-        page->layout->text.tidy();
-        write_outputs(*request, *page);
-    });
-}
-
 ocr_status ocr_page_reread_column(ocr_page *page, ocr_engine *engine, const ocr_request *request, ocr_survey *survey, ocr_column column) {
     return with_reader(*engine, *request, column.is_fraktur, [&](StripReader &reader) {
         const Area body{column.body.left, column.body.top, column.body.right, column.body.bottom};
         if (reread_column(page->layout->text, *survey, column.region, body, reader)) page->layout->has_changed = true;
-    });
-}
-
-ocr_status ocr_page_arrange(ocr_page *page, const ocr_request *request, const ocr_line_part *parts, size_t count) {
-    return status_of([&] {
-        page->layout->text = arranged(page->layout->text, parts, count);
-        write_outputs(*request, *page);
     });
 }
 

@@ -7,7 +7,6 @@
 
 #include "layout/flattening.h"
 #include "text/letters.h"
-#include "typeset.h"
 
 using namespace ocr;
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "images/pix.h"
-#include "text/frame.h"
+#include "text/geometry.h"
 
 namespace ocr {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "images/pix.h"
-#include "text/frame.h"
+#include "text/geometry.h"
 
 namespace ocr {
 

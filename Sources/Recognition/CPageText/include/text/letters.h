@@ -24,9 +24,8 @@ int letter_count(const std::string &text);
 bool is_letter_before(const std::string &text, size_t end);
 bool is_letter_at(const std::string &text, size_t begin);
 
-// A text with `ch` and `ck` where the model frk gives `<` and `>` at letters. `less` and `greater` are how the text writes these
-// two: "&lt;" and "&gt;" in HTML and XML.
-std::string mended_fraktur(const std::string &text, const std::string &less, const std::string &greater);
+// A text with `ch` and `ck` where the model frk gives `<` and `>` at letters.
+std::string mended_fraktur(const std::string &text);
 
 }  // namespace ocr
 

@@ -1,5 +1,5 @@
-// The words of a page with their layout, independent of Tesseract's handle, so that they can be changed before the outputs
-// are written. Functions throw std::bad_alloc.
+// The words of a page with their layout, independent of Tesseract's handle, so that further passes can change them
+// before Swift reads them. Functions throw std::bad_alloc.
 
 #pragma once
 
@@ -7,9 +7,19 @@
 #include <string>
 #include <vector>
 
-#include "text/frame.h"
+#include "text/geometry.h"
 
 namespace ocr {
+
+// As `Word.Detail` in Swift.
+struct Detail {
+    enum class Kind { character, symbol, timestep, choices, choice };
+
+    Kind kind;
+    std::string text = {};
+    float confidence = 0;
+    Rectangle box = {};
+};
 
 struct Word {
     std::string text;
@@ -18,11 +28,12 @@ struct Word {
     Rectangle box;
     // Spaces between this word and the one before it.
     int spaces = 1;
-    bool is_right_to_left = false;
-    // A number, or a word of the model's dictionary.
-    bool is_known = false;
-    // Text of a PDF, which needs no place in its text layer.
-    bool is_typeset = false;
+    bool is_left_to_right = false, is_right_to_left = false;
+    bool is_from_line_model = false;
+    // Empty where it is that of the paragraph.
+    std::string language = {};
+    int point_size = -1;
+    std::vector<Detail> details = {};
 };
 
 struct Line {
@@ -37,8 +48,8 @@ struct Line {
     Rectangle box;
     // In reading order.
     std::vector<Word> words;
-    // As in `ocr_line`.
-    int rank = -1;
+    // Spaces before its first word.
+    int indent = 0;
 
     bool is_level() const { return degrees == 0 && !is_vertical_script; }
     // The baseline of a level line at `x`.
@@ -52,22 +63,33 @@ struct Paragraph {
     std::string language;
     // Of a cell, from 1.
     int row = 0, column = 0;
+    // As Tesseract states them. They count only while the page is verbatim.
+    bool is_right_to_left = false;
+    Rectangle box = {};
 };
 
 struct Block {
     enum class Kind { text, table, picture, separator };
+    enum class Role { body, heading, pullout, caption };
 
     Kind kind = Kind::text;
     Rectangle box;
     // The cells of a table are in the order of their rows and columns. Empty ones are left out.
     std::vector<Paragraph> paragraphs;
     int column_count = 0;
-    // From 1 in reading order, on a page that is set in columns; else 0.
-    int region = 0;
+    Role role = Role::body;
+    // The blank words that Tesseract puts into a picture or a separator.
+    std::vector<Paragraph> placeholders = {};
+
+    bool has_words() const { return kind == Kind::text || kind == Kind::table; }
 };
 
 struct PageText {
     std::vector<Block> blocks;
+    // It is Tesseract's reading as it is, until `tidy`.
+    bool is_verbatim = false;
+    // Something follows the last word, so that Tesseract ends its paragraph.
+    bool ends_with_blank_line = false;
 
     // Calls `visit(line, block)` for each line in reading order.
     template <typename Visit> void each_line(const Visit &visit) { visit_lines(*this, visit); }

@@ -1,0 +1,3 @@
+// Layout is described in the terms of the page model.
+
+@_exported import PageModel
