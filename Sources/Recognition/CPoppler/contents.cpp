@@ -429,6 +429,18 @@ bool pdf_contents_is_page(pdf_contents *contents, int index) {
     }
 }
 
+bool pdf_contents_may_have_text(pdf_contents *contents, int index) {
+    try {
+        QPDFPageObjectHelper page(contents->pages.at(static_cast<size_t>(index)));
+        auto resources = page.getAttribute("/Resources", false);
+        if (!resources.isDictionary() || page.getObjectHandle().hasKey("/Annots")) return true;
+        auto fonts = resources.getKey("/Font");
+        return (fonts.isDictionary() && !fonts.getKeys().empty()) || !page.getFormXObjects().empty();
+    } catch (...) {
+        return true;
+    }
+}
+
 bool pdf_contents_look(pdf_contents *contents, int index, bool follows_contents, pdf_look *look) {
     *look = pdf_look{};
     look->user_unit = 1;

@@ -42,19 +42,21 @@ package struct LayerMerge {
     package private(set) var additions: [Line] = []
     package private(set) var counts: Counts = Counts()
     /// Whether recognition has failed on much of what the layer has, as on handwriting, another script or a rotated
-    /// scan. Then `additions` is the whole layer, and `page` has only what was read beside it.
+    /// scan. Then `additions` is the whole layer, and `page` has only what was read beside it or outweighs it.
     package let isLayerBetter: Bool
 
     /// - Parameters:
     ///   - layer: in the pixels of the reading.
+    ///   - prefersLayer: takes the layer for the better reading without comparing the two.
     ///   - isShown: whether the scan has strokes that fit a word of a line.
-    package init(reading: Page, layer: [Line], model: ModelKnowledge, isShown: (Word, Line) -> Bool) {
+    package init(reading: Page, layer: [Line], prefersLayer: Bool, model: ModelKnowledge, isShown: (Word, Line) -> Bool) {
         page = reading
         let (read, own) = (reading.words, layer.flatMap(\.words))
         let sheet = PageBox(left: 0, top: 0, right: Double(reading.width), bottom: Double(reading.height))
         let grid = BoxGrid(read.enumerated().map { ($0, $1.box) }, on: sheet)
         let partners = own.map { word in grid.indices(near: word.box).filter { Self.meet(read[$0].box, word.box) } }
-        isLayerBetter = Self.isBetter(own, than: read, model)
+        let isLayerBetter = prefersLayer || Self.isBetter(own, than: read, model)
+        self.isLayerBetter = isLayerBetter
         let keys = Set(own.map(\.text.foldedLetters))
         let confident = read.filter { $0.confidence >= Rules.confident }.map(\.text.foldedLetters).filter { $0.count > 1 }
         let isReliable =
@@ -100,7 +102,7 @@ package struct LayerMerge {
         number = 0
         page.replaceWords { word in
             defer { number += 1 }
-            let isNoise = isLayerBetter && (word.confidence < Rules.confident || keys.contains(word.text.foldedLetters))
+            let isNoise = isLayerBetter && claims[number] > 0 && word.confidence < Rules.confident
             return changes[number] ?? (isNoise ? nil : word)
         }
     }

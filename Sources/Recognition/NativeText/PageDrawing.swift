@@ -53,7 +53,7 @@ package struct GlyphShape: Sendable {
 
 /// The glyphs and other marks of a page, each in the order of drawing.
 package struct PageDrawing {
-    package private(set) var glyphs: [pdf_glyph]
+    private(set) var glyphs: [pdf_glyph]
     var shapes: [GlyphShape]
     let marks: [pdf_mark]
     let actualTexts: [[Unicode.Scalar]]

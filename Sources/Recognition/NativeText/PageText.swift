@@ -15,6 +15,8 @@ package struct PageText {
         package var unmapped: Int = 0
         /// Words in a script that the models do not read.
         package var unchecked: Int = 0
+
+        package init() {}
     }
 
     /// Of a word that lacks a character.
@@ -40,9 +42,6 @@ package struct PageText {
 
     /// The phrases that the page shows, in the order of drawing.
     package var shown: [Line] { lines(of: phrases, source: .nativeText) }
-
-    /// The distinct characters that its fonts claim.
-    package var characters: [Unicode.Scalar] { drawing.shapes.flatMap(\.text) }
 
     /// Compares the glyphs with what is read of them, and corrects those that are wrong.
     ///

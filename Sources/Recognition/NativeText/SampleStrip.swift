@@ -15,7 +15,7 @@ package struct SampleStrip {
 
     package let width: Int
     /// Rows of grey levels.
-    package private(set) var pixels: [UInt8]
+    private(set) var pixels: [UInt8]
     /// Where the room of each word ends.
     private let ends: [Int]
 
@@ -47,6 +47,15 @@ package struct SampleStrip {
                 let index = (top + row) * width + left + column
                 pixels[index] = min(pixels[index], ~shape.ink[row * shape.inkWidth + column])
             }
+        }
+    }
+
+    /// Copies the pixels into rows of whole words, in each of which the first pixel is the highest byte.
+    package func write(to rows: UnsafeMutableBufferPointer<UInt8>) {
+        let (rowLength, flip) = (rows.count / Self.height, 1.littleEndian == 1 ? 3 : 0)
+        rows.update(repeating: 255)
+        for row in 0..<Self.height {
+            for column in 0..<width { rows[row * rowLength + (column ^ flip)] = pixels[row * width + column] }
         }
     }
 

@@ -7,6 +7,9 @@ package struct StrokeTest {
     private enum Rules {
         /// Of 255: the least difference between ink and paper.
         static let contrast: Int = 24
+        /// The same at the edge of a stroke, and the rows of a whole scan in which such edges are counted.
+        static let edgeContrast: Int = 64
+        static let sampleRowCount: Double = 150
         /// The strokes that a line through the middle of a word crosses for each of its letters.
         static let strokesPerLetter: ClosedRange<Double> = 0.6...4.5
         /// The heights of those lines, as shares of the word's box from its top.
@@ -37,6 +40,22 @@ package struct StrokeTest {
         // A sign may lie above or below those lines.
         guard count > 0 else { return true }
         return Rules.strokesPerLetter.contains(found.strokeCount / Double(count)) && found.coveredShare >= Rules.coveredShare
+    }
+
+    /// Whether most strokes of the scan lie outside some lines, so that they cannot be all of its text.
+    package func hasMoreText(than lines: [Line]) -> Bool {
+        var (inside, outside) = (0, 0)
+        for y in stride(from: sheet.top, to: sheet.bottom, by: max(sheet.height / Rules.sampleRowCount, 1)) {
+            let boxes = lines.map { $0.box.grown($0.height, $0.height / 2) }.filter { $0.top <= y && y <= $0.bottom }
+            var last = grey(Int(sheet.left), Int(y))
+            for x in stride(from: sheet.left, to: sheet.right, by: 2) {
+                let level = grey(Int(x), Int(y))
+                defer { last = level }
+                guard last - level >= Rules.edgeContrast else { continue }
+                if boxes.contains(where: { $0.left <= x && x <= $0.right }) { inside += 1 } else { outside += 1 }
+            }
+        }
+        return outside > inside
     }
 
     /// Nil where the box is even.

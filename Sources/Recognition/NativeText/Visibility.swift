@@ -93,6 +93,11 @@ extension PageDrawing {
         return isCertain && Self.differ(glyph.colour, Self.paper) ? .shown : .uncertain
     }
 
+    /// For each glyph, whether it has a visibility and is painted in a way that a rendering can leave out.
+    package func omissions(of wanted: Visibility, _ visibility: [Visibility]) -> [Bool] {
+        zip(glyphs, visibility).map { $1 == wanted && $0.paint != PDF_PAINT_STENCIL && $0.paint != PDF_PAINT_NONE }
+    }
+
     /// The box around the glyphs that need a rendering; nil if none does.
     package func uncertainArea(_ visibility: [Visibility]) -> PageBox? {
         let boxes = glyphs.indices.lazy.filter { visibility[$0] == .uncertain }.map { box(of: glyphs[$0]) }

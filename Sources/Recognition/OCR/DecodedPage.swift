@@ -103,6 +103,15 @@ struct DecodedPage: ~Copyable {
         var scale = (x: Float(1), y: Float(1))
         ocr_image_squaring(image, &scale.x, &scale.y)
         guard scale != (1, 1) else { return }
+        try resize(by: scale, limits: limits)
+    }
+
+    /// Doubles its size for recognition, unless it would become too large. Boxes are still given in its own pixels.
+    ///
+    /// - Throws: `outOfMemory`.
+    mutating func enlarge(limits: RecognitionLimits) throws(Failure) { try resize(by: (2, 2), limits: limits) }
+
+    private mutating func resize(by scale: (x: Float, y: Float), limits: RecognitionLimits) throws(Failure) {
         do throws(Failure) {
             try ImageHeader.checkSize(
                 width: Int(Float(width) * scale.x) + 1, height: Int(Float(height) * scale.y) + 1, limits: limits)
@@ -111,8 +120,9 @@ struct DecodedPage: ~Copyable {
         }
         let before = (width: Double(width), height: Double(height))
         try replace { ocr_image_scaled($0, scale.x, scale.y) }
-        squaring = (Double(width) / before.width, Double(height) / before.height)
-        inFile.follow(.scale(squaring.x, squaring.y))
+        let change = (x: Double(width) / before.width, y: Double(height) / before.height)
+        squaring = (squaring.x * change.x, squaring.y * change.y)
+        inFile.follow(.scale(change.x, change.y))
     }
 
     /// The Pix; the caller owns it now.

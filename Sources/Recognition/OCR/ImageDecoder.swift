@@ -97,7 +97,7 @@ struct ImageDecoder {
         case .single, .archive: break
         case .optional(let file): try file.check(page: number, limits: limits)
         case .directories(let directories): try directories[number - 1].check(limits: limits)
-        case .document(let document): try document.check(page: number, limits: limits)
+        case .document(let document): _ = try document.standardRendering(ofPage: number, limits: limits)
         }
     }
 

@@ -3,7 +3,21 @@
 import CPoppler
 import ClusterModel
 
+/// Kinds of text on a page, as its drawing operators tell them.
+struct TextKinds: OptionSet {
+    let rawValue: UInt32
+
+    static let inFront: TextKinds = TextKinds(rawValue: UInt32(PDF_TEXT_IN_FRONT))
+    static let behind: TextKinds = TextKinds(rawValue: UInt32(PDF_TEXT_BEHIND))
+    static let optional: TextKinds = TextKinds(rawValue: UInt32(PDF_TEXT_OPTIONAL))
+    static let hidden: TextKinds = TextKinds(rawValue: UInt32(PDF_TEXT_HIDDEN))
+    static let painted: TextKinds = [.inFront, .behind, .optional]
+}
+
 extension PDFDocument {
+    /// Of a page, counted from 1.
+    func textKinds(ofPage number: Int) -> TextKinds { TextKinds(rawValue: pageInfo(atPage: number).text_kinds) }
+
     /// Renderings are compared in colour, with this many pixels on their longer side.
     private static let comparedSide: Double = 1_200
 
@@ -22,11 +36,9 @@ extension PDFDocument {
         // The edge of covered text can show in large pixels alone.
         let coarse: [UInt32]? = trials == [.hidden] ? nil : pixels(ofPage: number, isCoarse: true)
         let removable: TextKinds? = trials.first { kinds in
-            let isAlike: Bool? = try? withExcerpt(ofPage: number, without: kinds, limits: limits) { copy in
-                copy.pixels(ofPage: 1, isCoarse: false) == fine
-                    && (kinds == .hidden || copy.pixels(ofPage: 1, isCoarse: true) == coarse)
-            }
-            return isAlike ?? false
+            guard let copy = try? excerpt(ofPage: number, without: kinds, limits: limits) else { return false }
+            return copy.pixels(ofPage: 1, isCoarse: false) == fine
+                && (kinds == .hidden || copy.pixels(ofPage: 1, isCoarse: true) == coarse)
         }
         return (removable ?? [], removable == nil)
     }
@@ -38,21 +50,10 @@ extension PDFDocument {
             units.height > 0, (units.width + units.height).isFinite
         else { return nil }
         let scale: Double = min(Self.comparedSide / max(units.width, units.height), isCoarse ? 1 : .infinity)
-        let region = pdf_region(
-            dpi: 72 * scale, left: 0, top: 0, width: Int32(scale * units.width) + 1,
-            height: Int32(scale * units.height) + 1)
-        return try? colours(region, ofPage: number)
-    }
-
-    /// Renders a part of a page into pixels 0xRRGGBB00.
-    ///
-    /// - Throws: `outOfMemory`, `undecodable`.
-    func colours(_ region: pdf_region, ofPage number: Int) throws(Failure) -> [UInt32] {
-        try ImageDecoder.reserve(4 * Self.neededByteCount(width: Int(region.width), height: Int(region.height)))
-        var pixels = [UInt32](repeating: 0, count: Int(region.width) * Int(region.height))
-        guard pdf_render_colour(handle, renderedIndex(ofPage: number), region, &pixels) else {
-            throw Failure(.undecodable, "PDF: \(Self.complaint ?? "the page cannot be rendered")")
-        }
-        return pixels
+        var region = pdf_region()
+        (region.dpi, region.width, region.height) = (
+            72 * scale, Int32(scale * units.width) + 1, Int32(scale * units.height) + 1
+        )
+        return try? DrawablePage(document: self, number: number).colours(region)
     }
 }

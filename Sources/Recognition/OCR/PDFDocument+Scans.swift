@@ -38,6 +38,7 @@ extension PDFDocument {
                 left: pageInfo.image_left, top: pageInfo.image_top, right: pageInfo.image_right,
                 bottom: pageInfo.image_bottom)
             try page.setPlacement(in: area, quarterTurns: Int(pageInfo.quarter_turns))
+            if (1..<Int(Self.coarseResolution)).contains(page.resolution) { try page.enlarge(limits: limits) }
             return page
         } catch {
             // poppler scales down what is too large.

@@ -12,6 +12,8 @@ final class PDFDocument {
     static let standardResolution = 300
     /// A page that would have too many pixels is rendered at a lower resolution, but at no lower one than this.
     private static let leastResolution = 100.0
+    /// Tesseract misreads ordinary print in a scan of a lower resolution, unless that is enlarged.
+    static let coarseResolution: Double = 150
     private static let pointsPerInch = 72.0
 
     /// How a page is rendered.
@@ -26,8 +28,19 @@ final class PDFDocument {
 
         /// The whole page.
         var sheet: PageBox { PageBox(left: 0, top: 0, right: Double(width), bottom: Double(height)) }
-        var region: pdf_region {
-            pdf_region(dpi: unitResolution, left: 0, top: 0, width: Int32(width), height: Int32(height))
+        /// What its pixels cover, in shares of the page's sides. They were rounded up.
+        var area: PageBox { sheet.mapped(.scale(1 / (inches.width * resolution), 1 / (inches.height * resolution))) }
+        var region: pdf_region { region(sheet) }
+
+        /// The whole pixels around a part of the page, in a rendering that is `scale` times as large.
+        func region(_ box: PageBox, scale: Double = 1) -> pdf_region {
+            var region = pdf_region()
+            (region.dpi, region.left, region.top) = (
+                unitResolution * scale, Int32(box.left * scale), Int32(box.top * scale)
+            )
+            region.width = max(Int32((box.right * scale).rounded(.up)) - region.left, 1)
+            region.height = max(Int32((box.bottom * scale).rounded(.up)) - region.top, 1)
+            return region
         }
     }
 
@@ -37,7 +50,10 @@ final class PDFDocument {
     let bytes: UnsafeRawBufferPointer
     /// What the pages are made of; nil where that does not matter or cannot be told.
     let contents: OpaquePointer?
-    private let resolution: Int?
+    /// At which pages are rendered; nil leaves it to what is on them.
+    let resolution: Int?
+    /// Whether `bytes` are its own, and go with it.
+    var ownsBytes: Bool = false
     /// Entries of the page tree that are no pages, counted from 1.
     private let strayEntries: [Int]
 
@@ -82,6 +98,7 @@ final class PDFDocument {
     deinit {
         if let contents { pdf_contents_close(contents) }
         pdf_close(handle)
+        if ownsBytes { bytes.deallocate() }
     }
 
     /// Where poppler has a page, counted from 1. It skips stray entries of the page tree, and has no index for them.
@@ -90,19 +107,23 @@ final class PDFDocument {
     }
 
     /// Summarises the images and kinds of text on a page, counted from 1.
-    func pageInfo(atPage number: Int) -> pdf_look {
+    ///
+    /// - Parameter followsContents: false gives only its unit and what its annotations say, which is quick.
+    func pageInfo(atPage number: Int, followsContents: Bool = true) -> pdf_look {
         var pageInfo = pdf_look()
         pageInfo.user_unit = 1
         // A page that cannot be followed is rendered as if it had neither a scan nor text.
-        if let contents { _ = pdf_contents_look(contents, Int32(number - 1), &pageInfo) }
+        if let contents { _ = pdf_contents_look(contents, Int32(number - 1), followsContents, &pageInfo) }
         return pageInfo
     }
 
-    /// Checks that a page, counted from 1, can be had within the limits.
+    /// How a page, counted from 1, is rendered if it is no scan. A sheet that is too large for that must be one.
     ///
     /// - Throws: `undecodable` if there is no such page, `tooManyPixels`.
-    func check(page number: Int, limits: RecognitionLimits) throws(Failure) {
-        _ = try rendering(ofPage: number, pageInfo(atPage: number), limits: limits)
+    func standardRendering(ofPage number: Int, limits: RecognitionLimits) throws(Failure) -> Rendering {
+        let usual = try? rendering(ofPage: number, pageInfo(atPage: number, followsContents: false), limits: limits)
+        if let usual { return usual }
+        return try rendering(ofPage: number, pageInfo(atPage: number), limits: limits)
     }
 
     /// - Throws: `undecodable` if there is no such page, `tooManyPixels`.
@@ -133,8 +154,7 @@ final class PDFDocument {
     private static func resolution(for pageInfo: pdf_look) -> Double {
         let standard = Double(standardResolution)
         guard pageInfo.image_share >= 0.5, pageInfo.dpi > 0 else { return standard }
-        // Text beside a coarse scan is not to become as coarse.
-        return pageInfo.has_other && pageInfo.dpi.rounded() < standard / 2 ? standard : pageInfo.dpi
+        return pageInfo.dpi.rounded() < coarseResolution ? standard : pageInfo.dpi
     }
 
     /// A resolution at which a page keeps to the limits, if there is one that is worth reading; else the one that was wanted.
@@ -155,73 +175,27 @@ final class PDFDocument {
 
     /// Gives a page, counted from 1, as an image: its scan, or what poppler draws.
     ///
+    /// - Parameter drawn: the page, if its visible text is to be left out.
     /// - Throws: `outOfMemory`, `undecodable`, `tooManyPixels`.
-    func render(page number: Int, limits: RecognitionLimits) throws(Failure) -> DecodedPage {
+    func render(page number: Int, withoutTextOf drawn: PDFPage? = nil, limits: RecognitionLimits) throws(Failure)
+        -> DecodedPage
+    {
         let pageInfo = pageInfo(atPage: number)
         if resolution == nil, pageInfo.is_one_image, let scan = try scan(ofPage: number, pageInfo, limits: limits) {
             return scan
         }
         let rendering = try rendering(ofPage: number, pageInfo, limits: limits)
-        let (image, fault) = try draw(page: number, pageInfo, rendering, limits: limits)
+        let source: DrawablePage = drawn?.source ?? drawable(page: number, pageInfo, limits: limits)
+        let image: OpaquePointer = try source.grey(
+            rendering.region, resolution: rendering.resolution, omitting: drawn?.shownGlyphs)
         var page = try DecodedPage(image: image, orientation: .upright)
         if resolution == nil { Self.enlargeFilm(&page, inches: max(rendering.inches.width, rendering.inches.height)) }
-        // Its pixels were rounded up.
-        try page.setPlacement(
-            in: PageBox(
-                left: 0, top: 0, right: Double(rendering.width) / (rendering.inches.width * rendering.resolution),
-                bottom: Double(rendering.height) / (rendering.inches.height * rendering.resolution)))
+        try page.setPlacement(in: rendering.area)
         let remarks: [String] = [
-            try damage(ofPage: number, pageInfo, complaint: Self.complaint, limits: limits), fault,
+            try damage(ofPage: number, pageInfo, complaint: Self.complaint, limits: limits), source.fault,
         ].compactMap(\.self)
         page.damage = remarks.isEmpty ? nil : remarks.joined(separator: "; ")
         return page
-    }
-
-    /// Draws a page without the icons of comments, and with all characters of its form values.
-    ///
-    /// - Returns: an image that the caller owns, and a remark if the page could only be drawn as it is stored.
-    /// - Throws: `outOfMemory`, `undecodable`.
-    private func draw(page number: Int, _ pageInfo: pdf_look, _ rendering: Rendering, limits: RecognitionLimits)
-        throws(Failure) -> (image: OpaquePointer, fault: String?)
-    {
-        var fault: String?
-        if pageInfo.needs_substitutes || !TextKinds(rawValue: pageInfo.text_kinds).isDisjoint(with: [.icon, .redrawn]) {
-            do throws(Failure) {
-                return try withExcerpt(ofPage: number, limits: limits) { copy throws(Failure) in
-                    (try copy.grey(rendering.region, ofPage: 1, resolution: rendering.resolution), nil)
-                }
-            } catch {
-                fault = "form values or text under an icon may be missing: \(error.detail)"
-            }
-        }
-        return (try grey(rendering.region, ofPage: number, resolution: rendering.resolution), fault)
-    }
-
-    /// Renders a part of a page. The caller owns the image.
-    ///
-    /// - Parameter drawnHeight: the rows below are white, and cost little.
-    /// - Throws: `outOfMemory`, `undecodable`.
-    func grey(_ region: pdf_region, drawnHeight: Int32 = .max, ofPage number: Int, resolution: Double) throws(Failure)
-        -> OpaquePointer
-    {
-        guard ocr_can_allocate(Self.neededByteCount(width: Int(region.width), height: Int(region.height))),
-            let image = ocr_image_grey(region.width, region.height, Int32(resolution.rounded()))
-        else {
-            throw Failure(.outOfMemory, "no memory for \(region.width) × \(region.height) pixels of the page")
-        }
-        var rowByteCount = 0
-        let rows: UnsafeMutablePointer<UInt8> = ocr_image_grey_rows(image, &rowByteCount)
-        var drawn: pdf_region = region
-        drawn.height = min(drawnHeight, region.height)
-        let words: UnsafeMutablePointer<UInt32> = UnsafeMutableRawPointer(rows).assumingMemoryBound(to: UInt32.self)
-        guard drawnHeight == 0 || pdf_render_grey(handle, renderedIndex(ofPage: number), drawn, words, rowByteCount / 4)
-        else {
-            ocr_image_free(image)
-            throw Failure(.undecodable, "PDF: \(Self.complaint ?? "the page cannot be rendered")")
-        }
-        (rows + Int(drawn.height) * rowByteCount).update(
-            repeating: 0xFF, count: Int(region.height - drawn.height) * rowByteCount)
-        return image
     }
 
     /// A page in colour, as people see it, and its size.
@@ -237,7 +211,7 @@ final class PDFDocument {
         }
         guard pdf_render_colour(handle, renderedIndex(ofPage: number), region, pixels) else {
             ocr_image_free(image)
-            throw Failure(.undecodable, "PDF: \(Self.complaint ?? "the page cannot be rendered")")
+            throw DrawablePage.notRendered
         }
         return (image, rendering)
     }

@@ -123,16 +123,24 @@ extension PDFDocument {
         return isIncomplete
     }
 
-    /// A page, counted from 1, as a document of its own without some of its text and with its runs moved.
-    func excerpt(ofPage number: Int, without kinds: TextKinds, moving maps: [PageMap]) throws(Failure) -> [UInt8] {
+    /// A page, counted from 1, as a document of its own, without some of its text and the icons of its comments.
+    ///
+    /// - Throws: `undecodable`, `outOfMemory`.
+    func excerpt(ofPage number: Int, without kinds: TextKinds, limits: RecognitionLimits) throws(Failure) -> PDFDocument {
         var bytes: [UInt8] = []
         let output = ByteSink { bytes += $0 }
         defer { withExtendedLifetime(output) {} }
-        let moves: [pdf_move] = maps.map { pdf_move(a: $0.a, b: $0.b, c: $0.c, d: $0.d, x: $0.x, y: $0.y) }
-        try require(
-            pdf_contents_write_excerpt(
-                try writableContents(), Int32(number - 1), kinds.rawValue, moves, moves.count, output.sink))
-        return bytes
+        try require(pdf_contents_write_excerpt(try writableContents(), Int32(number - 1), kinds.rawValue, output.sink))
+        let copy = UnsafeMutableRawBufferPointer.allocate(byteCount: bytes.count, alignment: 1)
+        copy.copyBytes(from: bytes)
+        do throws(Failure) {
+            let document = try PDFDocument(UnsafeRawBufferPointer(copy), resolution: nil, limits: limits, isExamined: false)
+            document.ownsBytes = true
+            return document
+        } catch {
+            copy.deallocate()
+            throw error
+        }
     }
 
     /// Writes the file with its layers, as an incremental update where it allows one.

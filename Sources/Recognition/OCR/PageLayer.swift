@@ -3,6 +3,7 @@
 import CPoppler
 import ClusterModel
 import PageFormats
+import PageModel
 
 extension PageLayer {
     /// The longest side that PDF allows.
@@ -12,7 +13,16 @@ extension PageLayer {
     ///
     /// - Throws: `undecodable`, `outOfMemory`, `tooManyPixels`.
     mutating func addOwnText(ofPage number: Int, of document: PDFDocument, limits: RecognitionLimits) throws(Failure) {
-        throw Failure(.undecodable, "the text of a PDF cannot be extracted")
+        guard let drawn = try PDFPage(number, of: document, limits: limits) else { return }
+        var page: Page = drawn.sheet(number: number, lines: drawn.text.shown + (replacesHiddenText ? [] : drawn.text.layer))
+        page.replaceWords { word in
+            var copy: Word = word
+            copy.isInPDF = false
+            return copy
+        }
+        var own = PageLayer()
+        own.setText(page, drawn.geometry)
+        if !own.operators.isEmpty { operators = "q \(own.operators) Q \(operators)" }
     }
 
     /// Calls `body` with the layer as the writer takes it.

@@ -55,16 +55,14 @@ extension Recogniser {
         -> ReadPage
     {
         let (decoder, number) = try file.source(ofPage: job.number)
+        if let document = decoder.document {
+            return try read(page: number, of: document, job, keepsPicture: keepsPicture, used: used)
+        }
         var page: DecodedPage = try decoder.decode(page: number)
         var layer = PageLayer(isArchival: job.profile.isArchival)
-        if let document = decoder.document {
-            layer.replacesHiddenText = document.textKinds(ofPage: number).contains(.hidden)
-        } else {
-            layer.setSize(width: page.width, height: page.height, resolution: job.profile.dpi ?? page.resolution)
-            layer.isRepaired = page.damage != nil
-        }
-        var scanned: ScannedPage = try scan(&page, job, keepsPicture: keepsPicture, used: used)
-        for remark in number == 1 ? decoder.document?.unreadParts ?? [] : [] { scanned.notes.add(remark: remark) }
+        layer.setSize(width: page.width, height: page.height, resolution: job.profile.dpi ?? page.resolution)
+        layer.isRepaired = page.damage != nil
+        let scanned: ScannedPage = try scan(&page, job, keepsPicture: keepsPicture, used: used)
         return scanned.read(layer: layer)
     }
 

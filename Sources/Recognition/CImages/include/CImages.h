@@ -108,7 +108,7 @@ void ocr_image_set_resolution(ocr_image *image, int across, int down);
 void ocr_image_squaring(const ocr_image *image, float *x, float *y);
 // `image` scaled, its resolution too. Consumes `image`; null if out of memory.
 ocr_image *ocr_image_scaled(ocr_image *image, float x, float y);
-// 0xRRGGBB of one pixel of an image of any depth; for tests.
+// 0xRRGGBB of one pixel of an image of any depth.
 uint32_t ocr_image_pixel(const ocr_image *image, int x, int y);
 
 // An image of 32 bits without pixels set; null if out of memory. A pixel is 0xRRGGBBAA, and rows have no gaps.

@@ -88,6 +88,9 @@ enum {
 /// another page is looked at.
 const char *pdf_contents_field_values(const pdf_contents *contents);
 
+/// Whether a page, from 0, has a font, a form or an annotation. A plain scan has none.
+bool pdf_contents_may_have_text(pdf_contents *contents, int index);
+
 /// Whether an entry of the page tree, from 0, is a page. poppler skips those that are not.
 bool pdf_contents_is_page(pdf_contents *contents, int index);
 int pdf_contents_page_count(pdf_contents *contents);

@@ -1,0 +1,136 @@
+// Brings together the text that a page has and what was read of its pixels.
+
+import PageModel
+
+private enum Rules {
+    /// Confidences: of a reading that may be a word, and of one that is a word although no dictionary has it.
+    static let plausible: Float = 60
+    static let confident: Float = 88
+    /// Letters and digits from which a word proves its line to be text rather than the texture of a picture.
+    static let wordLength: Int = 3
+    /// Words from which a plausible reading of a picture is running text, all of which is kept.
+    static let passageLength: Int = 15
+    /// Of a reading's box, how much lies on words of the PDF if it repeats them; and of its letters, how many they have.
+    static let repeatedArea: Double = 0.5
+    static let repeatedLetters: Double = 0.5
+    /// In heights of a line: how far from its end a phrase continues it, and by how much their baselines may differ.
+    static let lineReach: Double = 3
+    static let baselineSlack: Double = 0.5
+    /// The greatest ratio of the heights of two parts of one line.
+    static let heightRatio: Double = 1.8
+}
+
+extension Page {
+    /// Replaces or removes each word, in reading order, and tidies the page.
+    package mutating func replaceWords(_ replacement: (Word) -> Word?) {
+        changeLines { $0.words = $0.words.compactMap(replacement) }
+        tidy()
+    }
+
+    /// Removes what recognition has made of the textures and drawings of a picture.
+    ///
+    /// - Returns: the number of words that were removed although they may be real.
+    package mutating func removeNoise(model: ModelKnowledge) -> Int {
+        func isPlausible(_ words: [Word]) -> Bool {
+            words.reduce(0) { $0 + $1.confidence } >= Rules.plausible * Float(words.count)
+        }
+        func length(_ word: Word) -> Int { word.text.unicodeScalars.count(where: \.isAlphanumeric) }
+        func isProof(_ word: Word) -> Bool {
+            word.confidence >= Rules.confident && (length(word) >= Rules.wordLength || word.text.isNumeral)
+                || word.confidence >= Rules.plausible && length(word) >= Rules.wordLength && model.knows(word.text)
+        }
+        let all = words
+        let isPassage = all.count(where: isProof) >= Rules.passageLength && isPlausible(all)
+        var removedCount = 0
+        changeLines { line in
+            let isText = line.words.contains(where: isProof)
+            guard !isPassage || !isText && !isPlausible(line.words) else { return }
+            let first = line.words.firstIndex { $0.confidence >= Rules.plausible && length($0) > 0 }
+            let last = line.words.lastIndex { $0.confidence >= Rules.plausible && length($0) > 0 }
+            let kept = if isText, let first, let last { first..<last + 1 } else { 0..<0 }
+            removedCount += line.words.indices.count { !kept.contains($0) && length(line.words[$0]) >= Rules.wordLength }
+            line.words = Array(line.words[kept])
+        }
+        tidy()
+        return removedCount
+    }
+
+    /// Calls `change` with each word that only repeats some of the given words, which lie in the same spot.
+    package mutating func changeRepetitions(of own: [Word], _ change: (Word) -> Word?) {
+        guard !own.isEmpty else { return }
+        let sheet = PageBox(left: 0, top: 0, right: Double(width), bottom: Double(height))
+        let grid = BoxGrid(own.enumerated().map { ($0, $1.box) }, on: sheet)
+        replaceWords { word in
+            let under = grid.indices(near: word.box).map { own[$0] }.filter { word.box.share(in: $0.box) > 0 }
+            guard under.reduce(0, { $0 + word.box.share(in: $1.box) }) >= Rules.repeatedArea else { return word }
+            let (read, given) = (word.text.foldedLetters, under.flatMap(\.text.foldedLetters))
+            let common = Alignment.similarity(read, given) * Double(max(read.count, given.count))
+            let isOfOneSize = under.allSatisfy { $0.box.height < Rules.lineReach * word.box.height }
+            let isRepeated =
+                common >= Rules.repeatedLetters * Double(read.count) || word.confidence < Rules.plausible
+            return isRepeated && (isOfOneSize || read.isEmpty) ? change(word) : word
+        }
+    }
+
+    /// Puts each phrase into the line that it continues.
+    ///
+    /// - Returns: the others.
+    package mutating func join(_ phrases: [Line]) -> [Line] {
+        var rest = phrases
+        changeLines { line in
+            guard line.isLevel else { return }
+            rest.removeAll { phrase in
+                guard line.hasRoom(for: phrase) else { return false }
+                let runsLeftward = 2 * line.words.count(where: \.isRightToLeft) > line.words.count
+                for word in phrase.words {
+                    let next = line.words.firstIndex { ($0.box.middle.x > word.box.middle.x) != runsLeftward }
+                    line.words.insert(word, at: next ?? line.words.count)
+                }
+                line.box = line.box.union(phrase.box)
+                return true
+            }
+        }
+        tidy()
+        return rest
+    }
+
+    /// Adds a region before the first one that lies below it, or else after the last one that begins above it.
+    package mutating func insert(_ region: Region) {
+        let box = region.box
+        let below = regions.firstIndex {
+            $0.hasWords && $0.box.top > box.middle.y && $0.box.left < box.right && $0.box.right > box.left
+        }
+        regions.insert(region, at: below ?? regions.lastIndex { $0.box.top < box.bottom }.map { $0 + 1 } ?? 0)
+    }
+}
+
+extension Line {
+    fileprivate func hasRoom(for phrase: Line) -> Bool {
+        guard phrase.isLevel, max(height, phrase.height) <= Rules.heightRatio * min(height, phrase.height),
+            box.grown(Rules.lineReach * height, 0).intersection(phrase.box).area > 0
+        else { return false }
+        let isOnBaseline = [phrase.start, phrase.end].allSatisfy { abs($0.y - baseline(at: $0.x)) <= Rules.baselineSlack * height }
+        return isOnBaseline && !words.contains { word in phrase.words.contains { $0.box.share(in: word.box) > Rules.repeatedArea / 2 } }
+    }
+
+    /// The line in another picture of its page.
+    package func mapped(_ map: PageMap) -> Line {
+        var line = self
+        let scale = abs(map.a * map.d - map.b * map.c).squareRoot()
+        (line.start, line.end, line.box) = (map.point(start), map.point(end), box.mapped(map))
+        (line.height, line.ascent, line.descent) = (scale * height, scale * ascent, scale * descent)
+        let turns = abs(map.a) >= abs(map.b) ? (map.a > 0 ? 0 : 2) : (map.b > 0 ? 1 : 3)
+        line.quarterTurns = (quarterTurns + turns) % 4
+        for index in words.indices { (line.words[index].box, line.words[index].details) = (words[index].box.mapped(map), []) }
+        return line
+    }
+}
+
+extension [Line] {
+    /// The clockwise quarter turns that make most of their letters upright.
+    package var uprightTurns: Int {
+        var counts = [0, 0, 0, 0]
+        for line in self { counts[line.quarterTurns & 3] += line.words.reduce(0) { $0 + $1.text.utf8.count } }
+        return (4 - (counts.indices.max { counts[$0] < counts[$1] } ?? 0)) % 4
+    }
+}

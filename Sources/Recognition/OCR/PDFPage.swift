@@ -1,0 +1,94 @@
+// The glyphs and marks of a PDF's page, and the few renderings that they give a reason for
+// (docs/internals/workers.md#text-of-pdfs).
+
+import CPoppler
+import ClusterModel
+import NativeText
+import PageModel
+
+/// A page of a PDF that has text. All boxes are in the pixels of `rendering`.
+struct PDFPage {
+    /// Glyphs whose visibility is uncertain are compared at this resolution, in pixels per inch.
+    private static let comparedResolution: Double = 150
+    /// The bounds of the resolution at which a picture is read, and by how much a coarse one is enlarged.
+    private static let pictureResolutions: ClosedRange<Double> = 150...1_200
+    private static let enlargement: Double = 2
+    /// In pixels. A larger picture is read at no more than the page's own resolution.
+    private static let finePictureArea: Double = 2e6
+
+    let source: DrawablePage
+    let rendering: PDFDocument.Rendering
+    let drawing: PageDrawing
+    var text: PageText
+    /// For each glyph, whether it is in `text.shown` and can be left out of a rendering.
+    let shownGlyphs: [Bool]
+    /// Whether an OCR layer has glyphs that are painted, although an image hides them.
+    let hasPaintedLayer: Bool
+    /// What poppler said first.
+    let complaint: String?
+
+    /// Nil for a page, counted from 1, that has no glyphs, or more than the limit.
+    ///
+    /// - Throws: `undecodable`, `outOfMemory`, `tooManyPixels`.
+    init?(_ number: Int, of document: PDFDocument, limits: RecognitionLimits) throws(Failure) {
+        guard document.contents.map({ pdf_contents_may_have_text($0, Int32(number - 1)) }) ?? true else { return nil }
+        rendering = try document.standardRendering(ofPage: number, limits: limits)
+        source = document.drawable(page: number, document.pageInfo(atPage: number, followsContents: false), limits: limits)
+        var drawn = pdf_drawing()
+        guard pdf_page_drawing(source.document.handle, source.index, rendering.unitResolution, &drawn) else {
+            throw DrawablePage.notRendered
+        }
+        guard drawn.glyph_count > 0, drawn.has_all_glyphs else { return nil }
+        complaint = PDFDocument.complaint
+        drawing = PageDrawing(drawn, sheet: rendering.sheet, resolution: rendering.resolution)
+        var visibility = drawing.visibility()
+        if let area = drawing.uncertainArea(visibility) {
+            let scale = min(Self.comparedResolution / rendering.resolution, 1)
+            var region = rendering.region(area, scale: scale)
+            region.has_hard_edges = true
+            drawing.resolve(
+                &visibility, whole: try source.colours(region),
+                ground: try source.colours(region, omitting: drawing.omissions(of: .uncertain, visibility)),
+                width: Int(region.width), toPixels: Self.map(to: region, scale: scale))
+        }
+        drawing.showOverflow(in: &visibility)
+        text = PageText(drawing, visibility: visibility)
+        shownGlyphs = drawing.omissions(of: .shown, visibility)
+        hasPaintedLayer = drawing.omissions(of: .layer, visibility).contains(true)
+    }
+
+    /// How its pixels lie on the page.
+    var geometry: PageGeometry {
+        var geometry = PageGeometry(width: rendering.width, height: rendering.height)
+        geometry.shown = geometry.shown.then(.scale(rendering.area.width, rendering.area.height))
+        return geometry
+    }
+
+    /// A page of the model that has these lines, not yet arranged.
+    func sheet(number: Int, lines: [Line]) -> Page {
+        Page(
+            number: number, width: rendering.width, height: rendering.height,
+            resolution: Int(rendering.resolution.rounded()),
+            regions: lines.isEmpty ? [] : [Region(box: rendering.sheet, paragraphs: [Paragraph(lines: lines)])])
+    }
+
+    /// Renders a picture without the page's text, at the resolution that suits it.
+    ///
+    /// - Parameter toPicture: is set to the map from the page to those pixels.
+    /// - Throws: `undecodable`, `outOfMemory`.
+    func render(_ picture: Picture, toPicture: inout PageMap) throws(Failure) -> DecodedPage {
+        let own = picture.density * rendering.resolution
+        let greatest = rendering.resolution * max((Self.finePictureArea / picture.box.area).squareRoot(), 1)
+        let wanted = own < rendering.resolution ? min(Self.enlargement * own, rendering.resolution) : own
+        let resolution = min(max(wanted, Self.pictureResolutions.lowerBound), Self.pictureResolutions.upperBound, greatest)
+        let region = rendering.region(picture.box, scale: resolution / rendering.resolution)
+        toPicture = Self.map(to: region, scale: resolution / rendering.resolution)
+        // Tesseract takes small print for noise if it knows how fine the picture is.
+        let image = try source.grey(region, resolution: min(resolution, rendering.resolution), omitting: shownGlyphs)
+        return try DecodedPage(image: image, orientation: .upright)
+    }
+
+    private static func map(to region: pdf_region, scale: Double) -> PageMap {
+        PageMap.scale(scale, scale).then(.shift(-Double(region.left), -Double(region.top)))
+    }
+}

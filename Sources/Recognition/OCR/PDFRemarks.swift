@@ -1,0 +1,62 @@
+// What is said of a PDF's page: each kind of word that its text leaves out or has changed, with a count.
+
+import CPoppler
+import ClusterModel
+import NativeText
+import PageModel
+
+/// Collects the counts of one page.
+struct PDFRemarks {
+    /// A page is listed for review if it lacks this share of its words, and at least so many.
+    private static let reviewShare: Double = 0.1
+    private static let reviewCount: Int = 3
+
+    var text: PageText.Counts = PageText.Counts()
+    var layers: [LayerMerge.Counts] = []
+    /// Readings of pictures that were left out.
+    var omittedCount: Int = 0
+    var others: [String] = []
+
+    /// Notes what the annotations of a page, counted from 1, hold besides its words.
+    mutating func compareAnnotations(ofPage number: Int, in document: PDFDocument, with page: Page) {
+        let pageInfo = document.pageInfo(atPage: number, followsContents: false)
+        if pageInfo.choice_count > 0 { others.append("form choices that the text may not show: \(pageInfo.choice_count)") }
+        guard let contents = document.contents else { return }
+        if !pageInfo.is_complete { others.append("too complex or damaged to extract all its text, so some may be misread") }
+        let values = String(cString: pdf_contents_field_values(contents)).split(whereSeparator: \.isWhitespace)
+        guard !values.isEmpty else { return }
+        var drawn = Dictionary(page.words.map { ($0.text, 1) }, uniquingKeysWith: +)
+        let lines = page.lines.map { $0.words.map(\.text).joined() }
+        let missingCount = values.map(String.init).count { value in
+            // A comb field divides its value into single characters.
+            guard let count = drawn[value] else { return !lines.contains { $0.contains(value.map(String.init).joined()) && drawn[String(value.prefix(1))] != nil } }
+            drawn[value] = count - 1
+            return count <= 0
+        }
+        if missingCount > 0 { others.append("words of form values that are drawn differently or not at all: \(missingCount)") }
+    }
+
+    /// Adds the remarks to the notes of a page, and a warning to the page if it lacks much.
+    func apply(to page: inout Page, _ notes: inout PageNotes) {
+        func sum(_ count: (LayerMerge.Counts) -> Int) -> Int { layers.reduce(0) { $0 + count($1) } }
+        let counts: [(String, Int)] = [
+            ("words of its OCR layer that were not recognised (see --existing-text)", sum(\.unread)),
+            ("words of its OCR layer that were read differently (see --existing-text)", sum(\.differing)),
+            ("words taken unchecked from its OCR layer", sum(\.added)),
+            ("readings replaced by a word of its OCR layer", sum(\.corrected)),
+            ("words left out as covered, clipped or too faint", text.concealed + sum(\.concealed)),
+            ("words of pictures left out for their low confidence", omittedCount),
+            ("words corrected by recognition, because it contradicts their font", text.corrected),
+            ("words with a glyph that has neither a character nor a reading", text.unmapped),
+            ("words extracted unchecked, because no model of --language reads their script", text.unchecked),
+        ]
+        for remark in others + counts.filter({ $1 > 0 }).map({ "\($0): \($1)" }) {
+            notes.add(remark: "page \(page.number): \(remark)")
+        }
+        let lostCount = text.unmapped + sum(\.unread) + sum(\.added)
+        guard lostCount >= Self.reviewCount, Double(lostCount) >= Self.reviewShare * Double(page.words.count),
+            !page.warnings.contains(.unreadInk)
+        else { return }
+        page.warnings.append(.unreadInk)
+    }
+}
