@@ -24,9 +24,18 @@ package struct NamedModel: Hashable, Sendable {
 
     /// Whether most of some letters are in its script. Fraktur and roman type share their letters.
     package func fits(_ letters: [Unicode.Scalar]) -> Bool {
-        var sorter = GlyphSorter(models: [self])
-        return !letters.isEmpty && !sorter.areForeign(characters: letters)
+        let scripts: [String] = Self.unicodeScripts[properties.script] ?? [properties.script.uppercased()]
+        let count: Int = letters.count { letter in
+            scripts.contains(letter.isASCII ? "LATIN" : String(letter.properties.name?.prefix { $0 != " " } ?? ""))
+        }
+        return !letters.isEmpty && 2 * count >= letters.count
     }
+
+    /// The first words of the Unicode names of a script's letters, where they are not the script's name.
+    private static let unicodeScripts: [String: [String]] = [
+        "Canadian_Aboriginal": ["CANADIAN"], "Fraktur": ["LATIN"], "Han": ["CJK"],
+        "Japanese": ["CJK", "HIRAGANA", "KATAKANA", "KATAKANA-HIRAGANA"], "Korean": ["HANGUL"],
+    ]
 }
 
 extension NamedModel {
