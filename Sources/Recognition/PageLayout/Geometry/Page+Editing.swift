@@ -1,0 +1,78 @@
+// Builds the parts of a page from other parts, and keeps their boxes and baselines true.
+
+import PageModel
+
+extension Page {
+    /// Replaces each region of text by what `change` makes of its phrases.
+    func replacingText(in frame: TextFrame, _ change: ([Phrase]) -> [Region]) -> Page {
+        var page: Page = self
+        page.regions = regions.flatMap { region in
+            guard region.kind == .text else { return [region] }
+            return change(region.phrases(in: frame)).map { part in
+                var part: Region = part
+                part.pageColumn = region.pageColumn
+                return part
+            }
+        }
+        return page
+    }
+
+    /// Replaces the lines of each paragraph or cell, and drops those that are left without any.
+    func replacingLines(where isChosen: (Region) -> Bool = { _ in true }, _ change: ([Line]) -> [Line]) -> Page {
+        var page: Page = self
+        page.regions = regions.compactMap { region in
+            guard !region.paragraphs.isEmpty, isChosen(region) else { return region }
+            var region: Region = region
+            for index in region.paragraphs.indices {
+                region.paragraphs[index].lines = change(region.paragraphs[index].lines)
+            }
+            region.paragraphs.removeAll(where: \.lines.isEmpty)
+            return region.paragraphs.isEmpty ? nil : region
+        }
+        return page
+    }
+}
+
+extension Region {
+    /// - Parameter paragraphs: at least one, each with a line.
+    init(kind: Kind = .text, around paragraphs: [Paragraph]) {
+        let box: PageBox = paragraphs.lazy.flatMap(\.lines).reduce(paragraphs[0].lines[0].box) { $0.union($1.box) }
+        self.init(kind: kind, box: box, paragraphs: paragraphs)
+    }
+
+    /// Text of one paragraph, with at least one line.
+    init(lines: [Line]) { self.init(around: [Paragraph(lines: lines)]) }
+
+    init(_ phrases: some Sequence<Phrase>) { self.init(lines: phrases.map(\.line)) }
+
+    /// A table. Each row has the phrases of all its cells, and some cell has a phrase.
+    init(rows: [[[Phrase]]]) {
+        let cells: [Paragraph] = rows.enumerated().flatMap { row, cells in
+            cells.enumerated().filter { !$1.isEmpty }.map { column, phrases in
+                Paragraph(lines: phrases.map(\.line), cell: Paragraph.Cell(row: row, column: column))
+            }
+        }
+        self.init(kind: .table, around: cells)
+        columnCount = rows[0].count
+    }
+
+    func phrases(in frame: TextFrame) -> [Phrase] { paragraphs.flatMap { $0.lines.map { Phrase($0, in: frame) } } }
+}
+
+extension Line {
+    /// A line of other words, at least one, on the same baseline.
+    func with(_ words: some Sequence<Word>) -> Line {
+        var line: Line = self
+        line.words = Array(words)
+        line.box = line.words.reduce(line.words[0].box) { $0.union($1.box) }
+        let frame = TextFrame(along: direction)
+        let extent: PageBox = frame.box(around: line.words)
+        func onBaseline(_ x: Double) -> PagePoint {
+            let distance: Double = x - frame.point(start).x
+            return PagePoint(x: start.x + distance * frame.along.x, y: start.y + distance * frame.along.y)
+        }
+        (line.start, line.end) = (onBaseline(extent.left), onBaseline(extent.right))
+        if frame.point(start).x > frame.point(end).x { (line.start, line.end) = (line.end, line.start) }
+        return line
+    }
+}

@@ -1,0 +1,108 @@
+// A line of a page as the stages measure it. Lengths are in ems: multiples of the size of the letters.
+
+import PageModel
+
+/// A line or a part of one, with its position in a `TextFrame`.
+struct Phrase {
+    private enum Limits {
+        /// Ems above the baseline that `box` covers. Even lines without leading stay apart then.
+        static let ascent: Double = 0.7
+        /// Phrases that are compared with one in the search for its neighbour. It bounds the time for a map.
+        static let candidates: Int = 100
+        /// Ems. A narrower column holds too few words for sentences.
+        static let narrowestProse: Double = 8
+        /// Of the lines of running text, at least this share begins within a sentence. In German it is two thirds.
+        static let continuedShare: Double = 0.4
+    }
+
+    let line: Line
+    /// From the baseline to the top of the capitals.
+    let box: PageBox
+
+    init(_ line: Line, in frame: TextFrame) {
+        let (start, end): (PagePoint, PagePoint) = (frame.point(line.start), frame.point(line.end))
+        let baseline: Double = (start.y + end.y) / 2
+        self.line = line
+        box = PageBox(
+            left: min(start.x, end.x), top: baseline - Limits.ascent * max(line.height, 1), right: max(start.x, end.x),
+            bottom: baseline)
+    }
+
+    /// One em, in pixels.
+    var size: Double { max(line.height, 1) }
+
+    /// Whether the two stand at the same height, as also a word and its superscript do.
+    func sharesRow(with other: Phrase) -> Bool {
+        box.intersection(other.box).height > min(box.height, other.box.height) / 4
+    }
+
+    /// Whether it is long, and begins with a letter that is no capital.
+    var continuesSentence: Bool {
+        guard box.width >= Limits.narrowestProse * size, let first = line.words[0].text.unicodeScalars.first else {
+            return false
+        }
+        return first.properties.isAlphabetic && !first.properties.isUppercase
+    }
+
+    /// Whether lines are sentences that wrap, and so no fields of a table.
+    static func areRunningText(_ lines: [Phrase]) -> Bool {
+        lines.share(where: \.continuesSentence) >= Limits.continuedShare
+    }
+
+    /// For each phrase, the index of the nearest one in its row that begins before it.
+    static func leftNeighbours(in phrases: [Phrase]) -> [Int?] {
+        let downward: [Int] = phrases.indices.sorted { phrases[$0].box.bottom < phrases[$1].box.bottom }
+        var neighbours = [Int?](repeating: nil, count: phrases.count)
+        for (rank, upper) in downward.enumerated() {
+            for lower in downward[(rank + 1)...].prefix(Limits.candidates) {
+                guard phrases[lower].box.bottom - phrases[upper].box.bottom < phrases[upper].size else { break }
+                guard phrases[upper].sharesRow(with: phrases[lower]) else { continue }
+                let (left, right) = phrases[lower].box.left < phrases[upper].box.left ? (lower, upper) : (upper, lower)
+                if neighbours[right].map({ phrases[$0].box.right < phrases[left].box.right }) ?? true {
+                    neighbours[right] = left
+                }
+            }
+        }
+        return neighbours
+    }
+}
+
+extension [Phrase] {
+    /// Around all of them, of which there is at least one.
+    var box: PageBox { reduce(self[0].box) { $0.union($1.box) } }
+
+    /// Divided wherever one leaves the row of those before it.
+    var consecutiveRows: [[Phrase]] {
+        var widest: Phrase?
+        return runs { row, next in
+            // Not the last one, which may be a subscript that reaches into the next line.
+            let main: Phrase = widest ?? row[0]
+            let continues: Bool = next.sharesRow(with: main)
+            widest = !continues ? nil : next.box.width > main.box.width ? next : main
+            return continues
+        }
+    }
+
+    /// From top to bottom, and each from left to right.
+    var sortedRows: [[Phrase]] {
+        sorted { $0.box.bottom < $1.box.bottom }.consecutiveRows.map { $0.sorted { $0.box.left < $1.box.left } }
+    }
+
+    /// Moves each phrase that has a leader behind it. A row takes the position of the member that `anchor` chooses.
+    ///
+    /// - Parameter leaders: for each phrase, nil or one of `Phrase.leftNeighbours`.
+    func following(_ leaders: [Int?], anchor: ([Int]) -> Int) -> [Phrase] {
+        guard leaders.contains(where: { $0 != nil }) else { return self }
+        var sets = DisjointSets(count: count)
+        for (index, leader) in leaders.enumerated() { sets.join(index, leader ?? index) }
+        let rows: [[Int]] = sets.groups.map { $0.sorted { self[$0].box.left < self[$1].box.left } }
+        return rows.map { (anchor($0), $0) }.sorted { $0.0 < $1.0 }.flatMap { $1.map { self[$0] } }
+    }
+}
+
+extension Word {
+    var beginsWithLetter: Bool { text.unicodeScalars.first?.properties.isAlphabetic == true }
+    var hasDigit: Bool { text.unicodeScalars.contains { $0.properties.numericType != nil } }
+    /// Its letters and digits.
+    var characterCount: Int { text.count { $0.isLetter || $0.isNumber } }
+}

@@ -1,0 +1,126 @@
+// Divides a page into regions at the gutters between its columns (docs/internals/workers.md#columns).
+//
+// The best gutter divides a zone into what is above, left of, right of and below it, and so on in each part. That also cuts
+// tables, so the gutters are then judged by the text beside them, and the page is divided again at those that remain.
+
+import PageModel
+
+/// How a part of the page is divided.
+indirect enum Division: Sendable {
+    /// With its number, from 0.
+    case region(Int)
+    /// - Parameter isClosed: a rule or a title runs between them, so no text continues from the lower part into the upper.
+    case stack(upper: Division, lower: Division, isClosed: Bool)
+    case columns(left: Division, right: Division)
+
+    /// The numbers of its regions, which are consecutive.
+    var regions: ClosedRange<Int> {
+        switch self {
+        case .region(let number): number...number
+        case .stack(let first, let second, _), .columns(let first, let second):
+            first.regions.lowerBound...second.regions.upperBound
+        }
+    }
+}
+
+/// The regions of a page that is set in columns.
+package struct PageRegions: Sendable {
+    /// A page with more is divided no further.
+    package static let regionLimit: Int = 200
+
+    /// Where the cells of `labels` are.
+    package let frame: GridFrame
+    /// For each region the box around its lines, without the edge of the book; nil for one without text.
+    package let bodies: [PageBox?]
+    let shapes: [TextShape]
+    let hasProse: Bool
+    let division: Division
+    private let grid: Grid<UInt8>
+
+    /// Nil for a page with one column, or with only the columns of tables.
+    package init?(_ ink: PageInk) {
+        guard let masks = InkMasks(ink) else { return nil }
+        let search = GutterSearch(masks)
+        var trial = Divider(search, choose: search.best)
+        _ = trial.divide(trial.page)
+        var test = GutterTest(trial.gutters, between: trial.zones, in: masks)
+        if case let fewer = test.withoutChannels(in: masks), fewer.count < trial.gutters.count {
+            trial = Divider(search) { zone in Self.longest(of: fewer, in: zone) }
+            _ = trial.divide(trial.page)
+            test = GutterTest(trial.gutters, between: trial.zones, in: masks)
+        }
+        let gutters: [Gutter] = test.accepted
+        guard !gutters.isEmpty else { return nil }
+        var divider = Divider(search) { zone in Self.longest(of: gutters, in: zone) }
+        division = divider.divide(divider.page)
+        var grid = Grid<UInt8>(width: masks.text.width, height: masks.text.height, repeating: 0)
+        for (number, zone) in divider.zones.enumerated() {
+            for row in zone.rows { grid.fill(zone[row], row..<row + 1, with: UInt8(number)) }
+        }
+        (shapes, hasProse) = (divider.zones.map { TextShape($0, in: masks) }, test.hasProse)
+        bodies = divider.zones.map { TextShape.box(of: $0, in: masks) }
+        (self.frame, self.grid) = (masks.frame, grid)
+    }
+
+    package var count: Int { division.regions.count }
+    /// The region of each cell, row by row.
+    package var labels: (values: [UInt8], width: Int) { (grid.values, grid.width) }
+
+    /// The region of a point in level coordinates. Those at the edge extend over the margins.
+    package func region(x: Double, y: Double) -> Int {
+        Int(grid[min(max(frame.column(x), 0), grid.width - 1), min(max(frame.row(y), 0), grid.height - 1)])
+    }
+
+    private static func longest(of gutters: [Gutter], in zone: Zone) -> Gutter? {
+        gutters.filter { $0.rows.overlaps(zone.rows) }.map { $0.part($0.rows.clamped(to: zone.rows)) }.filter {
+            gutter in
+            gutter.rows.count > InkMasks.unit
+                && gutter.rows.allSatisfy { zone[$0].dropFirst().contains(gutter[$0]) }
+        }.max { $0.rows.count < $1.rows.count }
+    }
+}
+
+/// Divides zones at the gutters that `choose` gives.
+private struct Divider {
+    /// A rule along so much of the text's width separates what is above it from what is below.
+    private static let ruledShare: Double = 0.7
+
+    let search: GutterSearch
+    let choose: (Zone) -> Gutter?
+    /// By the numbers of their regions.
+    private(set) var zones: [Zone] = []
+    private(set) var gutters: [Gutter] = []
+
+    init(_ search: GutterSearch, choose: @escaping (Zone) -> Gutter?) { (self.search, self.choose) = (search, choose) }
+
+    private var masks: InkMasks { search.masks }
+
+    var page: Zone { Zone(top: 0, spans: Array(repeating: 0..<masks.text.width, count: masks.text.height)) }
+
+    mutating func divide(_ zone: Zone) -> Division {
+        // Each gutter adds up to three regions.
+        guard 3 * gutters.count + 4 <= PageRegions.regionLimit, let gutter = choose(zone) else {
+            zones.append(zone)
+            return .region(zones.count - 1)
+        }
+        gutters.append(gutter)
+        let (top, bottom) = (gutter.rows.lowerBound, gutter.rows.upperBound)
+        let upper: Division? = top > zone.top ? divide(zone.part(zone.top..<top)) : nil
+        let left: Division = divide(Zone(top: top, spans: gutter.rows.map { zone[$0].lowerBound..<gutter[$0] }))
+        let right: Division = divide(Zone(top: top, spans: gutter.rows.map { gutter[$0]..<zone[$0].upperBound }))
+        var division: Division = .columns(left: left, right: right)
+        if bottom < zone.rows.upperBound {
+            let lower: Division = divide(zone.part(bottom..<zone.rows.upperBound))
+            division = .stack(upper: division, lower: lower, isClosed: isClosed(zone, at: bottom))
+        }
+        return upper.map { .stack(upper: $0, lower: division, isClosed: isClosed(zone, at: top)) } ?? division
+    }
+
+    private func isClosed(_ zone: Zone, at row: Int) -> Bool {
+        let near: Range<Int> = (row - 3 * InkMasks.unit..<row + 3 * InkMasks.unit).clamped(to: zone.rows)
+        if search.titles(in: zone).contains(where: { $0.overlaps(near) }) { return true }
+        let ruled: Int = zone[row].count { x in near.contains { masks.horizontal[x, $0] } }
+        let inked: Int = zone[row].count { x in zone.rows.count { masks.text[x, $0] } > zone.rows.count / 10 }
+        return Double(ruled) >= Self.ruledShare * Double(max(inked, 1))
+    }
+}

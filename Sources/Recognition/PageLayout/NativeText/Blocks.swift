@@ -1,0 +1,42 @@
+// Divides the text into blocks: regions in which each phrase follows the one before it as a reader expects.
+
+import PageModel
+
+struct Blocks: LayoutStage {
+    private enum Limits {
+        /// Ems of white above a line. Double spacing has less, and so has the space between most paragraphs.
+        static let widestGap: Double = 2
+        /// Ems by which a phrase may stand above the one before it, as in a formula.
+        static let highestRise: Double = 1.5
+    }
+
+    func apply(to page: Page, _ context: LayoutContext) -> Page {
+        page.replacingText(in: context.frame) { phrases in Self.ranges(in: phrases).map { Region(phrases[$0]) } }
+    }
+
+    /// Those of each block.
+    static func ranges(in phrases: [Phrase]) -> [Range<Int>] {
+        var starts: [Int] = []
+        var row: PageBox?
+        for (index, phrase) in phrases.enumerated() {
+            if let open = row, continuesRow(phrases[index - 1], with: phrase) {
+                row = open.union(phrase.box)
+                continue
+            }
+            if row.map({ isNextLine(phrase, below: $0) }) != true { starts.append(index) }
+            row = phrase.box
+        }
+        return zip(starts, starts.dropFirst() + [phrases.count]).map { $0..<$1 }
+    }
+
+    private static func continuesRow(_ last: Phrase, with next: Phrase) -> Bool {
+        if next.sharesRow(with: last) { return !last.isOverprinted(by: next) }
+        let isNear: Bool = last.box.grown(last.size, Limits.highestRise * last.size).intersection(next.box).area > 0
+        return isNear && next.box.bottom < last.box.bottom
+    }
+
+    private static func isNextLine(_ next: Phrase, below row: PageBox) -> Bool {
+        let isBeneath: Bool = next.box.grown(Limits.widestGap * next.size, 0).intersection(row).width > 0
+        return isBeneath && next.box.top > row.top && next.box.top - row.bottom < Limits.widestGap * next.size
+    }
+}

@@ -1,0 +1,87 @@
+// What a reading of a scan says about its columns, and about another reading. These decide on further passes.
+
+import PageModel
+
+private enum Limits {
+    /// Lines, and their share of a region's. With fewer that cross a gutter, they are only cut.
+    static let leastCrossings: Int = 3
+    static let crossingShare: Double = 0.1
+    /// Numbers per line, in a column of a table that holds numbers and in one that does not.
+    static let numbered: Double = 0.8
+    static let unnumbered: Double = 0.15
+    /// The confidence, 0...100, from which a word is more often right than wrong.
+    static let legibleConfidence: Float = 60
+}
+
+extension PageRegions {
+    /// The regions that are to be read again alone, because many of their lines run on across a gutter.
+    ///
+    /// - Parameter level: the direction of the page's lines.
+    package func crossed(in page: Page, level: PagePoint) -> [Int] {
+        let frame = TextFrame(along: level)
+        var (crossings, totals) = ([Int](repeating: 0, count: count), [Int](repeating: 0, count: count))
+        let lines: [Line] = page.regions.filter { $0.kind != .table }.flatMap { $0.paragraphs.flatMap(\.lines) }
+        for line in lines where line.isLevel {
+            let y: Double = line.middleHeight(in: frame)
+            let touched: Set<Int> = Set(
+                line.words.filter(\.isSubstantial).map { frame.box($0.box) }.flatMap { box in
+                    let inset: Double = min(box.height, box.width / 2)
+                    return [region(x: box.left + inset, y: y), region(x: box.right - inset, y: y)]
+                })
+            for region in touched {
+                totals[region] += 1
+                crossings[region] += touched.count > 1 ? 1 : 0
+            }
+        }
+        return crossings.indices.filter {
+            Double(crossings[$0]) >= max(Double(Limits.leastCrossings), Limits.crossingShare * Double(totals[$0]))
+        }
+    }
+
+    /// Whether a reading shows that the columns are those of a table after all. The columns of a list have entries of one
+    /// kind, whereas a table may have a number in each line of one column and none in another.
+    package func areFields(in page: Page, level: PagePoint) -> Bool {
+        guard !hasProse else { return false }
+        var numbers = [Double](repeating: 0, count: count)
+        for word in page.words where word.hasDigit {
+            let (x, y): (Double, Double) = TextFrame(along: level).box(word.box).middle
+            numbers[region(x: x, y: y)] += 1
+        }
+        func columns(withNumbersPerLine range: ClosedRange<Double>) -> [TextShape] {
+            zip(shapes, numbers).filter { $0.isTall && range.contains($1 / Double($0.lineCount)) }.map(\.0)
+        }
+        return columns(withNumbersPerLine: Limits.numbered ... .infinity).contains { numbered in
+            columns(withNumbersPerLine: 0...Limits.unnumbered).contains { $0.pairsOff(with: numbered) }
+        }
+    }
+
+    func region(of line: Line, _ frame: TextFrame) -> Int {
+        let level: TextFrame = frame.unmirrored
+        return region(x: level.box(around: line.words).middle.x, y: line.middleHeight(in: level))
+    }
+}
+
+extension Page {
+    /// Whether it has as many legible characters as another reading of the same page, and a table if that has one.
+    package func losesNothing(of other: Page) -> Bool {
+        legibleCount >= other.legibleCount && (hasTable || !other.hasTable)
+    }
+
+    private var hasTable: Bool { regions.contains { $0.kind == .table } }
+
+    private var legibleCount: Int {
+        words.filter { $0.confidence >= Limits.legibleConfidence }.reduce(0) { $0 + $1.text.count }
+    }
+}
+
+extension Line {
+    var isLevel: Bool { quarterTurns == 0 && !isVerticalScript }
+
+    /// Where most of its words have their middle.
+    func middleHeight(in frame: TextFrame) -> Double { words.map { frame.box($0.box).middle.y }.median }
+}
+
+extension Word {
+    /// Whether it has several letters or digits. The remains of a rule are read as one sign.
+    var isSubstantial: Bool { characterCount > 1 }
+}
