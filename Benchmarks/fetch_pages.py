@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Downloads the public scans of the published benchmarks, as page_sources.csv lists them (Benchmarks/README.md#pages).
+"""Downloads the public pages of the benchmarks and the scoreboard, from page_sources.csv (Benchmarks/README.md#pages).
 
 Every download is checked against its SHA-256 before it is used. A set gets its manifest.csv last, so the benchmarks
 never choose an incomplete one. Exits with status 1 if a set is incomplete; a rerun fetches only what is missing.
@@ -15,15 +15,17 @@ import json
 import re
 import subprocess
 import sys
+import tempfile
 import unicodedata
 import urllib.parse
 import urllib.request
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from pathlib import Path
 from xml.etree import ElementTree
 
 from harness import Unavailable, system_tool
 from images import FETCHED
+from pdf_tags import page_tags, qpdf
 
 SOURCES = Path(__file__).with_name("page_sources.csv")
 MAXIMUM_BYTES = 16 << 20
@@ -34,7 +36,10 @@ LINE_PIXELS = 8
 
 @dataclass(frozen=True)
 class Source:
-    """A row of page_sources.csv. `sha256` is that of the published file, before its `conversion`."""
+    """A row of page_sources.csv. `sha256` is that of the published file, before its `conversion`.
+
+    The scoreboard uses the pages that have a `kind`. All pages of a `collection` have the same `split`.
+    """
 
     set: str
     file: str
@@ -47,6 +52,9 @@ class Source:
     cpu_seconds: str = ""
     licence: str = ""
     note: str = ""
+    kind: str = ""
+    collection: str = ""
+    split: str = ""
 
 
 def listed_sources() -> list[Source]:
@@ -55,14 +63,24 @@ def listed_sources() -> list[Source]:
         return [Source(**row) for row in csv.DictReader(file)]
 
 
-def download(source: Source, server: str, cache: Path) -> bytes:
+def published_file(source: Source, origin: str | Path) -> bytes:
+    """The content of a source, from a server's URL or from local git clones at a path with {owner} and {name}."""
+    if isinstance(origin, Path):
+        owner, name = source.repository.split("/")
+        command = [system_tool("git", "git", "score"), "-C", str(origin).format(owner=owner, name=name),
+                   "cat-file", "blob", f"{source.commit}:{source.path}"]
+        return subprocess.check_output(command, timeout=TIMEOUT_SECONDS)
+    url = f"{origin.rstrip('/')}/{source.repository}/{source.commit}/{urllib.parse.quote(source.path)}"
+    with urllib.request.urlopen(url, timeout=TIMEOUT_SECONDS) as response:
+        return bytes(response.read(MAXIMUM_BYTES))
+
+
+def download(source: Source, origin: str | Path, cache: Path) -> bytes:
     """The verified content of a source, from the cache if it is intact there."""
     kept = cache / source.sha256
     if kept.is_file() and hashlib.sha256(content := kept.read_bytes()).hexdigest() == source.sha256:
         return content
-    url = f"{server.rstrip('/')}/{source.repository}/{source.commit}/{urllib.parse.quote(source.path)}"
-    with urllib.request.urlopen(url, timeout=TIMEOUT_SECONDS) as response:
-        content = bytes(response.read(MAXIMUM_BYTES))
+    content = published_file(source, origin)
     if (digest := hashlib.sha256(content).hexdigest()) != source.sha256:
         raise ValueError(f"its SHA-256 is {digest}, not {source.sha256}")
     cache.mkdir(parents=True, exist_ok=True)
@@ -84,8 +102,21 @@ def form_lines(annotation: bytes) -> list[str]:
     return [" ".join(text for _, text in sorted(line)) for line in lines]
 
 
+def part_of_pdf(content: bytes, part: str, page: int) -> bytes:
+    """A page as a PDF of its own (`extract`), or its structure tags as JSON (`tags`).
+
+    The extracted page has no tags, so they remain a witness that the product cannot see.
+    """
+    with tempfile.TemporaryDirectory() as folder:
+        pdf = Path(folder, "source.pdf")
+        pdf.write_bytes(content)
+        if part == "tags":
+            return json.dumps(asdict(page_tags(pdf, page))).encode()
+        return qpdf("--deterministic-id", "--empty", "--pages", pdf, str(page), "--", "-")
+
+
 def converted(content: bytes, conversion: str) -> bytes:
-    """The image or plain transcription that a published file holds."""
+    """The page or plain transcription that a published file holds."""
     match conversion.split():
         case []:
             return content
@@ -95,6 +126,8 @@ def converted(content: bytes, conversion: str) -> bytes:
         case ["render", dpi]:
             command = [system_tool("pdftoppm", "poppler-utils"), "-r", dpi, "-l", "1", "-gray", "-jpeg", "-"]
             return subprocess.check_output(command, input=content, timeout=TIMEOUT_SECONDS)
+        case ["extract" | "tags" as part, page]:
+            return part_of_pdf(content, part, int(page))
         case ["brackets"]:
             # Transcribers put marginal notes in [*…*] and guesses in […?].
             lines = re.sub(r"\[\*?|[*?]*\]", "", content.decode()).splitlines()
@@ -112,14 +145,14 @@ def converted(content: bytes, conversion: str) -> bytes:
     return unicodedata.normalize("NFC", "".join(f"{line}\n" for line in lines)).encode()
 
 
-def fetch_set(sources: list[Source], server: str, folder: Path) -> list[str]:
+def fetch_set(sources: list[Source], origin: str | Path, folder: Path) -> list[str]:
     """Fills the folder of one set. Returns a message for each file that failed."""
     manifest = folder / "manifest.csv"
     manifest.unlink(missing_ok=True)
     failures = []
     for source in sources:
         try:
-            content = converted(download(source, server, folder.parent / "downloads"), source.conversion)
+            content = converted(download(source, origin, folder.parent / "downloads"), source.conversion)
             (folder / source.file).parent.mkdir(parents=True, exist_ok=True)
             (folder / source.file).write_bytes(content)
         except (OSError, ValueError, Unavailable, http.client.HTTPException, subprocess.SubprocessError) as error:
@@ -144,6 +177,8 @@ def main() -> int:
     parser.add_argument("--to", type=Path, default=FETCHED, help="folder for the sets (default: %(default)s)")
     parser.add_argument("--server", default="https://raw.githubusercontent.com",
                         help="serves REPOSITORY/COMMIT/PATH (default: %(default)s)")
+    parser.add_argument("--clones", type=Path, metavar="PATTERN",
+                        help="read local git clones instead, such as 'clones/{owner}/{name}'")
     arguments = parser.parse_args()
     if unknown := sorted(set(arguments.sets) - set(names)):
         parser.error(f"no set {', '.join(unknown)}; there are {', '.join(names)}")
@@ -151,7 +186,7 @@ def main() -> int:
     for name in arguments.sets or names:
         chosen = [source for source in sources if source.set == name]
         print(f"fetching {len(chosen)} files into {arguments.to / name}", flush=True)
-        if failures := fetch_set(chosen, arguments.server, arguments.to / name):
+        if failures := fetch_set(chosen, arguments.clones or arguments.server, arguments.to / name):
             print(*failures, f"error: {name} is incomplete, so the benchmarks ignore it", sep="\n", file=sys.stderr)
             status = 1
     return status

@@ -2,6 +2,8 @@
 
 import hashlib
 import json
+import shutil
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -58,6 +60,17 @@ class Fetching(unittest.TestCase):
         self.assertEqual(self.fetch(self.source), [])
         self.assertEqual((self.folder / "corpus/images/a.png").read_bytes(), b"scan")
 
+    @unittest.skipUnless(shutil.which("git"), "needs git")
+    def test_a_local_clone_can_replace_the_server(self) -> None:
+        git = ["git", "-C", str(self.published.parent)]
+        for arguments in ["init", "--quiet"], ["add", "."]:
+            subprocess.run([*git, *arguments], check=True)
+        tree = subprocess.check_output([*git, "write-tree"], text=True).strip()
+        self.published.unlink()
+        clones = self.folder / "{owner}/{name}/commit"
+        self.assertEqual(fetch_set([replace(self.source, commit=tree)], clones, self.folder / "corpus"), [])
+        self.assertEqual((self.folder / "corpus/images/a.png").read_bytes(), b"scan")
+
     def test_transcriptions_become_plain_text(self) -> None:
         fields = [("c?", 0, 40), ("b", 50, 0), ("a", 0, 4)]
         for conversion, content in {
@@ -78,4 +91,4 @@ class Fetching(unittest.TestCase):
         self.assertEqual(len({(source.set, source.file) for source in sources}), len(sources))
         for source in sources:
             self.assertRegex(f"{source.commit} {source.sha256} {source.file}",
-                             r"^[0-9a-f]{40} [0-9a-f]{64} (images|truth)/[\w.-]+$")
+                             r"^[0-9a-f]{40} [0-9a-f]{64} (images|truth|tuning|held-out)/[\w.-]+$")
