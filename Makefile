@@ -17,9 +17,9 @@ QUICK = scripts/build.sh quick
 RELEASE = $(STAGE) 'Optimised build' scripts/build.sh release $(RELEASE_FLAGS)
 # Every program that a test starts comes with the test bundle.
 BUILD_TESTS = $(STAGE) 'Build of the tests' $(QUICK) --product ocr-clusterPackageTests
-PACKAGE_GROUPS = $(addprefix packages-,build check test test-system bench bench-membership package test-package samples)
+PACKAGE_GROUPS = $(addprefix packages-,build check test test-system bench bench-membership score package test-package samples)
 
-.PHONY: help demo samples test test-system test-long fuzz check reference bench bench-membership build package test-package \
+.PHONY: help demo samples test test-system test-long fuzz check reference score bench bench-membership build package test-package \
     test-upgrade install clean toolchain dependencies $(PACKAGE_GROUPS)
 # Package managers and builds take locks, and use all cores themselves.
 .NOTPARALLEL:
@@ -63,6 +63,16 @@ check: toolchain packages-build packages-check ## formatting, linters, compiler 
 reference: toolchain packages-build packages-check ## regenerate the command and configuration references in docs/reference
 	@$(QUICK) --product node
 	@scripts/generate-reference.py
+
+# Only the command line sets these options, because other tools export variables such as NODE.
+score_option = $(if $(filter command line,$(origin $(1))),--$(2)='$($(1))')
+score: packages-score ## accuracy, review and CPU time on real pages, of NODE=PATH or this tree; OLD=PATH compares
+	@$(if $(call score_option,NODE,node),,$(MAKE) --no-print-directory build)
+	@PYTHONPATH=Benchmarks python3 -B -m score $(call score_option,NODE,node) $(call score_option,OLD,old) \
+	    $(call score_option,NEW_FLAGS,new-flags) $(call score_option,NEW_ENV,new-env) \
+	    $(call score_option,OLD_FLAGS,old-flags) $(call score_option,OLD_ENV,old-env) \
+	    $(call score_option,EARLIER,earlier) $(call score_option,KINDS,kinds) $(call score_option,SPLIT,split) \
+	    $(call score_option,SETTINGS,settings) $(call score_option,WORKERS,workers) $(if $(DETAILS),--details)
 
 bench: toolchain packages-bench ## measure against other ways to do the same work
 	@[ -x .build/release/node ] || echo "Building for release: half an hour on two cores at 2 GHz the first time."
