@@ -17,12 +17,13 @@ def trigrams(sequence: Sequence[str]) -> Counter[tuple[str, str, str]]:
 def order_kept(text: str, witnesses: Sequence[str]) -> Share:
     """Of the trigrams that all witnesses have, those that `text` has too.
 
-    Words that any of the texts lacks are removed first, so a lost or misread word is not also an error of order.
+    Only words that all texts have equally often take part, so a lost or misread word is not also an error of order.
     """
     if not witnesses:
         return Share()
     sequences = [words(one) for one in (text, *witnesses)]
-    common = set.intersection(*map(set, sequences))
+    counts, *others = map(Counter, sequences)
+    common = {word for word, count in counts.items() if all(other[word] == count for other in others)}
     read, *expected = (trigrams([word for word in sequence if word in common]) for sequence in sequences)
     agreed = reduce(and_, expected)
     return Share((agreed & read).total(), agreed.total())

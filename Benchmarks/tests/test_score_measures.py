@@ -90,6 +90,7 @@ class Order(unittest.TestCase):
 
     def test_a_lost_word_does_not(self) -> None:
         self.assertEqual(against(self.COLUMNS.replace("dd", "xx"), self.COLUMNS).order, (5, 5))
+        self.assertEqual(against("aa bb cc xx dd ee", "aa bb cc aa dd ee").order, (2, 2))
 
     def test_the_drawing_order_has_a_veto(self) -> None:
         self.assertEqual(against(self.ACROSS, self.COLUMNS, drawn=self.ACROSS).order, (0, 0))
