@@ -43,7 +43,6 @@ import sink_growth
 import speed_ratios
 import submit_lines
 import surnames
-import table_costs
 import text_quality
 import web_pages
 from harness import (
@@ -239,7 +238,6 @@ PARTS: dict[str, Callable[[Settings, Report], None]] = {
     "outputs": output_jobs.add_rows,
     "quality": text_quality.add_rows,
     "adapt": adapted_models.add_rows,
-    "tables": table_costs.add_rows,
     "fraktur": historical_print.add_rows,
     "pdf": pdf_documents.add_rows,
     "documents": document_costs.add_rows,

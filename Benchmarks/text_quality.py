@@ -1,5 +1,5 @@
 """How good the texts are: pages whose text is known, read at each quality level, with `--shrink` and with a fallback
-engine. The product scores them, with the code of `node plan --truth`."""
+engine. The product scores them, with the code of `node plan --truth`. For single pages, see `make score`."""
 
 from __future__ import annotations
 
@@ -23,8 +23,6 @@ SHRINK = "shrink"
 VARIANTS: dict[str, tuple[str, ...]] = {
     PLAIN: (), **{level: ("--quality", level) for level in ("better", BEST)},
     SHRINK: ("--shrink",), READER: ("--reader", READER)}
-# A page is better or worse when so many more or fewer of its characters, in percent, are wrong.
-POINT = 1.0
 # Of the word errors (order ignored) and the CPU time, against plain text.
 TARGETS: dict[str, tuple[float, float]] = {"better": (0.75, 1.5), BEST: (0.5, 2.0)}
 EXTRA_MEGABYTES = 80
@@ -40,16 +38,13 @@ class Score:
     bag: float
     # Of "words", "surnames" and "numbers", where the transcriptions have any.
     found: dict[str, float]
-    # The character error rate of each page.
-    pages: list[float]
 
     @staticmethod
     def of(answer: dict[str, Any]) -> Score:
         shares = {kind: answer[f"{kind}_found"] for kind in ("words", "surnames", "numbers")}
         return Score(100 * answer["character_error_rate"], 100 * answer["word_error_rate"],
                      100 * answer["unordered_word_error_rate"],
-                     {kind: 100 * share for kind, share in shares.items() if share is not None},
-                     [100 * page["character_error_rate"] for page in answer["pages"]])
+                     {kind: 100 * share for kind, share in shares.items() if share is not None})
 
 
 def score(node: Node, images: list[Image], read: dict[str, str], scratch: Path) -> Score:
@@ -94,19 +89,9 @@ def add_comparison(label: str, name: str, images: list[Image], found: dict[str, 
         other = plain.found[kind]
         report.rows.append(Row(f"{label}: {kind} found, {name} against plain", f"{own:.2f} %", f"{other:.2f} %",
                                own / other if other else 1.0 + own))
-    changes = [own - other for own, other in zip(ours.pages, plain.pages, strict=True)]
-    for word, count in (("better", sum(change < -POINT for change in changes)),
-                        ("worse", sum(change > POINT for change in changes))):
-        report.rows.append(Row(f"{label}: pages {word} by a point, of all, {name}", str(count), str(len(images)),
-                               count / len(images)))
     report.rows.append(Row(f"{label}: CPU a page, {name} against plain", f"{cpu[name] / len(images):.3f} s",
                            f"{cpu[PLAIN] / len(images):.3f} s", cpu[name] / cpu[PLAIN],
                            "≤" if most_cpu else "", most_cpu))
-    worse = [f"{image.path.name} {other:.1f} → {own:.1f} %"
-             for image, own, other, change in zip(images, ours.pages, plain.pages, changes, strict=True)
-             if change > POINT]
-    if worse:
-        report.notes.append(f"{name}, worse by a point: {', '.join(worse)}")
 
 
 def add_rows(settings: Settings, report: Report) -> None:

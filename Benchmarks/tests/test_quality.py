@@ -35,19 +35,15 @@ class Tables(unittest.TestCase):
         self.assertEqual(text_quality.texts(path), {"/a": "A", "/b": ""})
         self.assertEqual(text_quality.shrunk_sources(path), {"/a"})
 
-    def test_pages_that_change_by_more_than_a_point_are_counted_and_the_worse_ones_named(self) -> None:
+    def test_a_variant_is_compared_with_plain_text(self) -> None:
         pages = [images.Image(Path(f"/{name}.png"), "eng", 1, 1) for name in "abc"]
-        found = {PLAIN: Score(10, 0, 0, {"surnames": 40}, [10, 10, 10]),
-                 "better": Score(26.5 / 3, 0, 0, {"surnames": 80}, [4, 10.5, 12])}
+        found = {PLAIN: Score(10, 0, 0, {"surnames": 40}), "better": Score(26.5 / 3, 0, 0, {"surnames": 80})}
         report = Report()
         text_quality.add_comparison("set", "better", pages, found, {PLAIN: 3, "better": 6}, report)
         rows = {row.what: row for row in report.rows}
         self.assertAlmostEqual(rows["set: wrong characters, better against plain"].ratio or 0, 26.5 / 30)
-        self.assertEqual(rows["set: pages better by a point, of all, better"].ours, "1")
-        self.assertEqual(rows["set: pages worse by a point, of all, better"].ours, "1")
         self.assertEqual(rows["set: surnames found, better against plain"].ratio, 2)
         self.assertEqual(rows["set: CPU a page, better against plain"].ratio, 2)
-        self.assertEqual(report.notes, ["better, worse by a point: c.png 10.0 → 12.0 %"])
 
 
 if __name__ == "__main__":
