@@ -159,6 +159,13 @@ ocr_image *ocr_image_scaled(ocr_image *image, float x, float y) {
 }
 
 uint32_t ocr_image_pixel(const ocr_image *image, int x, int y) {
+    l_uint32 value = 0;
+    const int depth = pixGetDepth(pix_of(image));
+    if (pixGetColormap(pix_of(image)) == NULL && pixGetPixel(pix_of(image), x, y, &value) == 0) {
+        if (depth == 1) return value != 0 ? 0 : 0xFFFFFF;
+        if (depth == 8) return value * 0x010101;
+        if (depth == 32) return value >> 8;
+    }
     BOX *box = boxCreate(x, y, 1, 1);
     PIX *part = pixClipRectangle(pix_of(image), box, NULL);
     PIX *colour = part != NULL ? pixConvertTo32(part) : NULL;
