@@ -223,7 +223,7 @@ let package = Package(
         .target(
             name: "CPoppler", path: "Sources/Recognition/CPoppler",
             cxxSettings: [
-                .unsafeFlags(["-std=gnu++23", "-isystem", "/usr/include/poppler"]),
+                .unsafeFlags(["-std=gnu++20", "-isystem", "/usr/include/poppler"]),
                 .unsafeFlags(["-O1"], .when(configuration: .debug)),
             ], linkerSettings: ["poppler", "qpdf", "lcms2", "z"].map { .linkedLibrary($0) }),
         library(

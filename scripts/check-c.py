@@ -45,6 +45,8 @@ def compiler_flags(file: Path) -> list[str]:
     # The tests of the fast engine and the accelerator also include its private headers.
     folders = [*targets, ROOT / "Sources/Recognition/CFastEngine"]
     language = ["-x", "c", "-std=gnu17"] if is_c(file) else ["-x", "c++", "-std=gnu++17"]
+    if file.parent.name == "CPoppler":
+        language[2:] = ["-std=gnu++20", "-isystem", "/usr/include/poppler"]
     if file.suffix.startswith(".h"):
         language[1] += "-header"
     return [*language, "-Wall", "-Wextra", *(f"-I{folder}" for folder in folders)]

@@ -6,7 +6,7 @@
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 
-build=(libtesseract-dev libleptonica-dev libsqlite3-dev libtiff-dev libjpeg-dev libwebp-dev libpoppler-cpp-dev
+build=(libtesseract-dev libleptonica-dev libsqlite3-dev libtiff-dev libjpeg-dev libwebp-dev libpoppler-private-dev
     zlib1g-dev libzstd-dev libqpdf-dev libarchive-dev liblcms2-dev libfribidi-dev
     libutf8proc-dev libtomlplusplus-dev tesseract-ocr-eng tesseract-ocr-deu tesseract-ocr-fra
     tesseract-ocr-osd fonts-dejavu-core)
@@ -166,7 +166,7 @@ give_up() {
 
 if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
     # Elsewhere the libraries may well be there under other names: only what the compiler would miss is an error.
-    if command -v pkg-config >/dev/null && pkg-config --exists tesseract lept sqlite3 libtiff-4 libjpeg libwebp poppler-cpp \
+    if command -v pkg-config >/dev/null && pkg-config --exists tesseract lept sqlite3 libtiff-4 libjpeg libwebp poppler \
         zlib libzstd libqpdf libarchive lcms2 fribidi libutf8proc tomlplusplus; then
         echo "install-packages: not Debian or Ubuntu; all libraries were found" >&2
         finish
@@ -174,7 +174,7 @@ if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
     cat >&2 <<END
 install-packages: this script knows apt-get only. Install what this system calls:
   ${wanted[*]} pkg-config
-  (headers of tesseract, leptonica, sqlite3, libtiff, libjpeg, libwebp, poppler-cpp, zlib, zstd, qpdf, libarchive, lcms2, fribidi, utf8proc and toml++; language models of tesseract)
+  (headers of tesseract, leptonica, sqlite3, libtiff, libjpeg, libwebp, poppler (with its core's headers), zlib, zstd, qpdf, libarchive, lcms2, fribidi, utf8proc and toml++; language models of tesseract)
 END
     give_up
 fi

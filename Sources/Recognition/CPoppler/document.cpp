@@ -37,7 +37,8 @@ void pdf_prepare(const char *data_directory) {
     static std::once_flag once;
     std::call_once(once, [&] {
         setErrorCallback(note);
-        globalParams = data_directory != nullptr ? std::make_unique<GlobalParams>(data_directory) : std::make_unique<GlobalParams>();
+        globalParams = data_directory != nullptr ? std::make_unique<GlobalParams>(data_directory)
+                                                 : std::make_unique<GlobalParams>();
     });
 }
 

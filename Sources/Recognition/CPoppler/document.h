@@ -14,7 +14,9 @@ namespace pdf {
 // Tells a glyph from the others of its page in every pass over that page, at any resolution.
 using GlyphKey = std::tuple<CharCode, float, float>;
 
-inline GlyphKey key_of(CharCode code, double x, double y) { return {code, static_cast<float>(x), static_cast<float>(y)}; }
+inline GlyphKey key_of(CharCode code, double x, double y) {
+    return {code, static_cast<float>(x), static_cast<float>(y)};
+}
 
 // Owns what a `pdf_drawing` points to.
 struct PageDrawing {

@@ -41,7 +41,7 @@ struct Font {
 };
 
 class GlyphDevice : public pdf::MarkDevice {
-  public:
+public:
     using MarkDevice::MarkDevice;
 
     std::vector<Font> fonts;
@@ -60,19 +60,22 @@ class GlyphDevice : public pdf::MarkDevice {
 
     void drawChar(GfxState *state, double x, double y, double dx, double dy, double origin_x, double origin_y,
                   CharCode code, int byte_count, const Unicode *text, int length) override {
-        if (drawing.glyphs.size() >= glyph_limit || drawing.shapes.size() >= shape_limit) drawing.has_all_glyphs = false;
+        if (drawing.glyphs.size() >= glyph_limit || drawing.shapes.size() >= shape_limit)
+            drawing.has_all_glyphs = false;
         if (!drawing.has_all_glyphs) return;
         if (!std::exchange(has_style, true)) take_style(state);
         pdf_glyph glyph = style;
         const auto [known, is_new] = fonts[font].shapes.try_emplace(code, static_cast<int>(drawing.shapes.size()));
-        if (is_new) add_shape(state, dx, dy, byte_count == 1 && code == ' ', {text, text + std::min<size_t>(length, text_limit)});
+        if (is_new)
+            add_shape(state, dx, dy, byte_count == 1 && code == ' ',
+                      {text, text + std::min<size_t>(length, text_limit)});
         glyph.shape = known->second;
         state->transform(x - origin_x, y - origin_y, &glyph.x, &glyph.y);
         drawing.glyphs.push_back(glyph);
         drawing.keys.push_back(pdf::key_of(code, x, y));
     }
 
-  private:
+private:
     pdf_paint paint_of(GfxState *state) const {
         const int mode = state->getRender();
         const bool fills = (mode & 1) == 0 && state->getFillOpacity() > 0;
@@ -133,8 +136,8 @@ class GlyphDevice : public pdf::MarkDevice {
     int span = -1;
 };
 
-// A Type 3 font may use any unit, so its em in text space is estimated from its glyphs. It is negative if they are upside
-// down.
+// A Type 3 font may use any unit, so its em in text space is estimated from its glyphs. It is negative if they are
+// upside down.
 double em_of(PDFDoc &document, const Font &font, const std::vector<pdf_shape> &shapes) {
     if (font.font->getType() != fontType3) return 1;
     // Strokes count as at least one pixel wide.
@@ -147,7 +150,8 @@ double em_of(PDFDoc &document, const Font &font, const std::vector<pdf_shape> &s
         pdf::run_glyph(document, device, static_cast<Gfx8BitFont &>(*font.font), code, scale, scale, origin, origin);
         std::vector<double> heights;
         for (const pdf_mark &mark : parts.marks) heights.insert(heights.end(), {mark.box.top, mark.box.bottom});
-        for (const pdf_glyph &part : parts.glyphs) heights.insert(heights.end(), {part.y, part.y + usual_height * part.up_y});
+        for (const pdf_glyph &part : parts.glyphs)
+            heights.insert(heights.end(), {part.y, part.y + usual_height * part.up_y});
         if (heights.empty()) continue;
         const auto [low, high] = std::minmax_element(heights.begin(), heights.end());
         extents.push_back((*high - *low) / scale);
@@ -209,9 +213,10 @@ bool pdf_page_drawing(pdf_document *document, int index, double dpi, pdf_drawing
         document->document->displayPageSlice(&device, index + 1, dpi, dpi, 0, false, true, false, -1, -1, -1, -1,
                                              nullptr, nullptr, begin_annotation, &device);
         finish(*document->document, device.fonts, drawing);
-        *result = {drawing.glyphs.data(), drawing.glyphs.size(), drawing.shapes.data(),       drawing.shapes.size(),
-                   drawing.marks.data(),  drawing.marks.size(),  drawing.actual_texts.data(), drawing.actual_texts.size(),
-                   drawing.has_all_glyphs, drawing.has_all_marks};
+        *result = {drawing.glyphs.data(),       drawing.glyphs.size(),       drawing.shapes.data(),
+                   drawing.shapes.size(),       drawing.marks.data(),        drawing.marks.size(),
+                   drawing.actual_texts.data(), drawing.actual_texts.size(), drawing.has_all_glyphs,
+                   drawing.has_all_marks};
         return true;
     } catch (...) {
         return false;

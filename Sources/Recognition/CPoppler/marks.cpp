@@ -162,7 +162,8 @@ void MarkDevice::add_image(GfxState *state, int width, int height, bool is_opaqu
     }
     const auto length_to = [&](Point corner) { return std::hypot(corner.x - corners[0].x, corner.y - corners[0].y); };
     const double density = std::max(width / length_to(corners[1]), height / length_to(corners[2]));
-    const bool is_upright = Subpath::is_straight(corners[0], corners[1]) && Subpath::is_straight(corners[0], corners[2]);
+    const bool is_upright =
+        Subpath::is_straight(corners[0], corners[1]) && Subpath::is_straight(corners[0], corners[2]);
     add(state, {PDF_MARK_IMAGE, box, 0, is_opaque && is_upright && is_direct(state, false), 0, unlimited,
                 std::isfinite(density) ? density : 0});
 }

@@ -8,7 +8,7 @@
 namespace pdf {
 
 class MarkDevice : public OutputDev {
-  public:
+public:
     explicit MarkDevice(PageDrawing &drawing) : drawing(drawing) {}
 
     bool upsideDown() override { return true; }
@@ -68,7 +68,7 @@ class MarkDevice : public OutputDev {
     }
     void clearSoftMask(GfxState * /*state*/) override { current.has_soft_mask = false; }
 
-  protected:
+protected:
     // Whether what is drawn now reaches the page unchanged within the box of the clip.
     bool is_direct(GfxState *state, bool is_stroke) const;
     bool is_in_soft_mask() const;
@@ -80,7 +80,7 @@ class MarkDevice : public OutputDev {
 
     PageDrawing &drawing;
 
-  private:
+private:
     struct State {
         // The clip is no upright rectangle.
         bool is_masked = false;

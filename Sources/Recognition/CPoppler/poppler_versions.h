@@ -1,4 +1,5 @@
-// poppler's core interface changes between releases. These adapters let the same code compile with 22.12 and with later ones.
+// poppler's core interface changes between releases. These adapters let the same code compile with 22.12 and with later
+// ones.
 
 #ifndef C_POPPLER_VERSIONS_H
 #define C_POPPLER_VERSIONS_H
@@ -24,8 +25,8 @@ using MatrixParameter = decltype(parameter_of<4>(&OutputDev::tilingPatternFill))
 using BackdropParameter = decltype(parameter_of<4>(&OutputDev::setSoftMask));
 using TextParameter = decltype(parameter_of<1>(&OutputDev::beginActualText));
 
-inline const std::string &bytes_of(const GooString *text) { return text->toStr(); }
-inline const std::string &bytes_of(const std::string &text) { return text; }
+inline std::string bytes_of(const GooString *text) { return text->toStr(); }
+inline std::string bytes_of(const std::string &text) { return text; }
 
 // Converts to whichever of a reference and a pointer a function takes.
 struct BoxArgument {
@@ -55,7 +56,7 @@ template <typename Base = SplashOutputDev> class PaperDevice : public Base {
     static constexpr bool has_reverse_video = std::is_constructible_v<Base, SplashColorMode, int, bool, SplashColorPtr>;
     static inline SplashColor white = {0xFF, 0xFF, 0xFF, 0xFF};
 
-  public:
+public:
     explicit PaperDevice(SplashColorMode mode)
         requires has_reverse_video
         : Base(mode, 4, false, white) {}

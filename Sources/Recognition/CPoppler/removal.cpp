@@ -14,7 +14,7 @@ struct Removals {
 
 // Passes operators on, except some of those that show text.
 class TextRemover : public Object::TokenFilter {
-  public:
+public:
     explicit TextRemover(const std::set<int> &indices) : indices(indices) {}
 
     void handleToken(const QPDFTokenizer::Token &token) override {
@@ -33,7 +33,7 @@ class TextRemover : public Object::TokenFilter {
 
     void handleEOF() override { write(pending); }
 
-  private:
+private:
     const std::set<int> &indices;
     // The operands so far, and where the last string among them begins.
     std::string pending;

@@ -12,7 +12,7 @@
 namespace {
 
 class PageDevice : public pdf::PaperDevice<> {
-  public:
+public:
     PageDevice(SplashColorMode mode, const pdf::PageDrawing &drawing, const pdf_region &region) : PaperDevice(mode) {
         if (region.is_omitted == nullptr) return;
         for (size_t index = 0; index < drawing.keys.size(); index++) {
@@ -31,7 +31,7 @@ class PageDevice : public pdf::PaperDevice<> {
         return omits(code, x, y) || PaperDevice::beginType3Char(state, x, y, dx, dy, code, text, length);
     }
 
-  private:
+private:
     // Glyphs are not simply counted, because patterns and Type 3 glyphs may draw further ones.
     bool omits(CharCode code, double x, double y) {
         const pdf::GlyphKey key = pdf::key_of(code, x, y);

@@ -46,7 +46,8 @@ std::vector<uint8_t> ShapeDevice::draw(const std::shared_ptr<GfxFont> &font, Cha
                                        pdf_shape &shape) {
     if (font->getType() == fontType3) {
         const double scale = static_cast<double>(PDF_SHAPE_EM) / em;
-        run_glyph(document, *this, static_cast<Gfx8BitFont &>(*font), code, std::abs(scale), -scale, origin_x, origin_y);
+        run_glyph(document, *this, static_cast<Gfx8BitFont &>(*font), code, std::abs(scale), -scale, origin_x,
+                  origin_y);
         state.setFont(nullptr, 0);
         return take_ink(shape);
     }

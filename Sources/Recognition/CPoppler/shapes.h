@@ -13,7 +13,7 @@ void run_glyph(PDFDoc &document, OutputDev &device, Gfx8BitFont &font, CharCode 
                double x, double y);
 
 class ShapeDevice : public PaperDevice<> {
-  public:
+public:
     explicit ShapeDevice(PDFDoc &document);
 
     // Returns the ink of a glyph row by row, and sets the bounds of `shape`. `em` is the font's em in text space, and
@@ -25,7 +25,7 @@ class ShapeDevice : public PaperDevice<> {
     void type3D1(GfxState * /*state*/, double /*x*/, double /*y*/, double /*left*/, double /*bottom*/, double /*right*/,
                  double /*top*/) override {}
 
-  private:
+private:
     std::vector<uint8_t> take_ink(pdf_shape &shape);
 
     PDFDoc &document;

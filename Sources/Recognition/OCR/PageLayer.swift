@@ -2,6 +2,7 @@
 
 import CPoppler
 import ClusterModel
+import NativeText
 import PageFormats
 import PageModel
 
