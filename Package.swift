@@ -438,7 +438,7 @@ let package = Package(
                 """),
         tests("Tests/ObjectStorageCredentialsTests", uses: "CloudMetadata ClusterModel MetadataFixture ObjectStorage"),
         tests("Tests/ObjectStorageTests", uses: "ClusterModel Crypto MetadataFixture NIOHTTP1 ObjectStorage"),
-        tests("Tests/PageLayoutTests", uses: "ClusterModel PageLayout"),
+        tests("Tests/PageLayoutTests", uses: "ClusterModel PageLayout PageModel"),
         tests("Tests/ReadersTests", uses: "ClusterModel MetadataFixture ObjectStorage Readers"),
         tests(
             "Tests/ResultsTests", uses: "AdminCodec ClusterModel Reports ResultDatabases Results SQLite Terminal Wire"),

@@ -1,4 +1,5 @@
 import PageLayout
+import PageModel
 import TestHarness
 import Testing
 

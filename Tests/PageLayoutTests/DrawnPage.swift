@@ -2,6 +2,7 @@
 
 import ClusterModel
 import PageLayout
+import PageModel
 
 struct DrawnPage {
     enum Kind: CaseIterable { case prose, list }
@@ -122,10 +123,29 @@ struct DrawnPage {
     }
 }
 
+extension PagePoint {
+    static let level = PagePoint(x: 1, y: 0)
+}
+
+extension Line {
+    init(_ boxes: [PageBox], text: String = "word", isRightToLeft: Bool = false) {
+        let box = boxes.reduce(boxes[0]) { $0.union($1) }
+        let words = boxes.map {
+            var word = Word(text: text, box: $0, source: .tesseract)
+            word.isRightToLeft = isRightToLeft
+            return word
+        }
+        self.init(
+            words: words, box: box, start: PagePoint(x: box.left, y: box.bottom),
+            end: PagePoint(x: box.right, y: box.bottom), height: box.height)
+    }
+}
+
 extension [[PageBox]] {
-    var layout: [LayoutLine] { map { LayoutLine(words: $0.map { LayoutLine.Word(box: $0, text: "word") }) } }
+    var page: Page { Page(map { Line($0) }) }
 
     func ordered(by regions: PageRegions, isRightToLeft: Bool = false) -> [[PageBox]] {
-        regions.order(layout, isRightToLeft: isRightToLeft).map { [PageBox](self[$0.line][$0.words]) }
+        let page = Page(map { Line($0, isRightToLeft: isRightToLeft) })
+        return PageLayout.arrange(scan: page, columns: regions, level: .level).lines.map { $0.words.map(\.box) }
     }
 }

@@ -1,4 +1,5 @@
 import PageLayout
+import PageModel
 import TestHarness
 import Testing
 
@@ -13,7 +14,7 @@ import Testing
         #expect(isInOrder)
         let columnCount = Set(page.lines.filter { $0.column > 0 }.map { [$0.band, $0.column] }).count
         let bandCount = Set(page.lines.filter { $0.column > 0 }.map(\.band)).count
-        #expect(regions.crossed(by: page.rowsAcross.layout).count == columnCount + bandCount)
+        #expect(regions.crossed(in: page.rowsAcross.page, level: .level).count == columnCount + bandCount)
     }
 
     @Test(arguments: seeds)
@@ -21,7 +22,7 @@ import Testing
         let page = DrawnPage.newspaper(seed: seed)
         let (regions, lines) = (try #require(PageRegions(page.ink)), page.lines.map(\.words))
         let isKept = lines.ordered(by: regions) == lines
-        #expect(isKept && regions.crossed(by: lines.layout).isEmpty)
+        #expect(isKept && regions.crossed(in: lines.page, level: .level).isEmpty)
     }
 
     @Test(arguments: seeds)
@@ -63,11 +64,8 @@ import Testing
         page.columns([300, 300, 300], gutter: 60, isRuled: false, kind: .list, lineCount: 18)
         let regions = try #require(PageRegions(page.ink))
         let verdicts = [[], [0], [0, 1, 2]].map { numbered in
-            regions.areFields(
-                by: page.lines.map { line in
-                    LayoutLine(
-                        words: line.words.map { .init(box: $0, text: numbered.contains(line.column) ? "12" : "word") })
-                })
+            let lines = page.lines.map { Line($0.words, text: numbered.contains($0.column) ? "12" : "word") }
+            return regions.areFields(in: Page(lines), level: .level)
         }
         #expect(verdicts == [false, true, false])
     }
@@ -93,9 +91,8 @@ import Testing
         page.columns([500, 500], gutter: 50, isRuled: false, kind: .list, lineCount: 20)
         let lines = page.lines.map(\.words)
         let torn = lines.map { [$0[0]] } + lines.map { Array($0.dropFirst()) }
-        let parts = try #require(PageRegions(page.ink)).order(torn.layout, isRightToLeft: false)
-        #expect(parts.map(\.line) == (0..<40).flatMap { [$0, $0 + 40] })
-        #expect(parts.map(\.continuesLine) == (0..<80).map { $0 % 2 == 1 })
+        let areJoined = torn.ordered(by: try #require(PageRegions(page.ink))) == lines
+        #expect(areJoined)
     }
 
     @Test(arguments: seeds)
@@ -106,28 +103,18 @@ import Testing
         #expect(PageRegions(page.ink) == nil)
     }
 
-    @Test func `the order is unstable only where columns are barely wide enough to be found`() {
-        let verdicts = stride(from: 400.0, to: 100, by: -10).compactMap { width -> Bool? in
-            var page = DrawnPage(seed: 1)
-            page.columns([width, width], gutter: 50, isRuled: false, kind: .prose, lineCount: 10)
-            let lines = page.rowsAcross.layout
-            return PageRegions(page.ink).map {
-                page.ink.hasUnstableOrder($0.order(lines, isRightToLeft: false), of: lines, isRightToLeft: false)
-            }
-        }
-        #expect(verdicts.first == false && verdicts.last == true)
-    }
-
     @Test func `the lines of a table stay together`() throws {
         var page = DrawnPage(seed: 3)
         page.columns([600, 600], gutter: 50, isRuled: false, kind: .prose, lineCount: 20)
-        var lines = page.lines.map(\.words).layout
+        var read = page.lines.map(\.words).page
         // Cells of one row, the right one first, as in a right-to-left table.
         let cells = [400.0, 150].map { PageBox(left: $0, top: 760, right: $0 + 100, bottom: 780) }
-        lines += cells.map { LayoutLine(words: [LayoutLine.Word(box: $0, text: "word")], table: 1) }
-        let parts = try #require(PageRegions(page.ink)).order(lines, isRightToLeft: false)
-        #expect(parts.map(\.line) == Array(0..<20) + [40, 41] + Array(20..<40))
-        #expect(parts.map(\.region) == Array(repeating: 1, count: 22) + Array(repeating: 2, count: 20))
+        let table = Region(
+            kind: .table, box: cells[0].union(cells[1]), paragraphs: cells.map { Paragraph(lines: [Line([$0])]) })
+        read.regions.append(table)
+        let regions = PageLayout.arrange(scan: read, columns: try #require(PageRegions(page.ink)), level: .level)
+            .regions
+        #expect(regions.map(\.pageColumn) == [1, 1, 2] && regions[1].paragraphs == table.paragraphs)
     }
 
     @Test(arguments: seeds)

@@ -1,7 +1,7 @@
 // The stages of layout, in the order in which they run (docs/internals/workers.md#layout).
 //
 // Invariants:
-// - Every word of a page leaves each stage exactly once, and unchanged.
+// - Every word of a page leaves each stage exactly once. Only a drop capital is joined to the next.
 // - No stage does I/O, or depends on anything but the page and its context.
 
 import PageModel
@@ -37,18 +37,19 @@ package enum PageLayout {
 
     /// The order of drawing is right on most pages, so each of these changes it only where the page contradicts it.
     private static func stages(_ mode: Mode) -> [any LayoutStage] {
-        let repairs: [any LayoutStage] = [RuledTables(), StrayFragments(), FieldsDrawnDown(), ColumnsDrawnAcross()]
-        let lines: [any LayoutStage] = [JoinedLines(), Paragraphs()]
+        let repairs: [any LayoutStage] = [StrayFragments(), FieldsDrawnDown(), ColumnsDrawnAcross()]
+        let lines: [any LayoutStage] = [JoinedLines(), Paragraphs(), DropCapitals()]
         return switch mode {
-        case .automatic: repairs + [Blocks(), BlockOrder()] + lines + [TablesAsText()]
-        case .structured: repairs + [AlignedTables(), Blocks(), BlockOrder(), ColumnNumbers()] + lines
+        case .automatic: repairs + [Blocks(), BlockOrder()] + lines
+        case .structured:
+            [RuleCuts(), RuledTables()] + repairs + [AlignedTables(), Blocks(), BlockOrder(), ColumnNumbers()] + lines
         case .rows: [RowOrder()] + lines
-        case .rowsAndTables: [RuledTables(), RowOrder(), AlignedTables()] + lines
+        case .rowsAndTables: [RuleCuts(), RuledTables(), RowOrder(), AlignedTables()] + lines
         }
     }
 
     /// Tesseract's order is kept unless the columns that the ink shows contradict it.
-    private static let scanStages: [any LayoutStage] = [GutterCuts(), TornLines(), ColumnOrder()]
+    private static let scanStages: [any LayoutStage] = [GutterCuts(), DropCapitals(), TornLines(), ColumnOrder()]
 
     /// Arranges the text of a PDF in lines, paragraphs, regions and tables. Text that runs in another direction than
     /// most, such as a watermark, is arranged by itself and comes last.
@@ -69,8 +70,10 @@ package enum PageLayout {
 
     /// Brings a reading of a scan into the order of its columns.
     ///
-    /// - Parameter level: the direction of its lines, which the coordinates of `columns` follow.
-    package static func arrange(scan page: Page, columns: PageRegions, level: PagePoint) -> Page {
+    /// - Parameters:
+    ///   - columns: nil for a page that is not set in columns.
+    ///   - level: the direction of its lines, which the coordinates of `columns` follow.
+    package static func arrange(scan page: Page, columns: PageRegions?, level: PagePoint) -> Page {
         let frame = TextFrame(along: level, isMirrored: page.lines.areRightToLeft)
         return run(
             scanStages, on: page.replacingLines { $0.filter { !$0.words.isEmpty } },

@@ -36,6 +36,8 @@ struct Phrase {
         box.intersection(other.box).height > min(box.height, other.box.height) / 4
     }
 
+    var beginsInLowerCase: Bool { line.words[0].text.unicodeScalars.first?.properties.isLowercase == true }
+
     /// Whether it is long, and begins with a letter that is no capital.
     var continuesSentence: Bool {
         guard box.width >= Limits.narrowestProse * size, let first = line.words[0].text.unicodeScalars.first else {

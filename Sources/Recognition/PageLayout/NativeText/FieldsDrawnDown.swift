@@ -15,28 +15,47 @@ struct FieldsDrawnDown: LayoutStage {
         static let baselineOffset: Double = 0.2
     }
 
+    /// What a block is to the text on its left.
+    private enum Relation {
+        case unrelated
+        /// Its lines are level with those, which makes it a field only in a table that other blocks show.
+        case level
+        case field
+    }
+
     func apply(to page: Page, _ context: LayoutContext) -> Page {
         page.replacingText(in: context.frame) { phrases in
             let neighbours: [Int?] = Phrase.leftNeighbours(in: phrases)
-            var leaders = [Int?](repeating: nil, count: phrases.count)
-            for block in Blocks.ranges(in: phrases) {
-                let pairs: [(left: Int, right: Int)] = block.compactMap { index in
-                    neighbours[index].flatMap { block.contains($0) ? nil : ($0, index) }
+            let blocks: [Range<Int>] = Blocks.ranges(in: phrases)
+            let relations: [Relation] = blocks.map { relation(of: $0, in: phrases, neighbours) }
+            var tables = DisjointSets(count: blocks.count)
+            for (number, block) in blocks.enumerated() where relations[number] != .unrelated {
+                for neighbour in neighbours[block].compactMap(\.self) {
+                    tables.join(number, blocks.partitionPoint { $0.upperBound > neighbour })
                 }
-                let level = pairs.filter { areLevel(phrases[$0.left], phrases[$0.right]) }
-                let rowCount: Int = Array(phrases[block]).consecutiveRows.count
-                let (left, right): ([Phrase], [Phrase]) = (
-                    level.map { phrases[$0.left] }, level.map { phrases[$0.right] }
-                )
-                let isFilledIn: Bool = pairs.count == rowCount && pairs.allSatisfy { isLabel(phrases[$0.left]) }
-                let isColumn: Bool =
-                    Double(level.count) >= Limits.usualShare * Double(rowCount) && areFields(left, right)
-                guard isFilledIn || isColumn else { continue }
-                // The rest of each row moves with its first field.
-                for index in block { leaders[index] = neighbours[index] }
+            }
+            var leaders = [Int?](repeating: nil, count: phrases.count)
+            for table in tables.groups where table.contains(where: { relations[$0] == .field }) {
+                for number in table where relations[number] != .unrelated {
+                    leaders[blocks[number]] = neighbours[blocks[number]]
+                }
             }
             return [Region(phrases.following(leaders) { $0[0] })]
         }
+    }
+
+    private func relation(of block: Range<Int>, in phrases: [Phrase], _ neighbours: [Int?]) -> Relation {
+        let pairs: [(left: Phrase, right: Phrase)] = block.compactMap { index in
+            neighbours[index].flatMap { block.contains($0) ? nil : (phrases[$0], phrases[index]) }
+        }
+        guard !pairs.isEmpty else { return .unrelated }
+        let rowCount: Int = Array(phrases[block]).consecutiveRows.count
+        if pairs.count == rowCount, pairs.allSatisfy({ isLabel($0.left) }) { return .field }
+        let level: [(left: Phrase, right: Phrase)] = pairs.filter(areLevel)
+        let (left, right): ([Phrase], [Phrase]) = (level.map(\.left), level.map(\.right))
+        guard Double(level.count) >= Limits.usualShare * Double(rowCount) else { return .unrelated }
+        if Phrase.areRunningText(left) || Phrase.areRunningText(right) { return .unrelated }
+        return areValues(left) || areValues(right) ? .field : .level
     }
 
     private func areLevel(_ one: Phrase, _ other: Phrase) -> Bool {
@@ -45,15 +64,9 @@ struct FieldsDrawnDown: LayoutStage {
 
     private func isLabel(_ phrase: Phrase) -> Bool { phrase.line.words.last?.text.last == ":" }
 
-    private func areFields(_ left: [Phrase], _ right: [Phrase]) -> Bool {
-        guard left.count >= Limits.leastRows, !Phrase.areRunningText(left), !Phrase.areRunningText(right) else {
-            return false
-        }
-        return areValues(left) || areValues(right)
-    }
-
     /// Whether they are amounts, dates or the like.
     private func areValues(_ column: [Phrase]) -> Bool {
-        column.share { $0.line.words.share(where: \.hasDigit) > 0.5 } >= Limits.usualShare
+        let values: Int = column.count { $0.line.words.share(where: \.hasDigit) > 0.5 }
+        return values >= Limits.leastRows && Double(values) >= Limits.usualShare * Double(column.count)
     }
 }

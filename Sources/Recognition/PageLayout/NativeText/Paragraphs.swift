@@ -14,7 +14,12 @@ struct Paragraphs: LayoutStage {
         static let leastIndent: Double = 0.5
         /// Lines above and below one that show its right margin. A heading further away may be wider.
         static let marginReach: Int = 3
+        /// Times as many lines must speak for one kind of indent as for the other.
+        static let lead: Int = 2
     }
+
+    /// Which lines of a block's paragraphs are indented.
+    private enum Indents { case firstLines, hanging, uncertain }
 
     /// From one line to the next.
     private struct Step {
@@ -33,19 +38,27 @@ struct Paragraphs: LayoutStage {
     func apply(to page: Page, _ context: LayoutContext) -> Page {
         page.replacingText(in: context.frame) { lines in
             let steps: [Step] = [Step()] + steps(between: lines, context.frame) + [Step()]
-            let isHanging: Bool = hasHangingIndents(steps)
+            let indents: Indents = indents(of: steps)
             let paragraphs: [[Int]] = lines.indices.runs { paragraph, next in
-                !begins(steps[next], before: steps[next + 1], isSecondLine: paragraph.count == 1, isHanging: isHanging)
+                !begins(steps[next], before: steps[next + 1], isSecondLine: paragraph.count == 1, indents)
             }
             return [Region(around: paragraphs.map { Paragraph(lines: $0.map { lines[$0].line }) })]
         }
     }
 
-    /// Whether more sentences run on into an indent than out of one.
-    private func hasHangingIndents(_ steps: [Step]) -> Bool { steps.filter(\.wraps).reduce(0) { $0 + $1.shift } > 0 }
+    private func indents(of steps: [Step]) -> Indents {
+        let inner: [Step] = steps.filter { !$0.isBreak }
+        // The stop of a full line may be that of an abbreviation, so that it counts for both.
+        let firstLines: Int = inner.count { $0.shift < 0 && !$0.hasRoom }
+        let hanging: Int = inner.count { $0.shift < 0 ? !$0.wraps : $0.shift > 0 && !$0.hasStop }
+        if hanging > Limits.lead * firstLines { return .hanging }
+        return firstLines >= Limits.lead * hanging ? .firstLines : .uncertain
+    }
 
-    private func begins(_ step: Step, before next: Step, isSecondLine: Bool, isHanging: Bool) -> Bool {
-        if step.isBreak { return true }
+    private func begins(_ step: Step, before next: Step, isSecondLine: Bool, _ indents: Indents) -> Bool {
+        // A wrong guess would give each entry a line of its neighbour.
+        if step.isBreak || indents == .uncertain { return step.isBreak }
+        let isHanging: Bool = indents == .hanging
         let opening: Int = isHanging ? -1 : 1
         if step.shift == opening { return isHanging || !step.wraps }
         if step.shift == -opening { return step.hasRoom && !isHanging }
@@ -68,7 +81,7 @@ struct Paragraphs: LayoutStage {
             return Step(
                 shift: abs(indent) < least || isCentred ? 0 : indent > 0 ? 1 : -1,
                 hasRoom: margin - upper.box.right > frame.box(lower.line.words[0].box).width + lower.size,
-                hasStop: endsSentence(upper) && lower.line.words[0].text.first?.isLowercase != true,
+                hasStop: endsSentence(upper) && !lower.beginsInLowerCase,
                 isBreak: changesSize || usual > 0 && pitches[index] > Limits.widerPitch * usual)
         }
     }

@@ -4,58 +4,51 @@ import PageModel
 
 struct RuledTables: LayoutStage {
     private enum Limits {
-        /// DrawnRules of one direction. A page with more is a drawing, and crossing them all would take quadratic time.
+        /// Rules of one direction. A page with more is a drawing, and crossing them all would take quadratic time.
         static let ruleCount: Int = 1_000
         /// Rows with text in several cells. One is a frame with a divider.
         static let leastRows: Int = 2
         /// Lines. A cell with more is a column of the page, or the body of a table without rules between its rows.
         static let tallestCell: Int = 25
+        /// Sentences that run on into another cell, from which a grid is no table. One may only seem to.
+        static let tornSentences: Int = 2
+        /// Rows between two rules. A heading of two lines seems to be as many.
+        static let leastStackedRows: Int = 3
     }
 
-    /// DrawnRules that cross or touch each other.
-    private struct Grid {
-        let box: PageBox
-        let horizontal: [PageBox]
-        let vertical: [PageBox]
-
-        /// The rules above and before a phrase, by their positions. A merged cell so has its first row and column.
-        func corner(of phrase: Phrase) -> PagePoint {
-            let (x, y): (Double, Double) = phrase.box.middle
-            return PagePoint(
-                x: vertical.last { $0.left < x && $0.top < y && y < $0.bottom }?.left ?? box.left,
-                y: horizontal.last { $0.top < y && $0.left < x && x < $0.right }?.top ?? box.top)
-        }
-    }
+    private typealias Entry = (phrase: Phrase, column: Int)
 
     func apply(to page: Page, _ context: LayoutContext) -> Page {
         grids(of: context.rules).reduce(page) { page, grid in
-            var outside: Page = page
-            var inside: [Phrase] = []
-            var position: Int?
-            outside.regions = []
+            var (regions, members, position): ([Region], [Phrase], Int?) = ([], [], nil)
             for region in page.regions {
-                guard region.kind == .text, context.frame.box(region.box).intersection(grid.box).area > 0 else {
-                    outside.regions.append(region)
+                guard region.kind == .text, context.frame.box(region.box).intersection(grid).area > 0 else {
+                    regions.append(region)
                     continue
                 }
-                let isInside: (Phrase) -> Bool = { grid.box.contains(middleOf: $0.box) }
-                for run in region.phrases(in: context.frame).runs(while: { isInside($0[0]) == isInside($1) }) {
-                    if isInside(run[0]) {
-                        inside += run.flatMap { cut($0, context) }
-                        position = position ?? outside.regions.count
+                let isInside: (Phrase) -> Bool = { grid.contains(middleOf: $0.box) }
+                let runs: [[Phrase]] = region.phrases(in: context.frame).runs { isInside($0[0]) == isInside($1) }
+                for (index, run) in runs.enumerated() {
+                    // What is drawn between its cells, and stands beside them, is a column without rules.
+                    let isBetween: Bool = index > 0 && index + 1 < runs.count
+                    let isBeside: Bool = run.allSatisfy { (grid.top...grid.bottom).contains($0.box.middle.y) }
+                    if isInside(run[0]) || isBetween && isBeside {
+                        members += run
+                        position = position ?? regions.count
                     } else {
-                        outside.regions.append(Region(run))
+                        regions.append(Region(run))
                     }
                 }
             }
-            guard let position, let table = table(of: inside, in: grid) else { return page }
-            outside.regions.insert(table, at: position)
-            return outside
+            guard let position, let table = table(of: members, in: grid, context.rules) else { return page }
+            var changed: Page = page
+            changed.regions = regions[..<position] + [table] + regions[position...]
+            return changed
         }
     }
 
-    /// The smallest first, so that a table within a frame is found before the frame.
-    private func grids(of rules: DrawnRules) -> [Grid] {
+    /// The boxes around rules that cross or touch. The smallest first, so that a table within a frame is found before the frame.
+    private func grids(of rules: DrawnRules) -> [PageBox] {
         let (horizontal, vertical): ([PageBox], [PageBox]) = (rules.horizontal, rules.vertical)
         guard max(horizontal.count, vertical.count) <= Limits.ruleCount else { return [] }
         var sets = DisjointSets(count: horizontal.count + vertical.count)
@@ -66,60 +59,94 @@ struct RuledTables: LayoutStage {
                 if shared.width >= 0, shared.height >= 0 { sets.join(row, horizontal.count + column) }
             }
         }
-        let grids: [Grid] = sets.groups.compactMap { members in
+        let grids: [PageBox] = sets.groups.compactMap { members in
             let across: [PageBox] = members.filter { $0 < horizontal.count }.map { horizontal[$0] }
             let down: [PageBox] = members.dropFirst(across.count).map { vertical[$0 - horizontal.count] }
             guard let first = across.first else { return nil }
             let box: PageBox = (across + down).reduce(first) { $0.union($1) }
             let inner: PageBox = box.grown(-DrawnRules.tolerance, -DrawnRules.tolerance)
-            return down.contains(where: inner.contains(middleOf:))
-                ? Grid(box: box, horizontal: across, vertical: down) : nil
+            return down.contains(where: inner.contains(middleOf:)) ? box : nil
         }
-        return grids.sorted { $0.box.area < $1.box.area }
+        return grids.sorted { $0.area < $1.area }
     }
 
-    /// Divides a phrase where a rule runs between its words.
-    private func cut(_ phrase: Phrase, _ context: LayoutContext) -> [Phrase] {
-        let parts: [[Word]] = phrase.line.words.runs { part, next in
-            let (one, other) = (context.frame.box(part[part.count - 1].box), context.frame.box(next.box))
-            let gap: PageBox = one.intersection(other).grown(-DrawnRules.tolerance / 2, 0)
-            return !context.rules.divide(gap.right, from: gap.left, at: phrase.box.middle.y)
+    /// The positions of the rules before and above a phrase. A merged cell so has its first column and row.
+    private func corner(of phrase: Phrase, in grid: PageBox, _ rules: DrawnRules) -> PagePoint {
+        let (x, y): (Double, Double) = phrase.box.middle
+        let isOutside: Bool = !grid.contains(middleOf: phrase.box)
+        let before: PageBox? = rules.vertical.last { $0.left < x && $0.top < y && y < $0.bottom }
+        let above: PageBox? = rules.horizontal.last { rule in
+            rule.top < y && (isOutside ? rule.intersection(grid).width > 0 : rule.left < x && x < rule.right)
         }
-        return parts.count == 1 ? [phrase] : parts.map { Phrase(phrase.line.with($0), in: context.frame) }
+        return PagePoint(
+            x: x < grid.left ? -.infinity : max(before?.left ?? grid.left, x > grid.right ? grid.right : grid.left),
+            y: max(above?.top ?? grid.top, grid.top))
     }
 
-    private func table(of phrases: [Phrase], in grid: Grid) -> Region? {
-        let corners: [PagePoint] = phrases.map(grid.corner)
+    private func table(of phrases: [Phrase], in grid: PageBox, _ rules: DrawnRules) -> Region? {
+        var corners: [PagePoint] = phrases.map { corner(of: $0, in: grid, rules) }
+        // A rule that a row lacks still divides it, if it has a gap there.
+        let edges: [Double] = rules.vertical.filter { $0.intersection(grid).height > 0 }.map(\.left)
+        for (index, neighbour) in Phrase.leftNeighbours(in: phrases).enumerated() {
+            guard let neighbour, case let next = edges.partitionPoint(where: { $0 > phrases[index].box.left }),
+                next > 0,
+                edges[next - 1] > phrases[neighbour].box.right,
+                phrases[index].box.left - phrases[neighbour].box.right > phrases[index].size / 2
+            else { continue }
+            corners[index].x = max(corners[index].x, edges[next - 1])
+        }
+        // So does one that a column lacks, for phrases that were drawn as one line.
+        for line in phrases.indices.runs(while: { phrases[$1].sharesRow(with: phrases[$1 - 1]) }) {
+            let top: Double = line.map { corners[$0].y }.max() ?? grid.top
+            for index in line { corners[index].y = top }
+        }
         let (lefts, tops): ([Double], [Double]) = (Set(corners.map(\.x)).sorted(), Set(corners.map(\.y)).sorted())
-        var rows = [[[Phrase]]](repeating: Array(repeating: [], count: lefts.count), count: tops.count)
+        var bands = [[Entry]](repeating: [], count: tops.count)
         for (phrase, corner) in zip(phrases, corners) {
-            rows[tops.partitionPoint { $0 >= corner.y }][lefts.partitionPoint { $0 >= corner.x }].append(phrase)
+            bands[tops.partitionPoint { $0 >= corner.y }].append((phrase, lefts.partitionPoint { $0 >= corner.x }))
         }
-        rows = rows.flatMap(records)
+        let rows: [[[Phrase]]] = bands.flatMap { records(in: $0, columnCount: lefts.count) }
         guard rows.count(where: { $0.count { !$0.isEmpty } > 1 }) >= Limits.leastRows,
-            rows.joined().allSatisfy({ $0.count <= Limits.tallestCell })
+            rows.joined().allSatisfy({ $0.count <= Limits.tallestCell }), !tearsSentences(of: phrases, rows)
         else { return nil }
         return Region(rows: rows)
     }
 
-    /// The rows between two rules: one, unless numbers stand below each other, which no cell's text does.
-    private func records(in cells: [[Phrase]]) -> [[[Phrase]]] {
+    /// Whether rows separate the lines of sentences. The rules are then those of a form, or the frame of a page.
+    private func tearsSentences(of drawn: [Phrase], _ rows: [[[Phrase]]]) -> Bool {
+        let firsts: Set<PageBox> = Set(rows.joined().compactMap(\.first?.box))
+        let torn: Int = zip(drawn, drawn.dropFirst()).count { above, line in
+            let wraps: Bool = line.box.top > above.box.bottom && line.box.top - above.box.bottom < line.size
+            let isBeneath: Bool = line.box.intersection(above.box).width > 0
+            return wraps && isBeneath && line.continuesSentence && firsts.contains(line.box)
+        }
+        return torn >= Limits.tornSentences
+    }
+
+    /// The rows between two rules. They are several if they were drawn so, or if numbers stand below each other.
+    private func records(in band: [Entry], columnCount: Int) -> [[[Phrase]]] {
+        var cells = [[Phrase]](repeating: [], count: columnCount)
+        for (phrase, column) in band { cells[column].append(phrase) }
         let lines: [[[Phrase]]] = cells.map(\.sortedRows)
         let stacked: [[[Phrase]]] = lines.filter { $0.count > 1 }
-        guard stacked.count > 1, let key = stacked.filter(areNumbers).max(by: { $0.count < $1.count }) else {
-            return [lines.map { Array($0.joined()) }]
+        let numbers: [[Phrase]] = stacked.filter(areNumbers).max { $0.count < $1.count } ?? []
+        let returns: Int = zip(band, band.dropFirst()).count {
+            $1.column < $0.column && $1.phrase.box.top > $0.phrase.box.bottom
         }
-        var rows = [[[Phrase]]](repeating: cells.map { _ in [] }, count: key.count)
+        guard stacked.count > 1, !numbers.isEmpty || returns + 1 >= Limits.leastStackedRows else { return [cells] }
+        let keys: [[Phrase]] = lines[0].filter { !$0[0].beginsInLowerCase }
+        let starts: [[Phrase]] = Array((numbers + keys).joined()).sortedRows
+        var rows = [[[Phrase]]](repeating: cells.map { _ in [] }, count: max(starts.count, 1))
         for (column, cell) in lines.enumerated() {
             for line in cell {
-                rows[max(key.partitionPoint { $0[0].box.top > line[0].box.bottom } - 1, 0)][column] += line
+                rows[max(starts.partitionPoint { $0[0].box.top > line[0].box.bottom } - 1, 0)][column] += line
             }
         }
         return rows
     }
 
     private func areNumbers(_ lines: [[Phrase]]) -> Bool {
-        let numbers: Int = lines.count { $0.allSatisfy { $0.line.words.allSatisfy { !$0.beginsWithLetter } } }
-        return numbers > 2 && 2 * numbers > lines.count
+        let numbers: Int = lines.count { $0[0].line.words.allSatisfy { !$0.beginsWithLetter } }
+        return numbers >= Limits.leastStackedRows && 2 * numbers > lines.count
     }
 }

@@ -1,0 +1,78 @@
+// The cells of the tables in a PDF's own text.
+
+import PageLayout
+import PageModel
+import TestHarness
+import Testing
+
+@Suite(.computes) struct NativeTableTests {
+    let rows =
+        [["Owner", "Boat", "Tons", "Dues"], ["Baines", "Petrel", "", "125.50"]]
+        + (1...4).map { ["Ellery", "Puffin", "4\($0)", "61\($0).75"] }
+    let lefts = [2.0, 10, 18, 26]
+    var page = NativePage()
+
+    @Test(arguments: [PageLayout.Mode.structured, .rowsAndTables], [false, true])
+    mutating func `aligned columns between paragraphs are a table, with its empty cells`(
+        mode: PageLayout.Mode, byColumn: Bool
+    ) {
+        page.draw(NativePage.prose("above", 3), 2, 2)
+        page.draw(rows: rows, at: lefts, 7, byColumn: byColumn)
+        page.draw(NativePage.prose("below", 3), 2, 17)
+        #expect(page.arranged(mode).tables == [rows])
+        #expect(page.arranged(mode).regions.map(\.kind) == [.text, .table, .text])
+    }
+
+    @Test mutating func `without tables, rows are lines`() {
+        page.draw(rows: rows, at: lefts, 7)
+        #expect(page.arranged().tables.isEmpty && page.arranged().lineTexts[1] == "Baines Petrel 125.50")
+    }
+
+    @Test(arguments: [false, true])
+    mutating func `cells of several lines stay in their rows`(isRuled: Bool) {
+        let rows = (1...4).map { ["\($0) May", "Adam Miller/of this parish", $0 == 2 ? "Anna/Stone/Leeds" : "Anna"] }
+        page.draw(rows: rows, at: [2, 10, 22], 5, pitch: 4)
+        if isRuled { page.grid(xs: [1, 9, 21, 30], ys: [3.5, 7.9, 11.9, 15.9, 19.9]) }
+        #expect(page.arranged(.structured).tables == [rows])
+    }
+
+    @Test mutating func `rules order cells that are drawn in any order`() {
+        page.draw(rows: rows, at: lefts, 7)
+        page.phrases.reverse()
+        page.grid(xs: [1, 9, 17, 25, 33], ys: (0...6).map { 5.9 + 1.5 * Double($0) })
+        #expect(page.arranged(.structured).tables == [rows])
+    }
+
+    @Test(arguments: [false, true])
+    mutating func `a body without rules between its rows is divided into them`(byColumn: Bool) {
+        page.draw(rows: rows, at: lefts, 7, byColumn: byColumn)
+        page.grid(xs: [1, 9, 17, 25, 33], ys: [5.9, 7.4, 16])
+        #expect(page.arranged(.structured).tables == [rows])
+    }
+
+    @Test mutating func `a rule divides cells that are only a space apart`() {
+        page.draw(["1851 1861", "1200 1400"], 2, 5)
+        page.grid(xs: [1.5, 4.2, 7], ys: [4, 5.3, 6.6])
+        #expect(page.arranged(.structured).tables == [[["1851", "1861"], ["1200", "1400"]]])
+    }
+
+    @Test mutating func `a debit and a credit under one date stay two rows`() {
+        let rows = (1...3).flatMap { [["\($0) May", "Transfer", "", "7.50"], ["", "Cheque", "8.00", ""]] }
+        page.draw(rows: rows, at: lefts, 5)
+        #expect(page.arranged(.structured).tables == [rows])
+    }
+
+    @Test mutating func `a numbered list is no table`() {
+        page.draw(rows: (1...5).map { ["\($0).", "Repairs to the pier"] }, at: [2, 5], 5)
+        #expect(page.arranged(.structured).tables.isEmpty)
+    }
+
+    @Test mutating func `columns of prose within a frame are no table`() {
+        let columns = [NativePage.prose("left", 30), NativePage.prose("right", 30)]
+        page.draw(columns[0], 2, 5)
+        page.draw(columns[1], 24, 5)
+        page.grid(xs: [1, 23, 45], ys: [3, 42])
+        let arranged = page.arranged(.structured)
+        #expect(arranged.tables.isEmpty && arranged.lineTexts == columns.flatMap(\.self))
+    }
+}
