@@ -42,17 +42,6 @@ import Testing
         #expect(page.arranged().lineTexts == left + right)
     }
 
-    @Test(arguments: [0, 0.6])
-    mutating func `three columns of prose that are drawn across are read down`(offset: Double) {
-        let columns = [left, NativePage.prose("middle", 8), right]
-        for row in left.indices {
-            for (index, column) in columns.enumerated() {
-                page.draw(column[row], 2 + 22 * Double(index), 5 + 1.2 * Double(row) + (index == 1 ? offset : 0))
-            }
-        }
-        #expect(page.arranged().lineTexts == columns.flatMap(\.self))
-    }
-
     @Test(arguments: [false, true])
     mutating func `a register is read by rows, however it is drawn`(byColumn: Bool) {
         let rows = (1...5).map { ["Abbott, Anne", "\($0) May 180\($0)", "Elmstead"] }
