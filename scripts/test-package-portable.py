@@ -283,7 +283,7 @@ class PortableTests(unittest.TestCase):
         node = Path("/proc", outside("a/lock").read_text().strip())
         workers = [Path("/proc", pid) for file in node.glob("task/*/children") for pid in file.read_text().split()]
         self.assertEqual(((node / "comm").read_text(), len(workers)), ("ocr-node\n", 1))
-        until("the worker has its libraries", lambda: "UTF-16.so" in (workers[0] / "maps").read_text())
+        until("the worker has its libraries", lambda: "Seccomp:\t2" in (workers[0] / "status").read_text())
         libraries = re.findall(r" (/.*\.so[.\d]*)$", (workers[0] / "maps").read_text(), re.MULTILINE)
         own = (str(outside(PREFIX)), str(outside(".local")))
         self.assertEqual({path for path in libraries if not path.startswith(own)}, set())

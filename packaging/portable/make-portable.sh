@@ -63,7 +63,7 @@ carry_libraries() {
     mkdir "$runtime/loader"
     ln -s ../ld.so "$runtime/loader/ocr-node"
 
-    # Poppler converts text to UTF-16, and libarchive needs a Unicode locale for the names of members.
+    # Lists of files may be in UTF-16, and libarchive needs a Unicode locale for the names of members.
     carry "$runtime/gconv" "$system/gconv/UTF-16.so"
     printf 'module %s UTF-16 1\n' 'UTF-16// INTERNAL' 'INTERNAL UTF-16//' 'UTF-16LE// INTERNAL' 'INTERNAL UTF-16LE//' \
         'UTF-16BE// INTERNAL' 'INTERNAL UTF-16BE//' >"$runtime/gconv/gconv-modules"
