@@ -16,8 +16,10 @@ namespace {
 constexpr size_t glyph_limit = 500'000, shape_limit = 20'000;
 // Characters of one glyph or /ActualText.
 constexpr size_t text_limit = 256;
-// Shares of an em: the usual and the credible height of a font's taller glyphs, and the usual advance.
-constexpr double usual_height = 0.7, least_height = 0.55, greatest_height = 1.1, usual_advance = 0.6;
+// Shares of an em: the usual height of a font's taller glyphs, the usual advance, and the error of an estimate.
+constexpr double usual_height = 0.7, usual_advance = 0.6, em_slack = 0.25;
+// Distinct glyphs from which a font is an alphabet.
+constexpr size_t alphabet_count = 8;
 
 // Of a text string (ISO 32000-1 §7.9.2.2).
 std::vector<uint32_t> characters_of(const std::string &bytes) {
@@ -38,6 +40,8 @@ struct Font {
     std::shared_ptr<GfxFont> font;
     // The index of each code's shape.
     std::map<CharCode, int> shapes;
+    // The operators that draw it mirrored, less the others.
+    long mirrored_balance = 0;
 };
 
 class GlyphDevice : public pdf::MarkDevice {
@@ -99,6 +103,7 @@ private:
         const double size = state->getFontSize();
         on_page(size * state->getHorizScaling(), 0, style.along_x, style.along_y);
         on_page(0, size, style.up_x, style.up_y);
+        fonts[font].mirrored_balance += style.along_x * style.up_y > style.along_y * style.up_x ? 1 : -1;
         style.spacing = size != 0 ? state->getCharSpace() / size : 0;
         style.paint = paint_of(state);
         style.colour = colour_of(state, (state->getRender() & 3) == 1);
@@ -136,58 +141,72 @@ private:
     int span = -1;
 };
 
-// A Type 3 font may use any unit, so its em in text space is estimated from its glyphs. It is negative if they are
-// upside down.
-double em_of(PDFDoc &document, const Font &font, const std::vector<pdf_shape> &shapes) {
-    if (font.font->getType() != fontType3) return 1;
+// The value below which a share of the weights lies. There is at least one.
+double quantile(std::vector<std::pair<double, size_t>> weighted, double share) {
+    std::sort(weighted.begin(), weighted.end());
+    double rest = 0;
+    for (const auto &[value, weight] : weighted) rest += share * static_cast<double>(weight);
+    for (const auto &[value, weight] : weighted) {
+        rest -= static_cast<double>(weight);
+        if (rest <= 0) return value;
+    }
+    return weighted.back().first;
+}
+
+// A Type 3 font may use any unit, origin and direction, so its metrics are estimated from the glyphs that are used most.
+pdf::FontMetrics metrics_of(PDFDoc &document, const Font &font, const std::vector<pdf_shape> &shapes, const std::vector<size_t> &uses) {
+    if (font.font->getType() != fontType3) return {};
     // Strokes count as at least one pixel wide.
     constexpr double scale = 100, origin = 5e5;
-    double rise = 0;
-    std::vector<double> advances, extents;
-    for (const auto &[code, shape] : font.shapes) {
+    const double sign = font.mirrored_balance > 0 ? -1 : 1;
+    std::vector<std::pair<double, size_t>> advances, extents, feet;
+    for (const auto &[code, index] : font.shapes) {
         pdf::PageDrawing parts;
         GlyphDevice device(parts);
-        pdf::run_glyph(document, device, static_cast<Gfx8BitFont &>(*font.font), code, scale, scale, origin, origin);
+        pdf::run_glyph(document, device, static_cast<Gfx8BitFont &>(*font.font), code, scale, sign * scale, origin, origin);
         std::vector<double> heights;
         for (const pdf_mark &mark : parts.marks) heights.insert(heights.end(), {mark.box.top, mark.box.bottom});
-        for (const pdf_glyph &part : parts.glyphs)
-            heights.insert(heights.end(), {part.y, part.y + usual_height * part.up_y});
+        for (const pdf_glyph &part : parts.glyphs) heights.insert(heights.end(), {part.y, part.y + usual_height * part.up_y});
         if (heights.empty()) continue;
         const auto [low, high] = std::minmax_element(heights.begin(), heights.end());
-        extents.push_back((*high - *low) / scale);
-        rise += *high + *low - 2 * origin;
-        advances.push_back(shapes[static_cast<size_t>(shape)].advance);
+        const auto shape = static_cast<size_t>(index);
+        extents.emplace_back((*high - *low) / scale, uses[shape]);
+        feet.emplace_back((*low - origin) / scale, uses[shape]);
+        advances.emplace_back(shapes[shape].advance, uses[shape]);
     }
-    if (advances.empty()) return 1;
-    std::sort(advances.begin(), advances.end());
-    std::sort(extents.begin(), extents.end());
-    const double tall = extents[3 * extents.size() / 4];
-    const double estimate = std::max(tall / usual_height, advances[advances.size() / 4] / usual_advance);
-    const bool is_credible = estimate * usual_height >= least_height && estimate * usual_height <= greatest_height;
-    const double em = is_credible || !(estimate > 0) ? 1 : estimate;
-    return rise < 0 ? -em : em;
+    if (extents.empty()) return {sign, 0};
+    const double estimate = std::max(quantile(extents, 0.8) / usual_height, quantile(advances, 0.25) / usual_advance);
+    const double em = !(estimate > 0) || std::abs(estimate - 1) <= em_slack ? 1 : estimate;
+    const double foot = quantile(feet, 0.5);
+    // A few signs do not show where the baseline is.
+    const bool is_raised = feet.size() >= alphabet_count && std::abs(foot) > em_slack * em;
+    return {sign * em, is_raised ? sign * foot : 0};
 }
 
 // Draws the shapes that are painted somewhere, and gives all lengths in the true em of their font.
 void finish(PDFDoc &document, const std::vector<Font> &fonts, pdf::PageDrawing &drawing) {
     if (drawing.glyphs.empty()) return;
+    std::vector<size_t> uses(drawing.shapes.size());
     std::vector<bool> is_painted(drawing.shapes.size());
     for (const pdf_glyph &glyph : drawing.glyphs) {
+        uses[static_cast<size_t>(glyph.shape)] += 1;
         if (glyph.paint != PDF_PAINT_NONE) is_painted[static_cast<size_t>(glyph.shape)] = true;
     }
     pdf::ShapeDevice device(document);
-    std::vector<double> ems;
+    std::vector<pdf::FontMetrics> metrics;
     for (const Font &font : fonts) {
-        const double em = ems.emplace_back(em_of(document, font, drawing.shapes));
+        const pdf::FontMetrics own = metrics.emplace_back(metrics_of(document, font, drawing.shapes, uses));
         for (const auto &[code, index] : font.shapes) {
             pdf_shape &shape = drawing.shapes[static_cast<size_t>(index)];
-            shape.advance /= std::abs(em);
+            shape.advance /= std::abs(own.em);
             if (!is_painted[static_cast<size_t>(index)]) continue;
-            shape.ink = drawing.pixels.emplace_back(device.draw(font.font, code, em, shape)).data();
+            shape.ink = drawing.pixels.emplace_back(device.draw(font.font, code, own, shape)).data();
         }
     }
     for (pdf_glyph &glyph : drawing.glyphs) {
-        const double em = ems[static_cast<size_t>(drawing.shapes[static_cast<size_t>(glyph.shape)].font)];
+        const auto [em, baseline] = metrics[static_cast<size_t>(drawing.shapes[static_cast<size_t>(glyph.shape)].font)];
+        glyph.x += baseline * glyph.up_x;
+        glyph.y += baseline * glyph.up_y;
         glyph.along_x *= std::abs(em);
         glyph.along_y *= std::abs(em);
         glyph.up_x *= em;

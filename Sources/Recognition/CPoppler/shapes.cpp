@@ -1,6 +1,7 @@
 #include "shapes.h"
 
 #include <Gfx.h>
+#include <splash/Splash.h>
 #include <splash/SplashBitmap.h>
 
 #include <algorithm>
@@ -40,14 +41,15 @@ ShapeDevice::ShapeDevice(PDFDoc &document)
     setFreeTypeHinting(false, false);
     startDoc(&document);
     PaperDevice::startPage(1, &state, document.getXRef());
+    // On transparent paper, the colour of a pixel would not tell how much ink it has.
+    SplashColor white = {0xFF};
+    getSplash()->clear(white, 0xFF);
 }
 
-std::vector<uint8_t> ShapeDevice::draw(const std::shared_ptr<GfxFont> &font, CharCode code, double em,
-                                       pdf_shape &shape) {
+std::vector<uint8_t> ShapeDevice::draw(const std::shared_ptr<GfxFont> &font, CharCode code, FontMetrics metrics, pdf_shape &shape) {
     if (font->getType() == fontType3) {
-        const double scale = static_cast<double>(PDF_SHAPE_EM) / em;
-        run_glyph(document, *this, static_cast<Gfx8BitFont &>(*font), code, std::abs(scale), -scale, origin_x,
-                  origin_y);
+        const double scale = static_cast<double>(PDF_SHAPE_EM) / metrics.em;
+        run_glyph(document, *this, static_cast<Gfx8BitFont &>(*font), code, std::abs(scale), -scale, origin_x, origin_y + scale * metrics.baseline);
         state.setFont(nullptr, 0);
         return take_ink(shape);
     }

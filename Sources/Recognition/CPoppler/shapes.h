@@ -12,13 +12,19 @@ namespace pdf {
 void run_glyph(PDFDoc &document, OutputDev &device, Gfx8BitFont &font, CharCode code, double scale_x, double scale_y,
                double x, double y);
 
+// In text space. Only those of a Type 3 font differ from the defaults.
+struct FontMetrics {
+    // Negative if the glyphs are upside down there.
+    double em = 1;
+    double baseline = 0;
+};
+
 class ShapeDevice : public PaperDevice<> {
 public:
     explicit ShapeDevice(PDFDoc &document);
 
-    // Returns the ink of a glyph row by row, and sets the bounds of `shape`. `em` is the font's em in text space, and
-    // negative if its glyphs are upside down there.
-    std::vector<uint8_t> draw(const std::shared_ptr<GfxFont> &font, CharCode code, double em, pdf_shape &shape);
+    // Returns the ink of a glyph row by row, and sets the bounds of `shape`.
+    std::vector<uint8_t> draw(const std::shared_ptr<GfxFont> &font, CharCode code, FontMetrics metrics, pdf_shape &shape);
 
     // The procedure of a glyph is run like a form, without poppler's cache of Type 3 glyphs.
     void type3D0(GfxState * /*state*/, double /*x*/, double /*y*/) override {}

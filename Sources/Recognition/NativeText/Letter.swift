@@ -141,7 +141,7 @@ extension PageDrawing {
         return Letter(
             glyph: index, shape: Int(glyph.shape), origin: origin, direction: direction,
             up: height > 0 ? normal : -normal, size: abs(height), width: width,
-            advance: advances[Int(glyph.shape)] * width, spacing: glyph.spacing * width, isVertical: isVertical)
+            advance: advances[Int(glyph.shape)] * width, spacing: (glyph.spacing * width * 100).rounded() / 100, isVertical: isVertical)
     }
 
     /// Whether no earlier letter has the same text in the same spot. If so, it is noted as the next of `letters`.
@@ -163,9 +163,10 @@ extension PageDrawing {
 
     private func isCopy(_ letter: Letter, of other: Letter) -> Bool {
         let step = letter.origin - other.origin
-        let isInSameSpot =
-            abs((step * other.direction).sum()) <= Rules.copyShift * other.advance
-            && abs((step * other.up).sum()) <= Rules.copyRise * other.size
+        let (shift, rise) = (abs((step * other.direction).sum()), abs((step * other.up).sum()))
+        // A doubled letter follows on the same baseline, and a shadow falls to the side and down.
+        let reach = max(Rules.copyShift * other.advance, min(2 * rise, Rules.copyRise * other.size))
+        let isInSameSpot = shift <= reach && rise <= Rules.copyRise * other.size
         return isInSameSpot && abs(letter.size - other.size) <= Rules.copyRise * other.size
             && shapes[letter.shape].text == shapes[other.shape].text
     }

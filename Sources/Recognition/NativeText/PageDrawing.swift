@@ -45,6 +45,7 @@ package struct GlyphShape: Sendable {
         text = shape.text.scalars
         isBlank = ink.isEmpty && text.allSatisfy { $0.isBlank || $0.isMeaningless }
         if text == ["\u{AD}"], !isBlank { text = ["-"] }
+        if !isBlank { text.removeAll(where: \.properties.isWhitespace) }
     }
 
     /// Whether it is drawn, but the font names no character for it.

@@ -66,11 +66,11 @@ package struct PageText {
         self.check = check
     }
 
-    /// A symbol for private use that stands alone is a bullet or the like, and no fault.
+    /// A symbol for private use is a bullet or the like, and stays as it is.
     private func lacksCharacter(_ word: LetterRun) -> Bool {
         word.contains { letter in
             let shape = drawing.shapes[letter.shape]
-            let isSymbol = word.count == 1 && shape.text.first?.properties.generalCategory == .privateUse
+            let isSymbol = shape.text.first?.properties.generalCategory == .privateUse
             return letter.actualText == nil && shape.isUnmapped && !isSymbol
         }
     }
@@ -102,13 +102,12 @@ package struct PageText {
         if source == .nativeText, run.contains(where: { check?.corrections[$0.shape] != nil }) {
             word = Word(text: "", box: box, source: .tesseract)
         }
-        if lacksCharacter(run) { word.confidence = Self.unmappedConfidence }
+        guard lacksCharacter(run) else { return (word, run.map(drawing.text).filter { !$0.isEmpty }) }
+        word.confidence = Self.unmappedConfidence
         let letters = run.map { letter in
-            drawing.text(of: letter).filter {
-                !$0.properties.isWhitespace && (!$0.isMeaningless || $0.properties.generalCategory == .privateUse)
-            }
+            letter.actualText == nil && drawing.shapes[letter.shape].isUnmapped ? ["\u{FFFD}"] : drawing.text(of: letter)
         }
-        return (word, letters.filter { !$0.isEmpty })
+        return (word, letters.joined().allSatisfy { $0 == "\u{FFFD}" } ? [] : letters.filter { !$0.isEmpty })
     }
 
     /// Words are divided again, because a comma or a bracket may stand beside another word than the one that it follows.

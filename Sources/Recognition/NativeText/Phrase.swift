@@ -117,7 +117,7 @@ extension PageDrawing {
             guard spacing > 0, spacing <= Rules.widestTracking, run.count + 1 >= Rules.spacedCount,
                 run.map({ gaps[$0] }).median > spacing / 2
             else { continue }
-            for index in run { tracking[index] = spacing }
+            for index in run where letters[index + 1].spacing == first.spacing { tracking[index] = spacing }
         }
         func isLetter(_ index: Int) -> Bool { shapes[letters[index].shape].text.allSatisfy(\.isLetter) }
         let wide = gaps.indices.filter { gaps[$0] - tracking[$0] > Rules.wordGap / 2 && isLetter($0) && isLetter($0 + 1) }

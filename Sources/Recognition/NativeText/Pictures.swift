@@ -22,6 +22,8 @@ private enum Rules {
     static let wordPointCount: Int = 24
     /// A picture is at least so high and wide.
     static let leastSide: Double = 5
+    /// Around a picture. Recognition drops letters that touch the edge.
+    static let margin: Double = 4
     /// Beyond this number, all pictures of a page are read as one.
     static let pictureLimit: Int = 8
     /// Cells along a side of the page.
@@ -43,7 +45,7 @@ extension PageDrawing {
             let hasOutlines = cluster.reduce(0) { $0 + Int($1.point_count) } >= Rules.wordPointCount
             let density = cluster.reduce(hasOutlines ? 1 : 0) { max($0, $1.density) }
             if density > 0, min(box.width, box.height) >= Rules.leastSide * point {
-                found.append(Picture(box: box.grown(point, point).intersection(sheet), density: density))
+                found.append(Picture(box: box.grown(Rules.margin * point, Rules.margin * point).intersection(sheet), density: density))
             }
         }
         var pictures: [Picture] = []

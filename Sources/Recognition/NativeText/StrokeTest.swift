@@ -10,10 +10,10 @@ package struct StrokeTest {
         /// The same at the edge of a stroke, and the rows of a whole scan in which such edges are counted.
         static let edgeContrast: Int = 64
         static let sampleRowCount: Double = 150
-        /// The strokes that a line through the middle of a word crosses for each of its letters.
+        /// The strokes that the best line through a word crosses for each of its letters.
         static let strokesPerLetter: ClosedRange<Double> = 0.6...4.5
         /// The heights of those lines, as shares of the word's box from its top.
-        static let crossings: [Double] = [0.4, 0.52, 0.64]
+        static let crossings: [Double] = [0.25, 0.35, 0.5, 0.65, 0.78]
         /// A word is cut into parts of about so many letters, most of which must have strokes.
         static let partLength: Int = 2
         static let coveredShare: Double = 0.7
