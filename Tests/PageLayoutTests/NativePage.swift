@@ -98,7 +98,3 @@ extension Page {
         }
     }
 }
-
-extension Line {
-    var text: String { words.map(\.text).joined(separator: " ") }
-}

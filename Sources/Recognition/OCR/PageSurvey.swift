@@ -11,8 +11,6 @@ final class PageSurvey {
     let handle: OpaquePointer
     /// Nil for a page that is not set in columns, or where they are not sought.
     private(set) var regions: PageRegions?
-    /// In which `regions` were found.
-    private(set) var dividedInk: PageInk?
     /// Whether the page lies sideways and shows columns once it is rotated.
     var hasColumnsWhenRotated: Bool = false
     /// For each column of pixels, if this is the survey of a dewarped copy.
@@ -47,7 +45,7 @@ final class PageSurvey {
                     count: $0.count))
         }
         guard isSet else { throw Self.noMemory }
-        (regions, dividedInk) = (found, ink)
+        regions = found
     }
 
     deinit { ocr_survey_free(handle) }
@@ -99,7 +97,7 @@ final class PageSurvey {
     func image(withoutTables: Bool) -> OpaquePointer { ocr_survey_image(handle, withoutTables) }
 
     /// In level coordinates.
-    func rules(areVertical: Bool) -> [PageInk.Rule] {
+    private func rules(areVertical: Bool) -> [PageInk.Rule] {
         copied(ocr_rule()) { ocr_survey_strokes(handle, areVertical, $0, $1) }
             .map { PageInk.Rule(begin: $0.begin, end: $0.end, atBegin: $0.at_begin, atEnd: $0.at_end) }
     }

@@ -90,7 +90,9 @@ extension Recogniser {
         }
         let findsLayout: Bool = try withEngine(context) { $0.seeksColumns(context.profile) }
         var best: BestReading = try firstReading(&page, context, seeksColumns: findsLayout)
-        if let regions = best.survey.regions, regions.areFields(by: try best.reading.model().layout(in: best.survey)) {
+        if let regions = best.survey.regions, case let words = try best.reading.model(),
+            regions.areFields(in: words, level: words.level(in: best.survey))
+        {
             best = try firstReading(&page, context, seeksColumns: false)
             best.count += 1
         }
@@ -103,7 +105,7 @@ extension Recogniser {
             omission = omission ?? error
         }
         var words: Page = try best.reading.model()
-        if findsLayout { words = try arranged(words, by: best.survey, of: page) }
+        if findsLayout { words = words.arranged(by: best.survey) }
         best.survey.restoreCurl(of: &words)
         let enhancement = PageEnhancement(
             scale: best.pass.scale ?? 1, readings: best.count, droppedLines: Int(best.reading.page.dropped_line_count))
@@ -150,7 +152,8 @@ extension Recogniser {
         throws(Failure)
     {
         guard let regions = best.survey.regions else { return }
-        for region in regions.crossed(by: try best.reading.model().layout(in: best.survey)) {
+        let words: Page = try best.reading.model()
+        for region in regions.crossed(in: words, level: words.level(in: best.survey)) {
             guard let body = regions.bodies[region] else { continue }
             let column = ocr_column(
                 region: Int32(region),
@@ -241,8 +244,7 @@ extension Recogniser {
         // Not `isBeaten`: curved cells share no baseline, so only the straight ones would count as separated.
         guard reading.page.score >= Rules.dewarpedMargin * max(best.reading.page.score, 0) else { return }
         // Straightening can shift the columns of a table against each other, and turn stacked letters into a rule.
-        guard try reading.model().layout(in: survey).loseNothing(of: best.reading.model().layout(in: best.survey))
-        else { return }
+        guard try reading.model().losesNothing(of: best.reading.model()) else { return }
         (best.reading, best.pass, best.survey) = (reading, pass, survey)
     }
 

@@ -64,7 +64,14 @@ package enum PageLayout {
             part.regions = [Region(lines: lines)]
             return run(stages(mode), on: part, LayoutContext(frame: frame, rules: DrawnRules(rules, in: frame))).regions
         }
-        arranged.regions += page.regions.filter(\.paragraphs.isEmpty)
+        let language: String? = page.regions.first?.paragraphs.first?.language
+        for region in arranged.regions.indices {
+            for index in arranged.regions[region].paragraphs.indices {
+                arranged.regions[region].paragraphs[index].language = language
+            }
+        }
+        arranged.regions += page.regions.filter { !$0.hasWords }
+        arranged.tidy()
         return arranged
     }
 
@@ -75,9 +82,12 @@ package enum PageLayout {
     ///   - level: the direction of its lines, which the coordinates of `columns` follow.
     package static func arrange(scan page: Page, columns: PageRegions?, level: PagePoint) -> Page {
         let frame = TextFrame(along: level, isMirrored: page.lines.areRightToLeft)
-        return run(
-            scanStages, on: page.replacingLines { $0.filter { !$0.words.isEmpty } },
-            LayoutContext(frame: frame, columns: columns))
+        let given: Page = page.replacingLines { $0.filter { !$0.words.isEmpty } }
+        var arranged: Page = run(scanStages, on: given, LayoutContext(frame: frame, columns: columns))
+        // A page that nothing has changed keeps Tesseract's own outputs.
+        guard arranged != given else { return page }
+        arranged.tidy()
+        return arranged
     }
 
     private static func run(_ stages: [any LayoutStage], on page: Page, _ context: LayoutContext) -> Page {

@@ -16,7 +16,7 @@ constexpr double sure = 75, unreadable = 45;
 constexpr int telling_letters = 6;
 // The line model's mean probability of a new line's characters.
 constexpr double sure_probability = 0.88;
-constexpr size_t turned_line_limit = 12, inverted_line_limit = 3, unread_line_limit = 400;
+constexpr size_t turned_line_limit = 12, inverted_line_limit = 3, stacked_line_limit = 60, unread_line_limit = 400;
 constexpr size_t least_inverted_letters = 8;
 // Heights of a letter between two pieces of one line.
 constexpr double line_gap = 3;
@@ -201,6 +201,54 @@ bool add_inverted_lines(PageText &text, ocr_survey &survey, StripReader &reader)
     return successes > 0;
 }
 
+// The pieces of ink in a narrow column that no level word covers, line by line from the top.
+std::vector<Phrase> stacked_in(const Rectangle &column, const PageText &text, const ocr_survey &survey) {
+    Coverage read(survey.flat.get(), survey.ink.size);
+    text.each_line([&](const Line &line, const Block &) {
+        if (!line.is_level()) return;
+        for (const Word &word : line.words) read.add(word.box);
+    });
+    std::vector<Piece> pieces;
+    for (const Piece &piece : survey.ink.pieces) {
+        const Point middle = piece.box.middle();
+        if (middle.x > column.left - survey.ink.size && middle.x < column.right && !read.contains(middle)) pieces.push_back(piece);
+    }
+    std::vector<Phrase> lines = chained(std::move(pieces), survey.ink.size, 1);
+    std::sort(lines.begin(), lines.end(), [](const Phrase &a, const Phrase &b) { return a.top < b.top; });
+    return lines;
+}
+
+// Tesseract takes a column of single digits, such as line numbers, for one turned line, and reads noise. They are read upright.
+bool add_stacked_numbers(PageText &text, ocr_survey &survey, StripReader &reader) {
+    if (survey.ink.is_sideways || survey.ink.size == 0) return false;
+    std::vector<Rectangle> columns;
+    text.each_line([&](const Line &line, const Block &) {
+        const bool is_noise = !line.words.empty() && !line.is_level() && sureness(line.words).confidence() < sure;
+        if (is_noise && line.box.width() < survey.ink.size && columns.size() < inverted_line_limit) columns.push_back(line.box);
+    });
+    bool has_changed = false;
+    for (const Rectangle &column : columns) {
+        std::vector<Snippet> snippets;
+        for (const Phrase &line : stacked_in(column, text, survey)) snippets.push_back(Snippet::of(line, survey.ink.size, survey.ink));
+        if (snippets.size() < 2 || snippets.size() > stacked_line_limit) continue;
+        std::vector<Line> numbers = reader.read(survey.grey(), snippets);
+        const auto is_no_number = [](const Line &line) {
+            return sureness(line.words).confidence() < sure || joined(line.words).find_first_not_of("0123456789") != std::string::npos;
+        };
+        numbers.erase(std::remove_if(numbers.begin(), numbers.end(), is_no_number), numbers.end());
+        if (2 * numbers.size() <= snippets.size()) continue;
+        text.each_line([&](Line &line, Block &) {
+            if (!line.is_level() && column.contains(line.box.middle())) line.words.clear();
+        });
+        Block block = block_of(numbers[0]);
+        block.paragraphs[0].lines = std::move(numbers);
+        text.insert(std::move(block));
+        text.tidy();
+        has_changed = true;
+    }
+    return has_changed;
+}
+
 }  // namespace
 
 bool ocr::add_turned_lines(PageText &text, ocr_survey &survey, StripReader &reader) {
@@ -213,6 +261,7 @@ bool ocr::add_turned_lines(PageText &text, ocr_survey &survey, StripReader &read
         }
         has_changed = replace_by(text, std::move(best)) || has_changed;
     }
+    has_changed = add_stacked_numbers(text, survey, reader) || has_changed;
     return add_inverted_lines(text, survey, reader) || has_changed;
 }
 

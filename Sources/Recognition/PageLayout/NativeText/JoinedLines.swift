@@ -22,7 +22,7 @@ struct JoinedLines: LayoutStage {
         for phrase in phrases {
             // A value on a blank, or a mark in a space, stands within another phrase.
             let following: Int = words.reversed().prefix { frame.box($0.box).left > phrase.box.left }.count
-            words.insert(contentsOf: phrase.line.words, at: words.count - following)
+            words.insert(contentsOf: phrase.line.wordsAfterSpace, at: words.count - following)
         }
         return widest.line.with(words)
     }

@@ -68,7 +68,9 @@ struct ColumnOrder: LayoutStage {
             paragraph.lines = items.compactMap(\.line)
             return paragraph
         }
-        return Region(kind: source.kind, around: paragraphs)
+        var part: Region = source
+        part.paragraphs = paragraphs
+        return part
     }
 
     /// - Returns: also how many items had to move between regions.

@@ -75,8 +75,6 @@ extension Page {
 }
 
 extension Line {
-    var isLevel: Bool { quarterTurns == 0 && !isVerticalScript }
-
     /// Where most of its words have their middle.
     func middleHeight(in frame: TextFrame) -> Double { words.map { frame.box($0.box).middle.y }.median }
 }

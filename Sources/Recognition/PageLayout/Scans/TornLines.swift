@@ -23,7 +23,7 @@ struct TornLines: LayoutStage {
                 heads[region].append(index)
                 continue
             }
-            lines[head] = lines[head].map { $0.with($0.words + given[index].words) }
+            lines[head] = lines[head].map { $0.with($0.words + given[index].wordsAfterSpace) }
             (lines[index], boxes[head]) = (nil, boxes[head].union(boxes[index]))
         }
         var remaining: ArraySlice<Line?> = lines[...]

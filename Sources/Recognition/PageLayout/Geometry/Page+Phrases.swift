@@ -60,6 +60,13 @@ extension Region {
 }
 
 extension Line {
+    /// Its words, to be put behind others.
+    var wordsAfterSpace: [Word] {
+        var words: [Word] = words
+        words[0].spacesBefore = 1
+        return words
+    }
+
     /// A line of other words, at least one, on the same baseline.
     func with(_ words: some Sequence<Word>) -> Line {
         var line: Line = self

@@ -1,3 +1,0 @@
-// Layout is described in the terms of the page model.
-
-@_exported import PageModel
