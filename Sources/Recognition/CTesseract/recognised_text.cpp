@@ -139,6 +139,22 @@ Block block_at(const ResultIterator &place) {
     return block;
 }
 
+// The paragraph that begins at `place`. Only a picture or a separator keeps blank words.
+Paragraph paragraph_at(ResultIterator place, const Options &options, bool is_text, bool mends_fraktur, bool &is_followed) {
+    Paragraph paragraph{{}, language_at(place), 0, 0, !place.ParagraphIsLtr(), box_at(place, tesseract::RIL_PARA)};
+    for (bool begins_line = true;;) {
+        if (begins_line) paragraph.lines.push_back(line_at(place, options));
+        Word word = word_at(place, options);
+        if (mends_fraktur) word.text = mended_fraktur(word.text);
+        if (std::string language = language_at(place); language != paragraph.language) word.language = std::move(language);
+        if (!is_text || !is_blank(word.text.c_str())) paragraph.lines.back().words.push_back(std::move(word));
+        is_followed = place.Next(tesseract::RIL_WORD);
+        // Each of these questions walks along the line, so the rarer one is asked only where it may hold.
+        begins_line = is_followed && place.IsAtBeginningOf(tesseract::RIL_TEXTLINE);
+        if (!is_followed || (begins_line && place.IsAtBeginningOf(tesseract::RIL_PARA))) return paragraph;
+    }
+}
+
 }  // namespace
 
 PageText ocr::page_text(tesseract::TessBaseAPI &api, bool mends_fraktur) {
@@ -147,25 +163,15 @@ PageText ocr::page_text(tesseract::TessBaseAPI &api, bool mends_fraktur) {
     const std::unique_ptr<ResultIterator> place(api.GetIterator());
     if (place == nullptr || place->Empty(tesseract::RIL_BLOCK)) return text;
     const Options options(api);
+    // By paragraphs, as Tesseract's text is made: which words get a mark of direction depends on the way to them.
     do {
-        text.ends_with_blank_line = true;
         if (place->Empty(tesseract::RIL_WORD)) continue;
-        // Each of these questions walks along the line, so the rarer ones are asked only where they may hold.
-        const bool begins_line = text.blocks.empty() || place->IsAtBeginningOf(tesseract::RIL_TEXTLINE);
-        if (text.blocks.empty() || (begins_line && place->IsAtBeginningOf(tesseract::RIL_BLOCK))) text.blocks.push_back(block_at(*place));
+        if (text.blocks.empty() || place->IsAtBeginningOf(tesseract::RIL_BLOCK)) text.blocks.push_back(block_at(*place));
         Block &block = text.blocks.back();
-        std::vector<Paragraph> &paragraphs = block.has_words() ? block.paragraphs : block.placeholders;
-        if (paragraphs.empty() || (begins_line && place->IsAtBeginningOf(tesseract::RIL_PARA))) {
-            paragraphs.push_back({{}, language_at(*place), 0, 0, !place->ParagraphIsLtr(), box_at(*place, tesseract::RIL_PARA)});
-        }
-        Paragraph &paragraph = paragraphs.back();
-        if (begins_line) paragraph.lines.push_back(line_at(*place, options));
-        Word word = word_at(*place, options);
-        text.ends_with_blank_line = !block.has_words();
-        if (block.has_words() && is_blank(word.text.c_str())) continue;
-        if (mends_fraktur) word.text = mended_fraktur(word.text);
-        if (std::string language = language_at(*place); language != paragraph.language) word.language = std::move(language);
-        paragraph.lines.back().words.push_back(std::move(word));
-    } while (place->Next(tesseract::RIL_WORD));
+        bool is_followed = false;
+        Paragraph paragraph = paragraph_at(*place, options, block.has_words(), mends_fraktur, is_followed);
+        (block.has_words() ? block.paragraphs : block.placeholders).push_back(std::move(paragraph));
+        if (block.has_words()) text.ends_with_blank_line = is_followed;
+    } while (place->Next(tesseract::RIL_PARA));
     return text;
 }

@@ -48,7 +48,10 @@ struct HOCRWriter {
         case .separator: text += "   <div class='ocr_separator' \(attributes)\"></div>\n"
         case .text:
             text += "   <div class='ocr_carea' \(attributes)\">\n"
-            for paragraph in region.paragraphs { add(paragraph, role: region.role) }
+            for (index, paragraph) in region.paragraphs.enumerated() {
+                if index > 0 { text += "\n" }
+                add(paragraph, role: region.role)
+            }
             text += "   </div>\n"
         case .table:
             text += "   <table class='ocr_table' \(attributes)\">\n"

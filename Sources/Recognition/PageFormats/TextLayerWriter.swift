@@ -29,10 +29,15 @@ struct TextLayerWriter {
     /// PDF operators in one line, in the pixels that `placement` leads to. Words that the PDF has already are left out.
     static func operators(_ page: Page, in placement: PagePlacement) -> Markup {
         var text: Markup = ""
-        for line in page.lines {
-            var writer = TextLayerWriter(line)
-            for word in line.words where !word.isInPDF { writer.add(word) }
-            for part in writer.unstacked { part.write(in: placement, to: &text) }
+        for paragraph in page.regions.flatMap(\.paragraphs) {
+            for line in paragraph.lines {
+                var writer = TextLayerWriter(line)
+                // In right-to-left text, Tesseract counts the spaces on the wrong side of a word.
+                for word in line.words where !word.isInPDF {
+                    writer.add(word, isJoined: word.spacesBefore == 0 && !paragraph.isRightToLeft)
+                }
+                for part in writer.unstacked { part.write(in: placement, to: &text) }
+            }
         }
         return text.bytes.isEmpty ? "" : "BT 3 Tr \(text)ET"
     }
@@ -51,7 +56,7 @@ struct TextLayerWriter {
         size = max(1, line.height > 0 && line.height < 2 * thickness ? line.height : thickness)
     }
 
-    private mutating func add(_ word: Word) {
+    private mutating func add(_ word: Word, isJoined: Bool) {
         // Marks of direction have no meaning in text that stands as it is seen.
         let scalars: [Unicode.Scalar] = word.text.unicodeScalars.filter { !$0.isDirectionMark }
         let codes: [UInt16] = (word.isRightToLeft ? Self.displayed(scalars) : scalars).flatMap(\.utf16)
@@ -59,7 +64,7 @@ struct TextLayerWriter {
         let (x, y): (Double, Double) = (word.box.middle.x - origin.x, word.box.middle.y - origin.y)
         let middle: Double = x * along.x + y * along.y
         let half: Double = (abs(along.x) >= abs(along.y) ? word.box.width : word.box.height) / 2
-        guard word.spacesBefore == 0, var run = runs.popLast() else {
+        guard isJoined, var run = runs.popLast() else {
             return runs.append(
                 Run(codes: codes, begin: middle - half, end: middle + half, depth: y * along.x - x * along.y))
         }
