@@ -5,7 +5,7 @@ import unicodedata
 from collections import Counter
 
 HYPHEN = "[-\u00ac\u00ad\u2010\u2e17]"
-LINE_END_HYPHEN = re.compile(rf"(?<=\w){HYPHEN}+[ \t]*\n\s*(?=\w)")
+LINE_END_HYPHEN = re.compile(rf"(?<=\w){HYPHEN}+[ \t]*\n\s*(?=[^\W\d])")
 INNER_HYPHEN = re.compile(rf"(?<=\w){HYPHEN}+\s*(?=\w)")
 DOT_LEADER = re.compile(r"(?:\. ?){3,}")
 WORD = re.compile(r"[^\W_]{2,}")

@@ -134,7 +134,7 @@ void recognise(tesseract::TessBaseAPI &api, PixOwner pix, const ocr_request &req
         page.has_ink = ocr::has_unread_letters(PixOwner(api.GetThresholdedImage()).get(), text);
     } else if (page.dropped_line_count > 0) {
         page.has_ink = true;
-    } else if (look == nullptr || look->tables == nullptr) {
+    } else if (!request.is_picture && (look == nullptr || look->tables == nullptr)) {
         read_cleaned(api, monitor, mends_fraktur, text, page);
         // That a blank page has no text is certain.
         if (!page.has_ink) page.is_doubtful = false;

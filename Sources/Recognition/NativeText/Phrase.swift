@@ -12,7 +12,7 @@ typealias Phrase = [LetterRun]
 /// Lengths are in ems.
 private enum Rules {
     /// A gap that divides words. Kerning and italic corrections are narrower, and a thin space is a sixth of an em.
-    static let wordGap: Double = 0.15
+    static let wordGap: Double = 0.125
     /// A gap that divides phrases, and an overlap that does.
     static let phraseGap: Double = 1.1
     static let phraseOverlap: Double = 0.5

@@ -8,6 +8,7 @@ package struct Picture {
     package var box: PageBox
     /// The pixels of its finest image in one of the page; 1 for outlines.
     package var density: Double
+    package var hasOutlines: Bool
 }
 
 /// Lengths are in points.
@@ -38,14 +39,14 @@ extension PageDrawing {
 
     /// From top to bottom. They do not overlap.
     package var pictures: [Picture] {
-        guard hasAllMarks else { return [Picture(box: sheet, density: 1)] }
+        guard hasAllMarks else { return [Picture(box: sheet, density: 1, hasOutlines: true)] }
         var found: [Picture] = []
         for cluster in clusters(of: marks.filter(mayShowLetters)) {
             let box = cluster.reduce(PageBox(cluster[0].box)) { $0.union(PageBox($1.box)) }
             let hasOutlines = cluster.reduce(0) { $0 + Int($1.point_count) } >= Rules.wordPointCount
             let density = cluster.reduce(hasOutlines ? 1 : 0) { max($0, $1.density) }
             if density > 0, min(box.width, box.height) >= Rules.leastSide * point {
-                found.append(Picture(box: box.grown(Rules.margin * point, Rules.margin * point).intersection(sheet), density: density))
+                found.append(Picture(box: box.grown(Rules.margin * point, Rules.margin * point).intersection(sheet), density: density, hasOutlines: hasOutlines))
             }
         }
         var pictures: [Picture] = []
@@ -54,7 +55,7 @@ extension PageDrawing {
                 found.count > Rules.pictureLimit || $0.box.intersection(picture.box).area > 0
             }) {
                 let other = pictures.remove(at: index)
-                picture = Picture(box: picture.box.union(other.box), density: max(picture.density, other.density))
+                picture = Picture(box: picture.box.union(other.box), density: max(picture.density, other.density), hasOutlines: picture.hasOutlines || other.hasOutlines)
             }
             pictures.append(picture)
         }

@@ -29,11 +29,9 @@ extension Engine {
         var rowByteCount = 0
         let rows = ocr_image_grey_rows(image, &rowByteCount)
         strip.write(to: UnsafeMutableBufferPointer(start: rows, count: rowByteCount * SampleStrip.height))
-        var page = try DecodedPage(image: image, orientation: .upright)
-        let profile = Profile(pageSegmentationMode: isRetry ? Self.lineMode : Self.rawLineMode)
-        let pixels = page.take()
-        let remaining = ProcessorClock.now.duration(to: job.deadline)
-        return try read(pixels, of: page, number: job.number, profile: profile, remaining: remaining).model().words
+        var own = job
+        own.profile = Profile(pageSegmentationMode: isRetry ? Self.lineMode : Self.rawLineMode)
+        return try read(picture: try DecodedPage(image: image, orientation: .upright), own).words
     }
 }
 

@@ -2,6 +2,7 @@
 
 import CTesseract
 import ClusterModel
+import PageModel
 
 #if canImport(Glibc)
     import Glibc
@@ -110,6 +111,20 @@ final class Engine {
         }
         try Self.check(reading.page.status, page, message: reading.message)
         return reading
+    }
+
+    /// Recognises a picture on a page as it is, which keeps its pixels.
+    ///
+    /// - Throws: as `read`.
+    func read(picture: borrowing DecodedPage, _ job: PageJob) throws(Failure) -> Page {
+        let (reading, image) = (PageReading(number: job.number), picture.shared())
+        withRequest(job.profile, remaining: ProcessorClock.now.duration(to: job.deadline)) { given in
+            var request: ocr_request = given.pointee
+            request.is_picture = true
+            ocr_engine_recognise(handle, image, &request, nil, &reading.page)
+        }
+        try Self.check(reading.page.status, picture, message: reading.message)
+        return try reading.model()
     }
 
     /// Reads a few cells of what may be tables on a page.

@@ -180,10 +180,12 @@ final class PDFDocument {
     func render(page number: Int, withoutTextOf drawn: PDFPage? = nil, limits: RecognitionLimits) throws(Failure)
         -> DecodedPage
     {
-        let pageInfo = pageInfo(atPage: number)
+        var pageInfo = pageInfo(atPage: number)
         if resolution == nil, pageInfo.is_one_image, let scan = try scan(ofPage: number, pageInfo, limits: limits) {
             return scan
         }
+        // Without the text on top, a coarse background needs only the resolution of a coarse scan.
+        if drawn != nil, pageInfo.dpi < Self.coarseResolution { pageInfo.dpi = max(2 * pageInfo.dpi, Self.coarseResolution) }
         let rendering = try rendering(ofPage: number, pageInfo, limits: limits)
         let source: DrawablePage = drawn?.source ?? drawable(page: number, pageInfo, limits: limits)
         let image: OpaquePointer = try source.grey(

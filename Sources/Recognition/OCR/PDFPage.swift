@@ -10,9 +10,9 @@ import PageModel
 struct PDFPage {
     /// Glyphs whose visibility is uncertain are compared at this resolution, in pixels per inch.
     private static let comparedResolution: Double = 150
-    /// The bounds of the resolution at which a picture is read, and by how much a coarse one is enlarged.
-    private static let pictureResolutions: ClosedRange<Double> = 150...1_200
-    private static let enlargement: Double = 2
+    /// The bounds of the resolution at which a picture is rendered. Below the last, it is enlarged afterwards.
+    private static let pictureResolutions: ClosedRange<Double> = 72...1_200
+    private static let coarseResolution: Double = 190
     /// In pixels. A larger picture is read at no more than the page's own resolution.
     private static let finePictureArea: Double = 2e6
 
@@ -76,16 +76,19 @@ struct PDFPage {
     ///
     /// - Parameter toPicture: is set to the map from the page to those pixels.
     /// - Throws: `undecodable`, `outOfMemory`.
-    func render(_ picture: Picture, toPicture: inout PageMap) throws(Failure) -> DecodedPage {
-        let own = picture.density * rendering.resolution
+    func render(_ picture: Picture, toPicture: inout PageMap, limits: RecognitionLimits) throws(Failure) -> DecodedPage {
         let greatest = rendering.resolution * max((Self.finePictureArea / picture.box.area).squareRoot(), 1)
-        let wanted = own < rendering.resolution ? min(Self.enlargement * own, rendering.resolution) : own
-        let resolution = min(max(wanted, Self.pictureResolutions.lowerBound), Self.pictureResolutions.upperBound, greatest)
-        let region = rendering.region(picture.box, scale: resolution / rendering.resolution)
+        let own = max(picture.density * rendering.resolution, Self.pictureResolutions.lowerBound)
+        let resolution = min(own, Self.pictureResolutions.upperBound, greatest)
+        var region = rendering.region(picture.box, scale: resolution / rendering.resolution)
+        // Smoothing does nothing for an image, and makes poppler several times slower.
+        region.has_hard_edges = !picture.hasOutlines
         toPicture = Self.map(to: region, scale: resolution / rendering.resolution)
         // Tesseract takes small print for noise if it knows how fine the picture is.
         let image = try source.grey(region, resolution: min(resolution, rendering.resolution), omitting: shownGlyphs)
-        return try DecodedPage(image: image, orientation: .upright)
+        var page = try DecodedPage(image: image, orientation: .upright)
+        if resolution < Self.coarseResolution { try page.enlarge(limits: limits) }
+        return page
     }
 
     private static func map(to region: pdf_region, scale: Double) -> PageMap {

@@ -108,7 +108,7 @@ extension Recogniser {
     private func readPictures(of reading: inout PDFReading, with engine: Engine, notes: inout PageNotes) throws(Failure)
         -> [Region]
     {
-        let (drawn, limits) = (reading.drawn, reading.job.limits)
+        let (drawn, limits, turns) = (reading.drawn, reading.job.limits, reading.shown.uprightTurns)
         var profile = reading.job.profile
         (profile.dpi, profile.rotatesPages, profile.deskews) = (nil, false, false)
         let job = PageJob(
@@ -120,14 +120,16 @@ extension Recogniser {
             if reading.keepsLayer, !layer.isEmpty { continue }
             reading.layer.removeAll { picture.box.contains(middleOf: $0.box) }
             var toPicture = PageMap.identity
-            var page = try drawn.render(picture, toPicture: &toPicture)
+            var pixels = try drawn.render(picture, toPicture: &toPicture, limits: limits)
             complaint = complaint ?? PDFDocument.complaint
-            try page.turn(quarterTurns: reading.shown.uprightTurns)
-            var scanned = try scan(&page, job, keepsPixels: true, keepsPicture: false) { _ in }
-            let map = toPicture.then(scanned.geometry.file.left.inverse)
-            let own = reading.merge(&scanned.page, of: page, layer: layer, map: { _ in map }, engine)
-            reading.remarks.omittedCount += scanned.page.removeNoise(model: engine.knowledge)
-            regions += scanned.page.regions(adding: own.filter(\.isOfLayer), by: map.inverse)
+            try pixels.turn(quarterTurns: turns)
+            var page =
+                try profile.quality == .plain
+                ? engine.read(picture: pixels, job) : scan(&pixels, job, keepsPixels: true, keepsPicture: false) { _ in }.page
+            let map = toPicture.then(pixels.inFile.left.inverse)
+            let own = reading.merge(&page, of: pixels, layer: layer, map: { _ in map }, engine)
+            reading.remarks.omittedCount += page.removeNoise(model: engine.knowledge)
+            regions += page.regions(adding: own.filter(\.isOfLayer), by: map.inverse)
         }
         if complaint != nil || drawn.drawing.imageShare > 0 {
             let pageInfo = reading.document.pageInfo(atPage: reading.number)

@@ -147,6 +147,8 @@ typedef struct ocr_request {
     int deadline_milliseconds;
     // Lines of NAME=VALUE, which hold for this page only; may be null.
     const char *variables;
+    // The image is a picture on a page, which seldom has words. It is not read again without specks.
+    bool is_picture;
 } ocr_request;
 
 // Recognises `image`, which is consumed. After any status but DONE the engine is to be freed. A page full of specks of which
