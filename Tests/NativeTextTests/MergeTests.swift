@@ -1,0 +1,87 @@
+// An OCR layer or a PDF's visible text, merged with a reading of its pixels.
+
+import NativeText
+import PageModel
+import TestHarness
+import Testing
+
+@Suite(.computes) struct MergeTests {
+    private static let sentence = "the harbour trustees met again before the herring season began"
+
+    /// Words at fixed positions. "word:40" has that confidence, and "_" is a gap.
+    private func line(_ text: String, _ source: Word.Source = .tesseract, y: Double = 100) -> Line {
+        let words = text.split(separator: " ").enumerated().filter { $1 != "_" }.map { index, entry in
+            let (parts, left) = (entry.split(separator: ":"), 100 * Double(index))
+            return Word(
+                text: String(parts[0]), box: PageBox(left: left, top: y - 32, right: left + 80, bottom: y + 8),
+                confidence: parts.dropFirst().first.flatMap { Float($0) } ?? 96, source: source)
+        }
+        let box = PageBox(around: words.map(\.box))
+        return Line(
+            words: words, box: box, start: PagePoint(x: box.left, y: y), end: PagePoint(x: box.right, y: y), height: 40)
+    }
+
+    private func page(_ lines: Line...) -> Page {
+        let region = Region(box: Canvas.sheet, paragraphs: [Paragraph(lines: lines)])
+        return Page(number: 1, width: 2000, height: 1000, resolution: 300, regions: [region])
+    }
+
+    private func merged(_ read: String, _ layer: String, isShown: Bool = true) -> (end: String, LayerMerge.Counts) {
+        let merge = LayerMerge(
+            reading: page(line("\(Self.sentence) \(read)")), layer: [line("\(Self.sentence) \(layer)", .ocrLayer)],
+            prefersLayer: false, model: .model(Self.sentence + " pier")
+        ) { _, _ in isShown }
+        var page = merge.page
+        #expect(page.join(merge.additions).isEmpty)
+        return (page.words.dropFirst(10).map(\.text).joined(separator: " "), merge.counts)
+    }
+
+    @Test func `a layer corrects an uncertain reading, but not a confident one`() {
+        #expect(merged("pler:70", "pier").end == "pier")
+        #expect(merged("Bjorn", "Bjørn").end == "Bjørn")
+        #expect(merged("1250", "1350").end == "1250")
+        #expect(merged("1250", "1350").1.differing == 1)
+    }
+
+    @Test func `a word that was not read is added only if the scan shows it`() {
+        #expect(merged("_ today", "1841762 today").end == "1841762 today")
+        #expect(merged("_ today", "1841762 today", isShown: false).end == "today")
+        #expect(merged("_ today", "1841762 today", isShown: false).1.concealed == 1)
+    }
+
+    @Test func `a much better layer replaces the reading, except for a label on a redaction`() {
+        let merge = LayerMerge(
+            reading: page(line("ay:20 rnoq:30 saa:10 withheld")), layer: [line("harbour trustees season secret", .ocrLayer)],
+            prefersLayer: false, model: .model(Self.sentence + " withheld")
+        ) { _, _ in true }
+        #expect(merge.additions.map(\.text) == ["harbour trustees season"])
+        #expect(merge.page.words.map(\.text) == ["withheld"])
+    }
+
+    @Test func `strokes are told from a bar, a label and blank paper`() {
+        let own = line("harbour harbour harbour harbour harbour", .ocrLayer)
+        let test = StrokeTest(layer: [own], on: Canvas.sheet) { x, y in
+            let isStroke = x % 8 < 3 && (78..<100).contains(y)
+            return [isStroke, true, false, !isStroke, isStroke && x % 100 < 20][min(x / 100, 4)] ? 0 : 255
+        }
+        #expect(own.words.map { test.shows($0, in: own) } == [true, false, false, false, false])
+    }
+
+    @Test func `a picture keeps its words and loses its noise`() {
+        var read = page(line("ee:40 Harbour:91 Trvst:50 dues:80 ~:20"), line("aa:70 Wie:45", y: 200))
+        #expect(read.removeNoise(model: .model("dues")) == 1)
+        #expect(read.lines.map(\.text) == ["Harbour Trvst dues"])
+    }
+
+    @Test func `a reading under the same visible word is a repetition, and under a stamp it is none`() {
+        var read = page(line("harbour trustees"))
+        read.changeRepetitions(of: line("harbovr CANCELLED", .nativeText).words) { _ in nil }
+        #expect(read.words.map(\.text) == ["trustees"])
+    }
+
+    @Test func `the aligner pairs what two sequences share, also beyond its limit`() {
+        let (one, other) = (Array("harbour"), Array("arbxour"))
+        #expect(Alignment.partners(7, 7) { one[$0] == other[$1] ? 0 : 3 } == [nil, 0, 1, 2, 4, 5, 6])
+        #expect(Alignment.partners(2_100, 2_101) { $0 + 1 == $1 ? 0 : 3 }.last == 2_100)
+    }
+}
