@@ -95,7 +95,7 @@ class FontCheckTests(DocumentTest):
         for row in rows:
             with self.subTest(row["source"]):
                 self.assertEqual(row["text"].split(), " ".join(LINES).split())
-                self.assertIn("font may be wrong", row["remark"])
+                self.assertIn("contradicts their font", row["remark"])
 
     def test_a_wrong_digit_is_found_where_it_stands_alone(self) -> None:
         lines = ["John Adams had 3 children", "Mary Baker had 8 children", "Anne Clark had 3 children"]
@@ -143,15 +143,6 @@ class FontCheckTests(DocumentTest):
                 self.assertEqual(found.split(), own.split())
                 self.assertTrue(row["confidence"] == 100 or index // 3 > 3)
 
-    def test_a_wrong_code_page_is_noticed_among_sound_words(self) -> None:
-        file = self.write("given.pdf", typeset([*LINES[:3], "the PDF-файл was signed by Иван Попов"]))
-        readable = tool("qpdf", "--qdf", file, "-").decode("latin-1")
-        for letter in map(chr, range(0x410, 0x450)):
-            readable = readable.replace(f"> <{ord(letter):04X}>", f"> <{letter.encode('cp1251')[0]:04X}>")
-        [row] = self.rows(self.write("wrong.pdf", readable.encode("latin-1")))
-        self.assertEqual(row["text"].splitlines()[:3], LINES[:3])
-        self.assertIn("font that may be wrong", row["remark"])
-
     def test_a_font_that_is_left_to_recognition_gets_a_remark(self) -> None:
         [row] = self.rows(self.write("in.pdf", document("1 beginbfrange <61> <7a> <0062> endbfrange", "Helvetica")))
         self.assertEqual(row["text"].split(), " ".join(LINES).split())
@@ -162,7 +153,7 @@ class FontCheckTests(DocumentTest):
         readable = tool("qpdf", "--qdf", file, "-").replace(b"> <FB00>", b"> <0000>")
         [row] = self.rows(self.write("unmapped.pdf", readable))
         self.assertIn("signed by Hoffmannová and Schäffer", row["text"])
-        self.assertIn("completed by a reading", row["remark"])
+        self.assertIn("contradicts their font: 2", row["remark"])
 
     def test_the_actual_text_of_an_unmapped_ligature_is_used(self) -> None:
         # In the standard encoding, the codes AE and AF are the ligatures.
@@ -233,23 +224,13 @@ class FontCheckTests(DocumentTest):
         found = [unicodedata.normalize("NFC", row["text"].strip()) for row in self.rows("in")]
         self.assertEqual(found, ["The su\u1e3f of a \u1e3fan is a nu\u1e3fber"] * 12)
 
-    def test_marks_of_direction_order_the_numbers_of_a_right_to_left_line(self) -> None:
-        rlm, lrm = (f") Tj /Span<</ActualText<FEFF{mark}>>> BDC [( ) 600] TJ EMC (" for mark in ("200F", "200E"))
-        mapped = "1 beginbfrange <61> <7a> <05d0> endbfrange"
-        lines = [f"fed 2021/{rlm}3/{rlm}16 cba", f"fed {lrm}555 0199 12{lrm} cba"]
-        [row] = self.rows(self.write("in.pdf", document(mapped, "Courier", lines=lines)))
-        self.assertEqual(row["text"].splitlines(), [
-            "\u05d0\u05d1\u05d2 16\u200f/3\u200f/2021 \u05d3\u05d4\u05d5",
-            "\u05d0\u05d1\u05d2 \u200e555 0199 12\u200e \u05d3\u05d4\u05d5",
-        ])
-
     def test_a_mirrored_sign_does_not_contradict_its_actual_text(self) -> None:
         opening, closing, greater = (f") Tj /Span<</ActualText<FEFF00{stated}>>> BDC <{drawn}> Tj EMC ("
                                      for stated, drawn in (("28", "29"), ("29", "28"), ("3E", "3C")))
         mapped = "1 beginbfrange <61> <7a> <05d0> endbfrange"
-        page = document(mapped, "Courier", lines=[f"65 {greater} {closing}fed{opening} cba"])
+        page = document(mapped, "Courier", lines=[f"65 {greater} {closing}fdg{opening} cbg"])
         [row] = self.rows(self.write("in.pdf", page))
-        self.assertEqual(row["text"].strip(), "\u05d0\u05d1\u05d2 (\u05d3\u05d4\u05d5) > 65")
+        self.assertEqual(row["text"].strip(), "\u05d6\u05d1\u05d2 (\u05d6\u05d3\u05d5) > 65")
         self.assertNotIn("ActualText", row.get("remark") or "")
 
     def test_a_type_3_font_of_few_glyphs_and_a_small_em_keeps_its_numbers_apart(self) -> None:

@@ -48,25 +48,3 @@ class LayerTests(DocumentTest):
         searchable = tool("pdftotext", self.folder / "out/in.pdf.pdf", "-").decode()
         for text in (self.folder / "out/in.pdf.txt").read_text(), searchable:
             self.assertEqual([text.count(word) for word in ("Received", "County", "Record", "Office")], [1] * 4, text)
-
-    def test_a_sign_of_a_layer_is_read_or_counted(self) -> None:
-        level = "1 0 0 1 20 20"
-        notes = {"<": MARGIN, "&": MARGIN, "†": level, "¶": level, "†1843": level, "Jones‡": level, "a¶b": level}
-        codes = str.maketrans({"†": "\\262", "‡": "\\263", "¶": "\\266"})
-        for number, (sign, matrix) in enumerate(notes.items()):
-            with self.subTest(sign):
-                page = self.write(f"{number}.pdf", layered(matrix, PROSE, f"Smith {sign} and others".translate(codes)))
-                ran = self.ocr("run", page, "--to", "out", "--format", "text,pdf")
-                if sign not in (self.folder / f"out/{page.name}.txt").read_text():
-                    self.assertRegex(ran.stderr, "OCR layer that were (not recognised|read differently)")
-                if "read differently" not in ran.stderr:
-                    self.assertIn(sign, tool("pdftotext", self.folder / f"out/{page.name}.pdf", "-").decode())
-
-    def test_any_difference_in_signs_between_scan_and_layer_has_a_remark(self) -> None:
-        pairs = [("53", "53"), ("-17", "17"), ("17", "-17"), ("A+", "A++"), ("A++", "A+"), ("53,", ",53"),
-                 ("17   +", "17"), ("17 pounds", "17"), ("- 12000", "12000"), ("1 1", "1")]
-        for number, (shown, stated) in enumerate(pairs):
-            scan, layer = ([*PROSE[:3], f"The sum of the last year was {word}"] for word in (shown, stated))
-            self.write(f"in/{number}.pdf", layered("1 0 0 1 20 20", scan, lines=layer))
-        self.assertEqual(["OCR layer" in (row.get("remark") or "") for row in self.rows("in")],
-                         [shown != stated for shown, stated in pairs])

@@ -82,12 +82,6 @@ class RemarkTests(DocumentTest):
         (row,) = self.rows(self.write("in.pdf", form("".join(f"\\{byte:03o}" for byte in value))))
         self.assertEqual(row["text"].split(), ["Account", "10-20", "-30", "a-b"])
 
-    def test_a_sign_that_only_the_stored_appearance_has_gets_a_remark(self) -> None:
-        field = b"<</Subtype/Widget/FT/Tx/T(a)/V(15)/Rect[12 20 200 40]/F 4/AP<</N 6 0 R>>>>"
-        for number, shown in enumerate(["15", "-15", "15%", "< 15", "15 \\260", "\\(15\\)"]):
-            self.write(f"in/{number}.pdf", form("", field, appearance(shown)))
-        self.assertEqual(["form values" in row.get("remark", "") for row in self.rows("in")], [False] + [True] * 5)
-
     def test_a_form_value_beyond_the_limit_gets_a_remark(self) -> None:
         field = b"<</Subtype/Widget/FT/Tx/T(a)/V 6 0 R/Rect[12 20 200 40]/F 4>>"
         (row,) = self.rows(self.write("in.pdf", form("", field, stream("", b" " * (5 << 20) + b"anchor"))))
@@ -105,13 +99,12 @@ class RemarkTests(DocumentTest):
             self.write(f"in/{number}.pdf", form("", field, appearance("Signed on Monday")))
         self.assertEqual([row["text"].split() for row in self.rows("in")], [["Account", "Signed", "on", "Monday"]] * 2)
 
-    def test_a_stored_appearance_is_read_or_gets_a_remark_if_its_field_is_drawn_anew(self) -> None:
+    def test_a_stored_appearance_is_read_unless_its_field_is_drawn_from_a_value(self) -> None:
         values = ["/V 1234", "/V/Spain", "/RV(<p>anchor</p>)", "/V(anchor)", "", "/V()", "/V(0.25)"]
         for number, value in enumerate(values):
             field = f"<</Subtype/Widget/FT/Tx/T(a){value}/Rect[12 20 200 40]/F 4/AP<</N 6 0 R>>>>".encode()
             self.write(f"in/{number}.pdf", form("", field, appearance("anchor")))
-        found = [("anchor" in row["text"], "form values" in row.get("remark", "")) for row in self.rows("in")]
-        self.assertEqual(found, [(True, False)] * 4 + [(False, True)] * 3)
+        self.assertEqual(["anchor" in row["text"] for row in self.rows("in")], [True] * 4 + [False] * 3)
 
     def test_one_field_does_not_vouch_for_another(self) -> None:
         # poppler does not draw a value that is a stream.

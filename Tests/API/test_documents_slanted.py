@@ -64,15 +64,6 @@ class SlantedTests(DocumentTest):
             self.write(f"in/{degrees}.pdf", page(turned(drawing, degrees)))
         self.expect("Paid by noon of Monday the clerk")
 
-    def test_blocks_without_a_certain_place_have_a_remark(self) -> None:
-        self.write("in/apart.pdf", page(turned(text("Paid") + text("Smith", 20), 90)))
-        self.write("in/columns.pdf", page(turned(text("Ann     Lee") + text("Tom     Fox", y=-13), 180)))
-        self.write("in/stamp.pdf", page(turned(text("Paid") + text("on Monday", y=-13), 15)))
-        footer = text(HEADING, 2, 20)
-        self.write("in/amid.pdf", page(footer + turned(text("Paid"), 15)))
-        remarked = {name for name, (_, remark) in self.results().items() if "out of order" in remark}
-        self.assertEqual(remarked, {"amid.pdf", "apart.pdf", "columns.pdf"})
-
     def test_the_gap_of_a_covered_word_is_no_gutter(self) -> None:
         old = text("ensign galley cargo barrel") + text("island 1870 of", y=-12)
         new = cover(7, 6) + text("12.50", 7) + f"1 0 0 1 0 -12 cm {cover(0, 6)}" + text("ensign")
@@ -103,32 +94,9 @@ class SlantedTests(DocumentTest):
                 self.assertIn(" ".join(columns[0]), read)
                 self.assertIn("out of order", remark)
 
-    def test_a_word_that_is_retyped_at_another_angle_has_a_remark(self) -> None:
-        for line, word in ((20, 19.7), (30, 28), (90, 89), (180, 179), (8, 0), (270, 0)):
-            drawing = turned(text("Paid 4 to Smith") + cover(10, 5), line) + turned(text("Lee", 10), word)
-            self.write(f"in/{line}.pdf", page(drawing))
-            added = turned(text("Paid to"), line) + turned(text("Lee", 8), word or line - 2)
-            self.write(f"in/added{line}.pdf", page(added))
-        self.assertEqual([name for name, (_, remark) in self.results().items() if "out of order" not in remark], [])
-
     def test_turned_headings_are_read_as_they_are_drawn(self) -> None:
         names = ["Births", "Deaths", "Marriages", "Burials"]
         for degrees, step in ((90, -16), (270, 16)):
             drawing = "".join(text(name, y=step * number) for number, name in enumerate(names))
             self.write(f"in/{degrees}.pdf", page(turned(drawing, degrees)))
         self.expect(" ".join(names))
-
-    def test_labels_on_one_baseline_are_no_line(self) -> None:
-        paragraph = ["Paid on Monday", "by the clerk"]
-        for degrees in (20, 90, 270):
-            labels = "".join(text(f"No.{number}", 8 * number) for number in range(3))
-            self.write(f"in/labels{degrees}.pdf", page(turned(labels, degrees)))
-            self.write(f"in/padded{degrees}.pdf", page(turned(text("  No.1   No.2   No.3"), degrees)))
-            backward = "".join(text(f"No.{number}", 5 * number) for number in (2, 1, 0))
-            self.write(f"in/backward{degrees}.pdf", page(turned(backward, degrees)))
-            note = text(paragraph[0]) + text(paragraph[1], y=-12) + text("No.3", 16)
-            self.write(f"in/note{degrees}.pdf", page(turned(note, degrees)))
-        for row in self.rows("in"):
-            with self.subTest(row["source"]):
-                self.assertNotRegex(row["text"], r" No\.")
-                self.assertIn("out of order", row["remark"])

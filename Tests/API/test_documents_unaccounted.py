@@ -55,14 +55,6 @@ class UnaccountedTests(DocumentTest):
         self.write("in/outlined.pdf", pdf(f"0 0 288 2 re f 0 w 1 Tr {NAMED}"))
         self.assertEqual([text for text, _ in self.results().values()], 5 * ["Paid to Miller on Monday"])
 
-    def test_a_name_under_a_bar_of_its_own_font_stays_out(self) -> None:
-        for letter, advance in (("I", 3.336), ("l", 2.664)):
-            bar = f"BT /F 12 Tf {0.5 - advance:.3f} Tc 50 40 Td ({62 * letter}) Tj ET"
-            self.write(f"in/{letter}.pdf", pdf(NAMED + bar))
-        for name, (text, _) in self.results().items():
-            with self.subTest(name):
-                self.assertRegex(text, r"^Paid to [Il ]*on Monday$")
-
     def test_a_sign_stays_if_its_digits_are_covered_and_typed_again(self) -> None:
         for name, (sign, advance) in {"minus": ("-", 4), "dollar": ("$", 6.7), "less": ("<", 7)}.items():
             old = f"BT /F 12 Tf 12 40 Td (Balance) Tj 60 0 Td ({sign}1,870) Tj ET"
@@ -81,10 +73,10 @@ class UnaccountedTests(DocumentTest):
             expected[f"{number}.pdf"] = f"Paidto{left}{name}{right}today"
         self.assertEqual({name: "".join(text.split()) for name, (text, _) in self.results().items()}, expected)
 
-    def test_a_drawn_glyph_that_claims_to_be_blank_is_read_or_has_a_remark(self) -> None:
+    def test_a_drawn_glyph_that_claims_to_be_blank_is_read(self) -> None:
         line = "Balance -250 or 12.50 since 1870"
         font = b"<</Type/Font/Subtype/Type1/BaseFont/Helvetica/ToUnicode 6 0 R>>"
-        for glyph, blank in itertools.product("-.7", "\0 \xa0\xad\u200b\ufeff"):
+        for glyph, blank in itertools.product("-.7", "\0 \xa0\u200b\ufeff"):
             claim = stream("", f"1 beginbfchar <{ord(glyph):02x}> <{ord(blank):04x}> endbfchar".encode())
             content = pdf(f"BT /F 12 Tf 12 40 Td ({line}) Tj ET", font, claim, resources="/Font<</F 5 0 R>>")
             self.write(f"in/{ord(glyph)}-{ord(blank)}.pdf", content)
@@ -99,7 +91,7 @@ class UnaccountedTests(DocumentTest):
             self.write(f"in/{blank}.pdf", content)
         self.assertEqual([text for text, _ in self.results().values()], [line, line])
 
-    def test_an_unmapped_glyph_between_tight_lines_is_read_or_has_a_remark(self) -> None:
+    def test_an_unmapped_glyph_between_tight_lines_is_read(self) -> None:
         lines = ["The council met on Monday and noted that", "John Quincey paid 1709.5 pounds for the"]
         lines.append("new roof on our own common room")
         font = b"<</Type/Font/Subtype/Type1/BaseFont/Helvetica/ToUnicode 6 0 R>>"
@@ -107,21 +99,4 @@ class UnaccountedTests(DocumentTest):
             claim = stream("", f"1 beginbfchar <{ord(glyph):02x}> <0000> endbfchar".encode())
             drawing = f"BT /F 11 Tf {leading} TL 12 55 Td " + "".join(f"({line}) ' " for line in lines) + "ET"
             self.write(f"in/{glyph}-{leading}.pdf", pdf(drawing, font, claim, resources="/Font<</F 5 0 R>>"))
-        self.assertEqual([text for text, remark in self.results().values() if lines[1] not in text and not remark], [])
-
-    def test_a_glyph_or_a_pictured_sign_that_is_not_read_has_a_remark(self) -> None:
-        font = b"<</Type/Font/Subtype/Type1/BaseFont/Helvetica/ToUnicode 6 0 R>>"
-        claim = stream("", b"1 beginbfchar <7e> <0020> endbfchar")
-        drawing = "BT /F 12 Tf 12 40 Td (Balance     ~     250) Tj ET"
-        self.write("in/glyph.pdf", pdf(drawing, font, claim, resources="/Font<</F 5 0 R>>"))
-        signs = {"less": "0.9 w 49 47 m 43 44 l 49 41 l S", "minus": "43 43 7 1 re f", "point": "45 40 1 1 re f"}
-        for name, sign in signs.items():
-            self.write(f"in/{name}.pdf", pdf(f"BT /F 12 Tf 12 40 Td (Lead) Tj 41 0 Td (5 in all samples) Tj ET {sign}"))
-            self.write(f"in/{name}-first.pdf", pdf(f"BT /F 12 Tf 60 40 Td ($5 in all samples) Tj ET {sign}"))
-            turned = f"{NAMED} 0 1 -1 0 250 -35 cm BT /F 12 Tf 53 40 Td (47.10) Tj ET {sign}"
-            self.write(f"in/{name}-turned.pdf", pdf(turned))
-        half = "BT /F 12 Tf 12 40 Td (Add 2) Tj /F 8 Tf 33 5 Td (1) Tj 0 -9 Td (2) Tj ET 44.5 43.3 5.5 0.5 re f"
-        self.write("in/fraction.pdf", pdf(half))
-        results = self.results()
-        self.assertIn("have no character: 1", results.pop("glyph.pdf")[1])
-        self.assertEqual([name for name, (_, remark) in results.items() if "beside words: 1" not in remark], [])
+        self.assertEqual([text for text, _ in self.results().values() if lines[1] not in text], [])

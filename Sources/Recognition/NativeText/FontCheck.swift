@@ -149,12 +149,11 @@ struct FontCheck {
             return !wrongFonts.contains(font) && (shapes[shape].isUnmapped || isContradicted)
                 && !votes[shape].contains(where: \.agrees)
         }
-        return Set(
-            questioned.flatMap { shape in
-                occurrences[shape].prefix(Rules.choiceCount).sorted { words[$0].count > words[$1].count }
-                    .prefix(Rules.retryCount)
-            }
-        ).sorted()
+        let chosen = questioned.flatMap { shape in
+            occurrences[shape].prefix(Rules.choiceCount).sorted { words[$0].count > words[$1].count }.prefix(Rules.retryCount)
+        }
+        // A single character is read reliably only between its neighbours.
+        return Set(chosen.flatMap { words[$0].count > 1 ? [$0] : [$0 - 1, $0, $0 + 1] }).filter(words.indices.contains).sorted()
     }
 
     // MARK: Evidence

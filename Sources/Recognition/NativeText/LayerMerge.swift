@@ -70,16 +70,20 @@ package struct LayerMerge {
         var changes: [Int: Word?] = [:]
         var number = 0
         for var line in layer {
-            let whole = line
+            // Recognition misreads a line that it meets from the side or upside down, and may be confident about it.
+            let (whole, isTurned) = (line, line.quarterTurns != 0)
             line.words = whole.words.compactMap { given in
                 defer { number += 1 }
                 let near = partners[number].map { read[$0] }
                 let isAlone = partners[number].count == 1 && claims[partners[number][0]] == 1
-                let choice =
-                    isLayerBetter
-                    ? Self.choiceForBetterLayer(given, near, model) { isShown(given, whole) }
-                    : strays.contains(given.text.foldedLetters) && near.isEmpty
-                        ? .agreed : Self.choice(given, near, isAlone: isAlone, isReliable, model) { isShown(given, whole) }
+                let choice: Choice =
+                    if isLayerBetter || isTurned {
+                        Self.choiceForBetterLayer(given, near, isUpright: !isTurned, model) { isShown(given, whole) }
+                    } else if near.isEmpty, strays.contains(given.text.foldedLetters) {
+                        .agreed
+                    } else {
+                        Self.choice(given, near, isAlone: isAlone, isReliable, model) { isShown(given, whole) }
+                    }
                 var word = given
                 switch choice {
                 case .agreed: break
@@ -92,7 +96,7 @@ package struct LayerMerge {
                     changes[partners[number][0]] = word
                 case .taken:
                     for index in partners[number] { changes.updateValue(nil, forKey: index) }
-                    if !isLayerBetter { (word.confidence, counts.added) = (Rules.unconfirmed, counts.added + 1) }
+                    if !isLayerBetter, !isTurned { (word.confidence, counts.added) = (Rules.unconfirmed, counts.added + 1) }
                     return word
                 }
                 return nil
@@ -147,7 +151,8 @@ package struct LayerMerge {
             if isBetter, own == other || isShown() { return .respelled }
         }
         if confidence >= Rules.plausible || isAlone && own == other {
-            return own == other || !isAlone && other.firstRange(of: own) != nil ? .agreed : .differing
+            let isSame = own == other && !(isAlone && word.text.isNumeral && word.text.core != near[0].text.core)
+            return isSame || !isAlone && other.firstRange(of: own) != nil ? .agreed : .differing
         }
         guard isShown() else { return .concealed }
         let isCredible = model.knows(word.text) ? isReliable || own.count >= Rules.wordLength : isReliable && own.count > 1
@@ -155,13 +160,17 @@ package struct LayerMerge {
     }
 
     /// Only a confident reading of something else, such as the label of a redaction, outweighs a better layer.
-    private static func choiceForBetterLayer(_ word: Word, _ near: [Word], _ model: ModelKnowledge, isShown: () -> Bool)
+    private static func choiceForBetterLayer(_ word: Word, _ near: [Word], isUpright: Bool, _ model: ModelKnowledge, isShown: () -> Bool)
         -> Choice
     {
         let own = word.text.foldedLetters
         guard !near.contains(where: { $0.text.foldedLetters == own }) else { return .taken }
+        // A model reads something into a script that it lacks, so there only a word of its dictionary counts.
+        let isForeign = model.cannotRead(word.text.unicodeScalars)
         let isOverwritten = near.contains {
-            $0.confidence >= Rules.confident && $0.text.core.count >= Rules.wordLength && model.knows($0.text)
+            let isWord = $0.text.unicodeScalars.count(where: \.isLetter) >= Rules.wordLength && (!isForeign || model.knows($0.text))
+            let isOtherNumber = $0.text.isNumeral && word.text.isNumeral && isUpright
+            return $0.confidence >= Rules.confident && (isWord || isOtherNumber)
                 && Alignment.similarity(own, $0.text.foldedLetters) < Rules.similarShare
         }
         return isOverwritten ? .differing : isShown() ? .taken : .concealed

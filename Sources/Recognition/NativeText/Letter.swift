@@ -82,7 +82,7 @@ extension PageDrawing {
         for index in glyphs.indices {
             let shape = shapes[Int(glyphs[index].shape)]
             guard visibility[index] == wanted || shape.isBlank else {
-                if letters.last?.glyph == index - 1, visibility[index] == .clipped {
+                if let last = letters.last, last.glyph == index - 1, visibility[index] == .clipped, last.shape != glyphs[index].shape {
                     letters[letters.count - 1].clippedSuccessor = Int(glyphs[index].shape)
                 }
                 continue
@@ -185,7 +185,7 @@ extension PageDrawing {
             let words = actualTexts[number].split { $0.properties.isWhitespace || $0.isMeaningless }
             let stated = words.joined().filter { !$0.isBlank || $0.properties.isJoinControl }
             let drawn = span.flatMap { shapes[$0.shape].text }
-            let isPlain = drawn.allSatisfy(\.isASCII) && !span.contains { shapes[$0.shape].isUnmapped }
+            let isPlain = drawn.allSatisfy { $0.isASCII && $0 != "?" } && !span.contains { shapes[$0.shape].isUnmapped }
             let isLigature = span.count == 1 && stated.count > 1 && stated.starts(with: drawn)
             guard words.count == 1, !stated.allSatisfy(\.isBlank), !isPlain || isLigature,
                 !span.dropFirst().contains(where: \.followsSpace)

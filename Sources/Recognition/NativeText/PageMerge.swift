@@ -12,7 +12,9 @@ private enum Rules {
     static let passageLength: Int = 15
     /// Of a reading's box, how much lies on words of the PDF if it repeats them; and of its letters, how many they have.
     static let repeatedArea: Double = 0.5
-    static let repeatedLetters: Double = 0.5
+    static let repeatedLetters: Double = 0.75
+    /// In its heights: how far to the side a reading may lie from the same word of the PDF.
+    static let repeatedShift: Double = 1
     /// In heights of a line: how far from its end a phrase continues it, and by how much their baselines may differ.
     static let lineReach: Double = 3
     static let baselineSlack: Double = 0.5
@@ -61,14 +63,17 @@ extension Page {
         let sheet = PageBox(left: 0, top: 0, right: Double(width), bottom: Double(height))
         let grid = BoxGrid(own.enumerated().map { ($0, $1.box) }, on: sheet)
         replaceWords { word in
-            let under = grid.indices(near: word.box).map { own[$0] }.filter { word.box.share(in: $0.box) > 0 }
-            guard under.reduce(0, { $0 + word.box.share(in: $1.box) }) >= Rules.repeatedArea else { return word }
-            let (read, given) = (word.text.foldedLetters, under.flatMap(\.text.foldedLetters))
+            let (read, reach) = (word.text.foldedLetters, word.box.grown(Rules.repeatedShift * word.box.height, 0))
+            let near = grid.indices(near: reach).map { own[$0] }.filter {
+                reach.share(in: $0.box) > 0 && $0.box.height < Rules.lineReach * word.box.height || read.isEmpty
+            }
+            let under = near.filter { word.box.share(in: $0.box) > 0 }
+            let given = under.flatMap(\.text.foldedLetters)
             let common = Alignment.similarity(read, given) * Double(max(read.count, given.count))
-            let isOfOneSize = under.allSatisfy { $0.box.height < Rules.lineReach * word.box.height }
-            let isRepeated =
-                common >= Rules.repeatedLetters * Double(read.count) || word.confidence < Rules.plausible
-            return isRepeated && (isOfOneSize || read.isEmpty) ? change(word) : word
+            let isCovered = under.reduce(0) { $0 + word.box.share(in: $1.box) } >= Rules.repeatedArea
+            let isAlike = common >= Rules.repeatedLetters * Double(read.count) || word.confidence < Rules.confident
+            let isShifted = read.count >= Rules.wordLength && near.contains { $0.text == word.text }
+            return isCovered && isAlike || isShifted ? change(word) : word
         }
     }
 

@@ -99,8 +99,10 @@ package struct PageText {
             word = Word(text: "", box: box, confidence: reading?.confidence ?? 0, source: .tesseract)
             return (word, reading.map { [Array($0.text.unicodeScalars)] } ?? [])
         }
-        if source == .nativeText, run.contains(where: { check?.corrections[$0.shape] != nil }) {
+        if source == .nativeText, case let changes = run.compactMap({ check?.corrections[$0.shape] }), !changes.isEmpty {
             word = Word(text: "", box: box, source: .tesseract)
+            // A search finds the word in the PDF although a sign around it is wrong.
+            word.isInPDF = !changes.joined().contains(where: \.isAlphanumeric)
         }
         guard lacksCharacter(run) else { return (word, run.map(drawing.text).filter { !$0.isEmpty }) }
         word.confidence = Self.unmappedConfidence

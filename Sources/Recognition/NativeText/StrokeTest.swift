@@ -19,6 +19,16 @@ package struct StrokeTest {
         static let coveredShare: Double = 0.7
         /// Of the pixels along the top and the bottom of a box, the most that are ink. More is a bar with a label.
         static let edgeShare: Double = 0.8
+        /// Of the strokes, the share that crosses both those edges if they are hatching.
+        static let hatchedShare: Double = 0.7
+    }
+
+    private struct Measures {
+        /// On the line through the word that has most, and on the upper or lower edge that has fewer.
+        let strokeCount: Double
+        let edgeStrokeCount: Double
+        let coveredShare: Double
+        let isOnDarkGround: Bool
     }
 
     private let grey: (_ x: Int, _ y: Int) -> Int
@@ -40,6 +50,7 @@ package struct StrokeTest {
         // A sign may lie above or below those lines.
         guard count > 0 else { return true }
         return Rules.strokesPerLetter.contains(found.strokeCount / Double(count)) && found.coveredShare >= Rules.coveredShare
+            && found.edgeStrokeCount < Rules.hatchedShare * found.strokeCount
     }
 
     /// Whether most strokes of the scan lie outside some lines, so that they cannot be all of its text.
@@ -59,7 +70,7 @@ package struct StrokeTest {
     }
 
     /// Nil where the box is even.
-    private func measure(_ word: Word, _ line: Line) -> (strokeCount: Double, coveredShare: Double, isOnDarkGround: Bool)? {
+    private func measure(_ word: Word, _ line: Line) -> Measures? {
         let box = word.box.intersection(sheet)
         guard box.area > 0 else { return nil }
         let isLevel = line.quarterTurns % 2 == 0 && !line.isVerticalScript
@@ -69,17 +80,17 @@ package struct StrokeTest {
                 ? (Int(box.left)..<Int(box.right)).map { grey($0, Int(box.top + depth * box.height)) }
                 : (Int(box.top)..<Int(box.bottom)).map { grey(Int(box.left + depth * box.width), $0) }
         }
-        let (rows, edges) = (Rules.crossings.map(levels), levels(at: 0.02) + levels(at: 0.98))
-        guard let darkest = (rows.joined() + edges).min(), let lightest = (rows.joined() + edges).max(),
-            lightest - darkest >= Rules.contrast
-        else { return nil }
+        let (rows, edges) = (Rules.crossings.map(levels), [0, 0.99].map(levels))
+        let all = (rows + edges).joined()
+        guard let darkest = all.min(), let lightest = all.max(), lightest - darkest >= Rules.contrast else { return nil }
         let middle = (darkest + lightest) / 2
-        let steps = rows.map { row in row.indices.dropFirst().filter { (row[$0] > middle) != (row[$0 - 1] > middle) } }
+        func steps(_ row: [Int]) -> [Int] { row.indices.dropFirst().filter { (row[$0] > middle) != (row[$0 - 1] > middle) } }
         let partCount = max(word.text.count / Rules.partLength, 1)
-        let parts = Set(steps.joined().map { $0 * partCount / rows[0].count })
-        return (
-            Double(steps.map(\.count).max() ?? 0) / 2, Double(parts.count) / Double(partCount),
-            Double(edges.count { $0 <= middle }) > Rules.edgeShare * Double(edges.count)
-        )
+        let parts = Set(rows.flatMap(steps).map { $0 * partCount / rows[0].count })
+        return Measures(
+            strokeCount: Double(rows.map { steps($0).count }.max() ?? 0) / 2,
+            edgeStrokeCount: Double(edges.map { steps($0).count }.min() ?? 0) / 2,
+            coveredShare: Double(parts.count) / Double(partCount),
+            isOnDarkGround: Double(edges.joined().count { $0 <= middle }) > Rules.edgeShare * Double(edges.joined().count))
     }
 }

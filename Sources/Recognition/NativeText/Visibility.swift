@@ -24,6 +24,8 @@ private enum Rules {
     static let unclippedShare: Double = 0.3
     /// In ems: the height of most letters.
     static let bodyHeight: Double = 0.6
+    /// In ems: the width of a letter that a line can hide.
+    static let narrowLetter: Double = 0.3
     /// Shares of a glyph's box: a solid mark hides it from the first, and any mark concerns it from the second.
     static let coveredShare: Double = 0.9
     static let touchedShare: Double = 0.1
@@ -54,10 +56,14 @@ extension PageDrawing {
             let (glyph, box) = (glyphs[index], box(of: glyphs[index]))
             guard !isClipped(glyph, in: box) else { return .clipped }
             guard glyph.paint != PDF_PAINT_NONE else { return .layer }
-            let verdict = visibility(of: glyph, in: box, among: markGrid.indices(near: box))
+            let near = markGrid.indices(near: box)
+            let verdict = visibility(of: glyph, in: box, among: near)
             // A rendering shows nothing of a missing font, and cannot leave out a stencil.
             let canBeRendered = !shapes[Int(glyph.shape)].ink.isEmpty && glyph.paint != PDF_PAINT_STENCIL
-            guard canBeRendered else { return verdict == .uncertain ? .shown : verdict }
+            guard canBeRendered else {
+                let isWhiteOnPaper = glyph.paint == PDF_PAINT_DIRECT && !Self.differ(glyph.colour, Self.paper) && near.isEmpty
+                return verdict != .uncertain ? verdict : isWhiteOnPaper ? .concealed : .shown
+            }
             let meetsBlock = blockGrid.indices(near: box).contains {
                 $0 != index && box.share(in: self.box(of: glyphs[$0])) > Rules.coveredShare / 2
             }
@@ -116,7 +122,8 @@ extension PageDrawing {
         let frame = PageBox(left: 0, top: 0, right: Double(width), bottom: Double(whole.count / width))
         let images = marks.lazy.filter { $0.kind == PDF_MARK_IMAGE }.map { PageBox($0.box) }
         let imageGrid = BoxGrid(images.enumerated().map { ($0, $1) }, on: sheet)
-        for index in glyphs.indices where visibility[index] == .uncertain {
+        let uncertain = glyphs.indices.filter { visibility[$0] == .uncertain }
+        for index in uncertain {
             let (glyph, box) = (glyphs[index], box(of: glyphs[index]))
             let pixels = box.mapped(toPixels).intersection(frame)
             let inkCount = shapes[Int(glyph.shape)].inkArea * glyph.emArea * toPixels.a * toPixels.d
@@ -129,6 +136,12 @@ extension PageDrawing {
             }
             let isShown = Double(changedCount) >= Rules.shownShare * inkCount * box.share(in: PageBox(glyph.clip))
             visibility[index] = isShown ? .shown : imageGrid.indices(near: box).isEmpty ? .concealed : .layer
+        }
+        // The frame of a stamp may cross one narrow letter of a word.
+        for index in uncertain where index > 0 && index + 1 < glyphs.count && visibility[index] == .concealed {
+            let shape = shapes[Int(glyphs[index].shape)]
+            let isNarrowLetter = shape.bounds.width < Rules.narrowLetter && shape.text.allSatisfy(\.isLetter)
+            if isNarrowLetter, visibility[index - 1] == .shown, visibility[index + 1] == .shown { visibility[index] = .shown }
         }
     }
 

@@ -8,8 +8,10 @@ import PageModel
 
 /// A page of a PDF that has text. All boxes are in the pixels of `rendering`.
 struct PDFPage {
-    /// Glyphs whose visibility is uncertain are compared at this resolution, in pixels per inch.
+    /// Glyphs whose visibility is uncertain are compared at this resolution, in pixels per inch, unless they lie within
+    /// so few pixels of the page.
     private static let comparedResolution: Double = 150
+    private static let finelyComparedArea: Double = 200_000
     /// The bounds of the resolution at which a picture is rendered. Below the last, it is enlarged afterwards.
     private static let pictureResolutions: ClosedRange<Double> = 72...1_200
     private static let coarseResolution: Double = 190
@@ -43,7 +45,7 @@ struct PDFPage {
         drawing = PageDrawing(drawn, sheet: rendering.sheet, resolution: rendering.resolution)
         var visibility = drawing.visibility()
         if let area = drawing.uncertainArea(visibility) {
-            let scale = min(Self.comparedResolution / rendering.resolution, 1)
+            let scale = area.area < Self.finelyComparedArea ? 1 : min(Self.comparedResolution / rendering.resolution, 1)
             var region = rendering.region(area, scale: scale)
             region.has_hard_edges = true
             drawing.resolve(
@@ -88,6 +90,7 @@ struct PDFPage {
         let image = try source.grey(region, resolution: min(resolution, rendering.resolution), omitting: shownGlyphs)
         var page = try DecodedPage(image: image, orientation: .upright)
         if resolution < Self.coarseResolution { try page.enlarge(limits: limits) }
+        try page.removeGround()
         return page
     }
 
