@@ -218,7 +218,7 @@ let package = Package(
             "CTesseract", uses: "CFastEngine CImages CLayout CLineModel CPageText",
             linking: [.linkedLibrary("tesseract")]),
         library("Sources/Recognition/PageModel", settings: hot + optimised),
-        library("Sources/Recognition/PageFormats", uses: "PageModel", settings: hot + optimised),
+        library("Sources/Recognition/PageFormats", uses: "ClusterModel PageModel", settings: hot + optimised),
         library("Sources/Recognition/PageLayout", uses: "PageModel", settings: hot + optimised),
         .target(
             name: "CPoppler", path: "Sources/Recognition/CPoppler",
@@ -239,16 +239,19 @@ let package = Package(
         library(
             "Sources/Recognition/WorkerPool", uses: "CWorkerSandbox ClusterModel SystemPackage SystemSupport"),
         library(
-            "Sources/Recognition/Adaptation", uses: "CFriBidi CWorkerSandbox ClusterModel SystemPackage SystemSupport",
+            "Sources/Recognition/Adaptation",
+            uses: "CFriBidi CWorkerSandbox ClusterModel PageFormats PageModel SystemPackage SystemSupport",
             settings: hot + optimised),
-        library("Sources/Recognition/WorkerMain", uses: "Adaptation ClusterModel OCR Readers Wire WorkerPool"),
+        library(
+            "Sources/Recognition/WorkerMain",
+            uses: "Adaptation ClusterModel OCR PageFormats PageModel Readers Wire WorkerPool"),
         // Resources are inside the binary, which is all that a machine needs.
         library(
             "Sources/Recognition/Readers",
             uses:
                 """
                 AsyncHTTPClient CWorkerSandbox CloudMetadata ClusterModel Crypto NIOCore NIOHTTP1 ObjectStorage
-                SystemPackage SystemSupport WorkerPool
+                PageFormats PageModel SystemPackage SystemSupport WorkerPool
                 """,
             resources: ["paddle_reader.py", "reading_order.py", "line_protocol.py", "requirements.txt"].map {
                 .embedInCode("Paddle/\($0)")
@@ -262,7 +265,8 @@ let package = Package(
             "Sources/Data/ImageSources", uses: "CShims ClusterModel Crypto SystemPackage SystemSupport"),
         library(
             "Sources/Data/Results",
-            uses: "CCompression CShims ClusterModel Crypto SystemPackage SystemSupport Wire", settings: hot),
+            uses: "CCompression CShims ClusterModel Crypto PageFormats PageModel SystemPackage SystemSupport Wire",
+            settings: hot),
         library(
             "Sources/Data/ResultDatabases",
             uses: "CCompression ClusterModel Ledger Results SQLite SearchWords SystemPackage SystemSupport Wire",
@@ -291,15 +295,15 @@ let package = Package(
             uses:
                 """
                 ClusterModel Coordination ImageSources Ledger Logging Membership NodeCluster NodeCore NodeSupport
-                OCR ObjectStorage Readers ServiceLifecycle SystemSupport Transport Wire WorkerMain WorkerPool
+                OCR ObjectStorage PageFormats Readers ServiceLifecycle SystemSupport Transport Wire WorkerMain WorkerPool
                 """),
         library(
             "Sources/Node/NodeServices",
             uses:
                 """
                 AdminCodec CloudMetadata ClusterModel Coordination GRPCCore ImageSources Ledger Logging Membership
-                NodeCluster NodeCore NodeEngine NodeSupport ObjectStorage Reports ResultDatabases Results SearchWords
-                ServiceLifecycle Submission SwiftProtobuf SystemPackage SystemSupport Transport Wire WorkerMain WorkerPool
+                NodeCluster NodeCore NodeEngine NodeSupport ObjectStorage PageFormats Reports ResultDatabases Results
+                SearchWords ServiceLifecycle Submission SwiftProtobuf SystemPackage SystemSupport Transport Wire WorkerMain WorkerPool
                 """),
         library(
             "Sources/Node/NodeRuntime",
@@ -324,7 +328,7 @@ let package = Package(
             uses:
                 """
                 ClusterModel HTTPTypes Hummingbird HummingbirdCore HummingbirdTLS Logging NIOCore NIOHTTPTypes NIOSSL
-                Reports Results ServiceLifecycle SystemSupport
+                PageFormats PageModel Reports Results ServiceLifecycle SystemSupport
                 """, resources: webFiles.map { .embedInCode("Web/\($0)") }),
         library("Sources/Interfaces/Terminal", uses: "ClusterModel Reports Results"),
         library(
@@ -332,8 +336,8 @@ let package = Package(
             uses:
                 """
                 Adaptation CloudMetadata ClusterConfiguration ClusterModel Dashboard ImageSources Ledger NodeCluster
-                NodeEngine NodeServices NodeSupport OCR OCRClient ObjectStorage Readers Reports ResultDatabases Results
-                Submission SystemPackage SystemSupport Transport Wire WorkerPool
+                NodeEngine NodeServices NodeSupport OCR OCRClient ObjectStorage PageFormats PageModel Readers Reports
+                ResultDatabases Results Submission SystemPackage SystemSupport Transport Wire WorkerPool
                 """),
         library(
             "Sources/Interfaces/Backups",
@@ -405,7 +409,7 @@ let package = Package(
             name: "WireDecoders", dependencies: dependencies("ClusterModel SwiftProtobuf Wire"), path: "Fuzz/Decoders",
             swiftSettings: strict),
 
-        tests("Tests/AdaptationTests", uses: "Adaptation OCR"),
+        tests("Tests/AdaptationTests", uses: "Adaptation OCR PageModel"),
         tests("Tests/CloudMetadataTests", uses: "CloudMetadata ClusterModel MetadataFixture"),
         tests("Tests/ClusterConfigurationTests", uses: "ClusterConfiguration ClusterModel"),
         tests("Tests/ClusterModelTests", uses: "ClusterModel"),
@@ -434,15 +438,17 @@ let package = Package(
             "Tests/OCRTests",
             uses:
                 """
-                CImages CLayout CTesseract ClusterModel Crypto OCR PageFiles PageLayout bare-loop compare-engine
-                engine-faults engine-probes
+                CImages CLayout CTesseract ClusterModel Crypto OCR PageFiles PageFormats PageLayout PageModel bare-loop
+                compare-engine engine-faults engine-probes
                 """),
         tests("Tests/ObjectStorageCredentialsTests", uses: "CloudMetadata ClusterModel MetadataFixture ObjectStorage"),
         tests("Tests/ObjectStorageTests", uses: "ClusterModel Crypto MetadataFixture NIOHTTP1 ObjectStorage"),
+        tests("Tests/PageFormatsTests", uses: "ClusterModel PageFormats PageModel"),
         tests("Tests/PageLayoutTests", uses: "ClusterModel PageLayout"),
-        tests("Tests/ReadersTests", uses: "ClusterModel MetadataFixture ObjectStorage Readers"),
+        tests("Tests/ReadersTests", uses: "ClusterModel MetadataFixture ObjectStorage PageFormats PageModel Readers"),
         tests(
-            "Tests/ResultsTests", uses: "AdminCodec ClusterModel Reports ResultDatabases Results SQLite Terminal Wire"),
+            "Tests/ResultsTests",
+            uses: "AdminCodec ClusterModel PageFormats PageModel Reports ResultDatabases Results SQLite Terminal Wire"),
         tests("Tests/SearchWordsTests", uses: "CSQLite ClusterModel SearchWords"),
         tests(
             "Tests/SimulatorTests", uses: "ClusterModel Coordination Membership NodeCore Simulator simulate",

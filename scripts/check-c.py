@@ -20,7 +20,7 @@ SETTINGS = ROOT / "scripts/lint"
 CLANG_FORMAT, CLANG_TIDY = "clang-format-19", "clang-tidy-19"
 SUFFIXES = {".c", ".cc", ".cpp", ".cxx", ".h", ".hh", ".hpp"}
 # The length of exempt.txt. Lower it with each line that you remove there; never raise it.
-EXEMPT_COUNT = 227
+EXEMPT_COUNT = 218
 
 
 def sources() -> list[Path]:

@@ -56,14 +56,14 @@ class Markdown(DocumentTest):
             archive.extractall(self.folder / "tar")
         self.assertEqual([file.read_text() for file in (self.folder / "tar").rglob("*.md")], [WITHOUT_NUMBER])
 
-    def test_a_batch_without_hocr_gives_paragraphs_and_names_the_option(self) -> None:
+    def test_a_plain_batch_of_text_has_headings_and_names_the_option_for_tables(self) -> None:
         [row] = self.rows(self.write("a.pdf", PAGE))
         shown = self.ocr("show", row["job"], "--format", "markdown")
-        self.assertEqual(shown.stdout, MARKDOWN.replace("# ", ""))
+        self.assertEqual(shown.stdout, MARKDOWN)
         said = [shown.stderr, self.ocr("export", *self.batch, "-o", "all.md.tar").stderr]
         paths = f"/v1/jobs/{row['job']}/document", f"/v1/batches/{self.batch[1]}/export"
         said += [str(self.node.call("GET", path, params={"format": "markdown"}).headers) for path in paths]
         unused = self.node.call("GET", paths[0], params={"omit_running_heads": "true"})
         self.assertIn("no effect", unused.headers["OCR-Warning"])
         for text in said:
-            self.assertIn("--outputs hocr", text)
+            self.assertIn("--quality better", text)

@@ -49,7 +49,7 @@ class Queries(DocumentTest):
         self.write("list.csv", b"source,priority\nin/a.pdf,7\n")
         patterns = ["--include=*.pdf", "--include=*.tif", "--exclude=thumbs/", "--language-for=*/de/*=eng"]
         said = self.ocr("submit", "in", *self.batch, "--pdfa", "--coordinates", "source", *patterns).stderr
-        self.assertEqual((said.count("applies to no file"), said.count("has no effect")), (3, 2), said)
+        self.assertEqual((said.count("applies to no file"), said.count("has no effect")), (3, 0), said)
         for arguments in ["in", "--priority", "0"], ["--manifest", "list.csv"]:
             self.assertIn("keep their priority", self.ocr("submit", *arguments, *self.batch).stderr)
         self.assertNotIn("warning", self.ocr("submit", "in", *self.batch).stderr)

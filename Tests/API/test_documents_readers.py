@@ -177,6 +177,15 @@ class ReaderTest(unittest.TestCase):
         node.run("wait", "--batch", "b")
         row = json.loads(node.run("export", "--batch", "b"))
         self.assertEqual(row["text"], "".join("\t".join(row) + "\n" for row in ROWS))
+        job = f"/v1/jobs/{row['job']}/document"
+        words = node.call("GET", job, params={"format": "words"}).json()
+        self.assertEqual([word["text"] for word in words], row["text"].split())
+        self.assertEqual((words[-1]["row"], words[-1]["column"]), (4, 2))
+        self.assertLess(words[0]["box"][3], words[-1]["box"][1])
+        for kind in "alto", "hocr":
+            self.assertIn("twenty-nine.", node.call("GET", job, params={"format": kind}).text)
+        layered = node.call("GET", job, params={"format": "pdf"}).content
+        self.assertEqual(sorted(tool("pdftotext", "-", "-", given=layered).decode().split()), sorted(row["text"].split()))
         self.read(configuration, DOUBTFUL)
         of_job, of_test = map(image_of, self.requests)
         self.assertEqual(max(jpeg_size(of_job)), 256)

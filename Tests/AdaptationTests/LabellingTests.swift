@@ -1,6 +1,7 @@
 // Which words are trained on, and with what text.
 
 import Adaptation
+import PageModel
 import TestHarness
 import Testing
 
@@ -8,13 +9,13 @@ import Testing
     private static let alphabet = Alphabet("abcdefghijklmnopqrstuvwxyzäü-'.東京都の天気は晴れです".map(String.init))
 
     /// Lines in a monospaced face. A word that ends in "?" has low confidence.
-    private static func page(_ lines: String..., confidence: Double = 85) -> PageLines {
+    private static func page(_ lines: String..., confidence: Float = 85) -> PageLines {
         PageLines(
             lines: lines.map { line in
                 var left: Int = 10
-                let words: [LineWord] = line.split(separator: " ").map { word in
+                let words: [Word] = line.split(separator: " ").map { word in
                     defer { left += 10 * (word.count + 1) }
-                    return LineWord(
+                    return Word(
                         text: String(word), confidence: word.last == "?" ? 30 : confidence,
                         columns: left..<left + 10 * word.count)
                 }

@@ -34,22 +34,6 @@ import Testing
         #expect(ReaderRow.sums(of: told) == [ReaderRow(name: "a", spent: 0), ReaderRow(name: "m", spent: 1.25)])
     }
 
-    @Test func `a table gives the words of the page that is asked for, and nothing else`() {
-        let table = """
-            level,page_num,block_num,par_num,line_num,word_num,left,top,width,height,conf,text
-            5,9,1,1,1,1,1,2,3,4,90,before
-            2,10,1,0,0,0,10,20,30,40,-1,
-            4,10,1,1,1,0,10,20,30,40,-1,
-            5,10,1,1,1,1,10,20,30,40,91.5,Straße
-            5,10,1,1,1,2,10,20,30,40,95,\u{20}
-            5,10,1,1,1,3,9223372036854775807,20,30,40,95,far
-            5,10,1
-            """
-        #expect(
-            WordBox.words(inTSV: Array(table.replacing(",", with: "\t").utf8), page: 10)
-                == [WordBox(text: "Straße", confidence: 91.5, box: [10, 20, 40, 60], line: 1, block: 1)])
-    }
-
     @Test func `failures are grouped by reason, the largest group first, with a few examples`() {
         let jobs = (0..<12).map { number in
             JobRow(job: "\(number)", source: "/\(number)", batch: "b", reason: number < 8 ? "timeout" : "undecodable")

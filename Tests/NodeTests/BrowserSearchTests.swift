@@ -11,7 +11,7 @@ struct BrowserSearchTests {
         ((image) => Math.max(image?.naturalWidth, image?.naturalHeight) === 240)(document.querySelector(".thumbnail img"))
         """
 
-    @Test func `a suggestion leads to a hit that is marked on the scan, though its batch has no word boxes`()
+    @Test func `a suggestion leads to a hit that is marked on the scan, though its batch asks only for text`()
         async throws
     {
         let port = try LoopbackPort.free()

@@ -157,9 +157,10 @@ struct BrowserTests {
         }
         _ = try browser.value("document.querySelector('.hits a').click()")
         try browser.wait("the page", "document.querySelector('.sheet') !== null")
-        // Without its scan, the words cannot be located.
-        try browser.wait("the reason", "document.querySelector('.locator').innerText.includes('cannot be located')")
-        let marked = try #require(try browser.value("document.querySelector('pre mark').textContent") as? String)
+        try browser.wait("the hit", "document.querySelector('.sheet .hit') !== null")
+        let marked = try #require(
+            try browser.value("[...document.querySelectorAll('pre mark')].map((mark) => mark.textContent).join(' ')")
+                as? String)
         #expect(marked.split(whereSeparator: \.isWhitespace).joined(separator: " ").lowercased() == phrase.lowercased())
         #expect(browser.complaints.isEmpty, "\(browser.complaints)")
     }

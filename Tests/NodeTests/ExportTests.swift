@@ -100,13 +100,8 @@ struct ExportTests {
                 == 64)
     }
 
-    @Test func `an export of what the batch has not is refused, with what it has`() throws {
+    @Test func `options that do not fit the format are refused`() throws {
         let node = try node()
-        let path = node.directory + "/tree"
-        let refused = node.command("export", "--batch", "b", "--format", "hocr", "-o", path)
-        #expect(refused.exitCode == 3)
-        #expect(refused.errors.contains("the batch b has no hocr: its results have text"), "\(refused.errors)")
-        #expect(access(path, F_OK) != 0 && access(path + ".partial", F_OK) != 0)
         #expect(node.command("export", "--batch", "b", "--format", "text").exitCode == 64)
         #expect(node.command("export", "--batch", "b", "--index", "x").exitCode == 64)
     }

@@ -103,6 +103,16 @@ struct ReleasedFormatTests {
         #expect(export.exitCode == 0 && export.lines.count == 4, "\(export.errors)")
     }
 
+    @Test func `a format that a result without page models lacks is refused, with what it has`() throws {
+        let release = try Release("0.4.0")
+        let path = release.path + "/tree"
+        let refused = CommandResult.run(
+            ["export", "--from", release.path + "/sink", "--format", "hocr", "-o", path], files: release.path)
+        #expect(refused.exitCode == 3)
+        #expect(refused.errors.contains("the batch sunk has no hocr: its results have text"), "\(refused.errors)")
+        #expect(access(path, F_OK) != 0 && access(path + ".partial", F_OK) != 0)
+    }
+
     @Test func `the receipts of a sink tell a copied PDF from a changed one`() throws {
         let release = try Release("receipts")
         let (sink, added) = (release.path + "/sink", release.path + "/added.pbm")

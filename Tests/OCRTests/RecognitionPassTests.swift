@@ -1,6 +1,8 @@
 import CTesseract
 import ClusterModel
 import Foundation
+import PageFormats
+import PageModel
 import TestHarness
 import Testing
 
@@ -110,9 +112,10 @@ struct RecognitionPassTests {
                 let reading = try engine.read(
                     ocr_image_prepared(page.image, 2), of: page, number: 1, profile: profile, remaining: .seconds(60),
                     pass: pass, resolution: 600)
-                try outputs.take(PageOutputs(reading.page))
+                let model = try reading.model()
+                try outputs.take(StoredPage(model))
                 return (
-                    Int(reading.page.dropped_line_count), Int(reading.page.word_count), try outputs.finish { _ in [] }
+                    Int(reading.page.dropped_line_count), model.words.count, try outputs.finish { _ in [] }
                 )
             }
         }

@@ -1,12 +1,14 @@
 // Which pages are read again, and which text is kept.
 
+import PageFormats
+import PageModel
 import Readers
 import TestHarness
 import Testing
 
 @Suite(.computes) struct TextChoiceTests {
-    private static func words(_ text: String, _ confidence: Float) -> [FirstPassWord] {
-        text.split(separator: " ").map { FirstPassWord(text: String($0), confidence: confidence) }
+    private static func words(_ text: String, _ confidence: Float) -> [Word] {
+        Page(text: text, source: .tesseract, confidence: confidence).words
     }
 
     @Test func `a page is low-confidence by the confidence of its letters, not of its words`() {

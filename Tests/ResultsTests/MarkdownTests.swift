@@ -1,7 +1,9 @@
-// Markdown from text and hOCR, with cmark-gfm as the judge of what it means.
+// Markdown from stored pages, and from the text and hOCR of earlier releases, with cmark-gfm as the judge of what it means.
 
 import ClusterModel
 @testable import Results
+import PageFormats
+import PageModel
 import TestHarness
 import Testing
 
@@ -41,6 +43,26 @@ import Testing
         record.result?.outputs[0].bytes = Array(hocr.utf8)
         record.result?.filePageCount = count
         if first > 1 { (record.page, record.lastPage) = (first, first + pages.count - 1) }
+        return record
+    }
+
+    /// The same job as this release stores it, if it is a PDF's own text.
+    private static func stored(_ text: String) throws -> ExportRecord {
+        var record = job([text])
+        let measured = try #require(HOCRReader.pages(in: record.result?.output(.hocr) ?? [])?.first)
+        var (page, lines) = (Page(text: text, source: .nativeText), measured.lines[...])
+        (page.width, page.height) = (measured.width, measured.height)
+        page.changeLines { line in
+            // The cells of a table stay without boxes.
+            guard let index = lines.firstIndex(where: { $0.words.map(\.text) == line.words.map(\.text) }) else {
+                return
+            }
+            line = lines.remove(at: index)
+            for word in line.words.indices { line.words[word].source = .nativeText }
+        }
+        var stored = StoredPage(page)
+        record.result?.pages[0].model = try #require(stored.encode(text: text) as [UInt8]?)
+        record.result?.outputs = []
         return record
     }
 
@@ -116,10 +138,30 @@ import Testing
         ("１２\n３５", "<p>１２ ３５</p>"),
         ("(a) one\n(b) two", "<ul><li>(a) one</li><li>(b) two</li></ul>"),
         ("1. Mai\n\n7. Mai", "<p>1. Mai</p><p>7. Mai</p>"), ("01. a\n\n02. b", "<p>01. a</p><p>02. b</p>"),
+        (
+            "3. Mai: Der Rat tagt.\n\n4. Mai: Er vertagt sich.",
+            "<p>3. Mai: Der Rat tagt.</p><p>4. Mai: Er vertagt sich.</p>"
+        ),
+        (
+            "a state-\nof-the-art crane, an up-to-\ndate, self-con-\ntained long-\nterm and long-term plan",
+            "<p>a state-of-the-art crane, an up-to-date, self-contained long-term and long-term plan</p>"
+        ),
+        ("a cross-\u{AD}\nsectional view of the tim\u{AD}\nber", "<p>a cross-sectional view of the timber</p>"),
+        (
+            "1   They met to see the\n2   pier, of which a\n3   storm had torn\n4   off the\n5   stairs.",
+            "<p>1 2 3 4 5</p><p>They met to see the pier, of which a storm had torn off the stairs.</p>"
+        ),
         ("- 25\n\n- 12", "<p>- 25</p><p>- 12</p>"),
     ])
     func `lines are joined, and lists keep their printed numbers`(text: String, html: String) throws {
         #expect(try rendered([Self.job([text])]) == "<!-- page 1 -->" + html)
+        #expect(try rendered([Self.stored(text)]) == "<!-- page 1 -->" + html)
+    }
+
+    @Test func `the rows of a numbered list of names keep their numbers`() throws {
+        let rows = ["Abbott John", "Baker Elisabeth Charlotte", "Cole Ann", "Dunn Guy", "Eyre Jo"].enumerated()
+        let text = try markdown([Self.stored(rows.map { "\($0 + 1)   \($1)\n" }.joined())])
+        #expect(text.contains("2 Baker") && text.contains("5 Eyre"))
     }
 
     @Test func `the entries of a directory keep their lines`() throws {

@@ -1,6 +1,8 @@
 // Tables in the text of a page, and the review of pages with unread ink.
 
 import ClusterModel
+import PageFormats
+import PageModel
 import Reports
 @testable import Results
 import TestHarness
@@ -19,7 +21,9 @@ import Testing
     }
 
     @Test func `paragraphs are joined around a table, and its rows are not`() {
-        #expect(ParagraphText.joined("a\nb\n\n\tx-\t\ny\t\tz\n\nc\nd\n") == "a b\n\n\tx-\t\ny\t\tz\n\nc d\n")
+        #expect(
+            ParagraphText.joined(Page(text: "a\nb\n\n\tx-\t\ny\t\tz\n\nc\nd\n", source: .tesseract))
+                == "a b\n\n\tx-\t\ny\t\tz\n\nc d\n")
     }
 
     @Test func `tables of one width are one CSV file in a stream`() throws {

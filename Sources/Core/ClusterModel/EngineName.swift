@@ -4,7 +4,7 @@
 package struct EngineName: Hashable, Sendable {
     /// The revision of what `better` and `best` do to a page. Raise it whenever their output changes: deduplication then
     /// ignores earlier results. Those of revision 1 do not name it.
-    private static let rulesRevision: Int = 5
+    private static let rulesRevision: Int = 6
     private static let runtimePrefix: String = " onnxruntime-"
 
     /// The libraries and rules. Results are interchangeable only if these are equal.

@@ -47,6 +47,9 @@ package struct PageResult: Hashable, Sendable {
     package var findings: PageFindings?
     /// Not part of the digest.
     package var notes: PageNotes
+    /// Its words with their layout, as `StoredPage` codes them with `text`; empty in results of releases up to 0.4. Not part
+    /// of the digest, so that those releases agree on it.
+    package var model: [UInt8] = []
 
     package init(
         text: String, confidence: Float?, wordCount: Int, width: Int, height: Int, dpi: Int, rotationDegrees: Int,
@@ -71,9 +74,9 @@ package struct PageResult: Hashable, Sendable {
             notes: PageNotes(damage: PageNotes.unreadMark + failure.text, isUnread: true))
     }
 
-    /// What the review goes by: 0 if much ink gave no words or their order is a guess, however confident the words are. Nil
+    /// What the review goes by: 0 if the page has a warning, however confident the words are. Nil
     /// for an empty page.
-    package var reviewConfidence: Float? { notes.hasUnreadInk || notes.hasAmbiguousLayout ? 0 : confidence }
+    package var reviewConfidence: Float? { notes.needsReview ? 0 : confidence }
 
     /// Whether the page has neither text nor anything else on it.
     package var isEmpty: Bool { isBlank && !notes.hasUnreadInk && !notes.isUnread }

@@ -9,9 +9,11 @@ package struct PageNotes: Hashable, Sendable {
     package static let noPDFMark: String = "no PDF: "
     /// How `JobResult.relabelFailure` begins. The language of the text follows.
     package static let notRelabelledMark: String = "not relabelled from "
-    /// In the `remark` of a page whose reading order is a guess. Results keep these words, and no other mark of such pages.
+    /// In the `remark` of a page whose reading order is a guess. Releases up to 0.4 have no other mark of such pages.
     package static let ambiguousLayoutMark: String =
         "ambiguous layout: the columns may be separate texts or one table"
+    /// Among the `warnings` of such a page.
+    package static let ambiguousLayoutWarning: String = "ambiguous-layout"
 
     /// What of the page is damaged or why it was not read, for people; nil where nothing is: "5 of 940 rows are damaged:
     /// Fax4Decode: …".
@@ -21,6 +23,8 @@ package struct PageNotes: Hashable, Sendable {
     package var isUnread: Bool
     /// Whether there is something on a page of which no word was read, or much text outside of its words.
     package var hasUnreadInk: Bool
+    /// The names of its other warnings, each of which lists it for review: `PageWarning` has those of this release.
+    package var warnings: [String] = []
     /// How the page was enhanced for recognition; nil if it was recognised as scanned.
     package var enhancement: PageEnhancement?
     /// The fallback engine's reading of the page in this recognition; nil if no fallback engine received the page.
@@ -130,8 +134,17 @@ extension PageNotes {
         remark = (remark.map { "\($0); " } ?? "") + JobDamage.escaped(text)
     }
 
+    /// Whether a person should check the page, however confident its words are.
+    package var needsReview: Bool { hasUnreadInk || !warnings.isEmpty }
+
     /// Whether a person should check the reading order.
-    package var hasAmbiguousLayout: Bool { remark?.contains(Self.ambiguousLayoutMark) == true }
+    package var hasAmbiguousLayout: Bool { warnings.contains(Self.ambiguousLayoutWarning) }
+
+    /// Takes the remark and the warnings of a stored result. A release up to 0.4 keeps only the remark.
+    package mutating func restore(remark: String?, warnings: [String]) {
+        let isMarked: Bool = warnings.isEmpty && remark?.contains(Self.ambiguousLayoutMark) == true
+        (self.remark, self.warnings) = (remark, isMarked ? [Self.ambiguousLayoutWarning] : warnings)
+    }
 }
 
 extension Failure.Code {

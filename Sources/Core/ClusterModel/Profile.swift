@@ -156,7 +156,7 @@ extension Profile {
             "outputs", \.outputs,
             help:
                 "Outputs in addition to text: hocr (also for markdown), alto, tsv, words (JSON with boxes), pdf-layer (searchable PDF from the "
-                + "original), pdf (self-contained)."),
+                + "original), pdf (self-contained). Formats that are not named can still be exported."),
         Option(
             "models", flag: "model", \.models, noun: "set of models",
             help: "Model set: fast, or best (slower and more accurate)."),

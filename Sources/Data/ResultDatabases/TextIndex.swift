@@ -170,7 +170,7 @@ package final class TextIndex: @unchecked Sendable {
         var rows: [Row] = []
         switch contents {
         case .document(let record):
-            let line: [UInt8] = SegmentRecord(record: record, epoch: 0, digest: nil).line
+            let line: [UInt8] = SegmentRecord(record: record.withoutLayout, epoch: 0, digest: nil).line
             rows.append(Row(record: record, rank: [0], packedLine: SegmentMerge.pack(line)))
         case .segment(let bytes):
             let reader = try SegmentReader()
@@ -179,10 +179,8 @@ package final class TextIndex: @unchecked Sendable {
                 guard let rank = key.rank else { throw ExportError("the line of job \(key.job) is damaged") }
                 guard key.readingsEpoch == nil else { return }
                 var read = try SegmentRecord(line: line)
-                let hasOutputs: Bool = read.record.result?.outputs.isEmpty == false
-                read.record.result?.outputs = []
-                rows.append(
-                    Row(record: read.record, rank: rank, packedLine: SegmentMerge.pack(hasOutputs ? read.line : line)))
+                read.record = read.record.withoutLayout
+                rows.append(Row(record: read.record, rank: rank, packedLine: SegmentMerge.pack(read.line)))
             }
             try reader.finish()
         }
@@ -302,5 +300,15 @@ package final class TextIndex: @unchecked Sendable {
             throw .corrupt("a line of the search index \(path) is damaged")
         }
         return line
+    }
+}
+
+extension ExportRecord {
+    /// Without its outputs and page models, which no search needs.
+    fileprivate var withoutLayout: ExportRecord {
+        var record: ExportRecord = self
+        record.result?.outputs = []
+        for index in 0..<(result?.pages.count ?? 0) { record.result?.pages[index].model = [] }
+        return record
     }
 }

@@ -2,6 +2,7 @@
 
 import ClusterModel
 internal import Glibc
+import PageFormats
 import SystemPackage
 
 /// How documents are written.
@@ -91,7 +92,7 @@ final class DocumentFile {
         if kind == .tables { return try appendTables(record, result) }
         if style.hasParagraphs, kind == .text {
             for index in result.pages.indices {
-                result.pages[index].text = ParagraphText.joined(result.pages[index].text)
+                result.pages[index].text = ParagraphText.joined(result.pages[index].content)
             }
         }
         guard let body = kind.body(of: result, record) else {
@@ -115,10 +116,10 @@ final class DocumentFile {
         partCount += 1
         for (index, page) in result.pages.enumerated() {
             let number: Int = (record.page ?? 1) + index
-            for (position, table) in PageTable.all(in: page.text).enumerated() {
+            for (position, table) in page.tables.enumerated() {
                 let file = TableFile(
                     job: record.job, page: number, documentPage: (record.joined?.offset ?? 0) + number,
-                    number: position + 1, rowCount: table.rows.count, columnCount: table.columnCount)
+                    number: position + 1, rowCount: table.count, columnCount: table[0].count)
                 let name: String = "table-\(tables.count)"
                 try create(name)
                 defer { close() }

@@ -107,6 +107,7 @@ package struct ExportRecord: Hashable, Sendable {
         if !remarks.isEmpty { notes.remark = remarks.joined(separator: "; ") }
         if result.pages.count == 1 {
             (notes.textOrigin, notes.member) = (result.pages[0].notes.textOrigin, result.pages[0].notes.member)
+            notes.warnings = result.pages[0].notes.warnings
         }
         return [reused, ("blank", .bool(result.isEmpty))] + Self.members(result.pages.first?.findings)
             + Self.members(notes) + (pages.count > 1 ? Self.spent(result.pages.flatMap(\.notes.readings)) : [])
@@ -123,6 +124,7 @@ package struct ExportRecord: Hashable, Sendable {
         if let origin = notes.textOrigin { members.append(("text_origin", .text(origin.rawValue))) }
         if let member = notes.member { members.append(("member", .text(member))) }
         if let remark = notes.remark { members.append(("remark", .text(remark))) }
+        if !notes.warnings.isEmpty { members.append(("warnings", .array(notes.warnings.map(JSONValue.text)))) }
         if let enhancement = notes.enhancement { members += Self.members(enhancement) }
         return members + Self.readings(of: notes)
     }

@@ -25,7 +25,8 @@ package final class RecordBuffer {
         defer { summaries.append(record.withoutBodies) }
         guard let result = record.result else { return }
         memoryByteCount +=
-            result.outputs.reduce(0) { $0 + $1.bytes.count } + result.pages.reduce(0) { $0 + $1.text.utf8.count }
+            result.outputs.reduce(0) { $0 + $1.bytes.count }
+            + result.pages.reduce(0) { $0 + $1.text.utf8.count + $1.model.count }
         guard memoryByteCount > Self.memoryByteLimit else { return results[summaries.count] = result }
         do {
             let body: [UInt8] = try ResultCodec.encode(result).body

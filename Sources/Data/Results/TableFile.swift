@@ -1,6 +1,8 @@
 // The CSV file of one table (docs/guides/export.md#tables).
 
 import ClusterModel
+import PageFormats
+import PageModel
 
 /// Where a table is, and how large.
 struct TableFile: Sendable {
@@ -27,9 +29,9 @@ struct TableFile: Sendable {
     }
 
     /// The whole file.
-    func bytes(of table: PageTable, source: SourceReference, isForExcel: Bool) -> [UInt8] {
+    func bytes(of table: [[String]], source: SourceReference, isForExcel: Bool) -> [UInt8] {
         var bytes: [UInt8] = (isForExcel ? CSVText.byteOrderMark : []) + head
-        for (index, cells) in table.rows.enumerated() {
+        for (index, cells) in table.enumerated() {
             let leadingCells: [JSONValue] = [
                 .text(source.text), JSONValue(page), JSONValue(number), JSONValue(index + 1),
             ]
@@ -58,5 +60,10 @@ package enum NoTables {
 
 extension JobResult {
     /// The tables on all pages.
-    package var tableCount: Int { pages.reduce(0) { $0 + PageTable.all(in: $1.text).count } }
+    package var tableCount: Int { pages.reduce(0) { $0 + $1.tables.count } }
+}
+
+extension PageResult {
+    /// The cells of each table, row by row.
+    var tables: [[[String]]] { content.regions.compactMap(\.tableCells) }
 }

@@ -1,6 +1,7 @@
 // The formats that have a document for each source: their names, and what surrounds the parts of a document.
 
 import ClusterModel
+import PageFormats
 
 /// What stands in the files of a tree.
 package enum TreeKind: String, CaseIterable, Sendable {
@@ -15,7 +16,7 @@ package enum TreeKind: String, CaseIterable, Sendable {
     /// "text, hocr, …", for messages.
     package static var names: String { allCases.map(\.rawValue).joined(separator: ", ") }
 
-    /// What a result must have for it.
+    /// What a result without page models must have for it.
     package var output: Profile.Output {
         switch self {
         case .text, .tables, .markdown: .text
@@ -44,13 +45,29 @@ package enum TreeKind: String, CaseIterable, Sendable {
         }
     }
 
+    /// Whether a result has what this is made of.
+    package func isAvailable(in result: JobResult) -> Bool {
+        output == .text || result.hasModels || [output, preferredOutput].contains { result.output($0) != nil }
+    }
+
     /// The part of one job; nil where its result lacks it.
     func body(of result: JobResult, _ record: ExportRecord) -> [UInt8]? {
         if self == .text { return Array(result.text.utf8) }
-        guard var bytes = result.outputs.first(where: { $0.kind == output })?.bytes else { return nil }
+        let offset: Int = record.joined?.offset ?? 0
+        let image: String = XMLText.escape(record.source.fileName).split(
+            separator: "'", omittingEmptySubsequences: false
+        )
+        .joined(separator: "&#39;")
+        if let format = PageFormat(rawValue: rawValue),
+            let bytes = result.written(as: format, offset: offset, image: image)
+        {
+            return bytes
+        }
+        // Releases up to 0.4 stored only the finished parts, and so these must be patched.
+        guard var bytes = result.output(output) else { return nil }
         if self != .pdf, let last = bytes.last, last != 0x0A { bytes.append(0x0A) }
-        if let offset = record.joined?.offset, offset > 0 { bytes = renumbered(bytes, by: offset) }
-        return self == .hocr ? Self.naming(record.source, in: bytes) : bytes
+        if offset > 0 { bytes = renumbered(bytes, by: offset) }
+        return self == .hocr ? Self.naming(image, in: bytes) : bytes
     }
 
     /// Pages with higher numbers, also in their ids. What a page says cannot look like a mark: its quotes are entities.
@@ -81,10 +98,9 @@ package enum TreeKind: String, CaseIterable, Sendable {
     }
 
     /// Pages of hOCR with the name of their image, which a worker is not told. Quotes in their text are written otherwise.
-    private static func naming(_ source: SourceReference, in pages: [UInt8]) -> [UInt8] {
+    private static func naming(_ image: String, in pages: [UInt8]) -> [UInt8] {
         let unnamed = Array("title='image \"unknown\";".utf8)
-        let name = XMLText.escape(source.fileName).split(separator: "'", omittingEmptySubsequences: false)
-        let named = Array("title='image \"\(name.joined(separator: "&#39;"))\";".utf8)
+        let named = Array("title='image \"\(image)\";".utf8)
         var bytes: [UInt8] = []
         bytes.reserveCapacity(pages.count + named.count)
         var rest = pages[...]

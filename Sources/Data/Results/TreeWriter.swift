@@ -294,7 +294,7 @@ extension ExportRecord {
         var record = self
         guard var result else { return record }
         result.outputs = []
-        for index in result.pages.indices { result.pages[index].text = "" }
+        for index in result.pages.indices { (result.pages[index].text, result.pages[index].model) = ("", []) }
         record.result = result
         return record
     }

@@ -235,7 +235,7 @@ struct AdminAnswers: Answers {
         try await Self.asking {
             let (languages, qualities) = try await host.installedChoices()
             let facts: NodeFacts = host.facts
-            let outputs: Set<Profile.Output> = Set(facts.defaultProfile.outputs + [.hocr, .words, .pdfLayer])
+            let outputs: Set<Profile.Output> = Set(facts.defaultProfile.outputs + [.pdfLayer])
             return UploadOptions(
                 languages: languages, defaultLanguage: facts.defaultLanguage, qualities: qualities.map(\.rawValue),
                 defaultQuality: facts.defaultProfile.quality.rawValue, outputs: outputs.map(\.rawValue).sorted())

@@ -75,7 +75,7 @@ struct PictureSource: Sendable {
         return try await Self.remembered(in: readings, job, page: stored.page) {
             let named: Batch = try await host.batch(named: job.line.batch)
             var profile: Profile = named.profile
-            (profile.outputs, profile.reader, profile.coordinates) = ([.text, .words], nil, .upright)
+            (profile.outputs, profile.reader, profile.coordinates) = ([.text], nil, .upright)
             // A second pass may have had a higher quality level, or have rotated the page.
             let engine: String = try job.record.get().result?.engine ?? ""
             if profile.quality == .plain, engine.contains(" rules-") { profile.quality = .better }

@@ -15,8 +15,8 @@ package enum ContentKeys {
     package static func key(
         sourceSHA256: [UInt8], pages: PageRange, language: String, profileDigest: String, engine: String, models: String
     ) -> ContentKey {
-        // Releases up to 0.3 give other results for PDFs with text: they are not reused.
-        var digest = CanonicalDigest(domain: "content/4")
+        // Releases up to 0.4 store no page model, and read the text of PDFs otherwise: they are not reused.
+        var digest = CanonicalDigest(domain: "content/5")
         digest.update(sourceSHA256)
         digest.update(pages)
         digest.update(language)

@@ -60,6 +60,12 @@ package enum ResultCodec {
         } catch {
             throw ResultCodecError("the result cannot be encoded: \(error)")
         }
+        if body.count > Limits.resultByteCount, result.pages.contains(where: { !$0.model.isEmpty }) {
+            // What was asked for comes before what might be asked for later.
+            var smaller: JobResult = result
+            for index in smaller.pages.indices { smaller.pages[index].model = [] }
+            return try encode(smaller)
+        }
         guard body.count <= Limits.resultByteCount else {
             throw tooLarge(zip(result.outputs, message.outputs).map { ($0.kind, $1.zstandard.count) })
         }
@@ -152,7 +158,7 @@ package enum ResultCodec {
         guard var result = try? decode(stored.body, withOutputs: false) else { return nil }
         guard result.isWhole else { return stored }
         for index in result.pages.indices {
-            result.pages[index].text = ""
+            (result.pages[index].text, result.pages[index].model) = ("", [])
             result.pages[index].notes.fallbackReading?.otherText = ""
             for other in result.pages[index].notes.otherReadings.indices {
                 result.pages[index].notes.otherReadings[other].otherText = ""
@@ -217,7 +223,7 @@ package enum ResultCodec {
             rotations.contains(page.rotationDegrees), page.confidence.map(isConfidence) ?? true
         else { throw ResultCodecError("a page with a value out of range") }
         var message = Ocr_V1_PageMessage()
-        message.text = page.text
+        (message.text, message.model, message.warnings) = (page.text, Data(page.model), page.notes.warnings)
         if let confidence = page.confidence { message.confidence = confidence }
         message.wordCount = wordCount
         message.width = width
@@ -273,7 +279,9 @@ package enum ResultCodec {
                     ? FallbackRequest(certainWords: message.notes.doubt.certainWords) : nil))
         page.notes.textOrigin = PageNotes.TextOrigin(rawValue: message.notes.textOrigin)
         page.notes.member = message.notes.member.isEmpty ? nil : message.notes.member
-        page.notes.remark = message.notes.remark.isEmpty ? nil : message.notes.remark
+        page.notes.restore(
+            remark: message.notes.remark.isEmpty ? nil : message.notes.remark, warnings: message.warnings)
+        page.model = Array(message.model)
         return page
     }
 

@@ -126,7 +126,7 @@ package struct XMLReader {
         return String(decoding: local, as: UTF8.self)
     }
 
-    mutating func text() throws(Malformed) -> [UInt8] {
+    package mutating func text() throws(Malformed) -> [UInt8] {
         var text: [UInt8] = []
         while position < bytes.count, bytes[position] != UInt8(ascii: "<") {
             guard bytes[position] == UInt8(ascii: "&") else {

@@ -2,6 +2,8 @@
 //
 // Invariant: every recognised line is either used in full or listed in `omissions`.
 
+import PageModel
+
 /// Words that can be cut out of their line, and their text.
 package struct LabelledSegment: Sendable {
     /// With the space before it.
@@ -78,8 +80,8 @@ package struct LabelledPage: Sendable {
         for (index, line) in page.lines.enumerated() {
             let cuts: [Int] = [0] + line.words.indices.dropFirst().filter { Self.hasGap(before: $0, in: line) }
             let labels: [Label] = zip(cuts, cuts.dropFirst() + [line.words.count]).map { start, end in
-                let words: ArraySlice<LineWord> = line.words[start..<end]
-                let confidence: Double = words.map(\.confidence).min() ?? 0
+                let words: ArraySlice<Word> = line.words[start..<end]
+                let confidence = Double(words.map(\.confidence).min() ?? 0)
                 guard confidence >= Rules.confident else { return .unusable(.lowConfidence) }
                 let text: String = words.map { ($0.text.first?.isOfUnspacedScript == true ? "" : " ") + $0.text }
                     .joined()
@@ -87,7 +89,7 @@ package struct LabelledPage: Sendable {
             }
             add(labels, of: line, at: index)
         }
-        let confident: [LineWord] = page.words.filter { $0.confidence >= Rules.confident }
+        let confident: [Word] = page.words.filter { Double($0.confidence) >= Rules.confident }
         matchedShare = Double(confident.characterCount) / Double(max(1, page.words.characterCount))
     }
 
@@ -104,7 +106,7 @@ package struct LabelledPage: Sendable {
             if count > Rules.longestLine {
                 add([.unusable(.notCut)], of: line, at: index)
             } else if page.isSingleLine, passage != nil, let image = line.image {
-                let whole = LineWord(
+                let whole = Word(
                     text: line.text, confidence: 0, columns: ScannedLine.margin..<image.width - ScannedLine.margin)
                 let isHard: Bool = ReferenceText.symbols(of: line.text) != reference.symbols
                 add(
@@ -139,7 +141,7 @@ package struct LabelledPage: Sendable {
             let isAtEnd: Bool = start.word == 0 || end.word == read.count
             let allowed: Int = isAtEnd ? Rules.lengthDifference.atEnds : Rules.lengthDifference.inside
             let isMisread: Bool = !symbols.elementsEqual(reference.symbols[range])
-            let isCertain: Bool = words.allSatisfy { $0.confidence >= Rules.certain }
+            let isCertain: Bool = words.allSatisfy { Double($0.confidence) >= Rules.certain }
             // The transcription has joined a word that the page hyphenates.
             let isJoined: Bool =
                 end.word == read.count && symbols.last == UInt32(UInt8(ascii: "-")) && text.last?.isLetter == true
@@ -147,7 +149,8 @@ package struct LabelledPage: Sendable {
                 reference.isBoundary(start.position), reference.isBoundary(end.position),
                 isTrusted || !(isMisread && isCertain)
             else { return .unusable(.differentWords) }
-            return label(words, as: text, isHard: isMisread || words.contains { $0.confidence < Rules.hesitant })
+            return label(
+                words, as: text, isHard: isMisread || words.contains { Double($0.confidence) < Rules.hesitant })
         }
     }
 
@@ -158,7 +161,7 @@ package struct LabelledPage: Sendable {
         return Double(gap) >= Rules.gap * Double(image.height - 2 * ScannedLine.margin)
     }
 
-    private mutating func label(_ words: ArraySlice<LineWord>, as text: String, isHard: Bool) -> Label {
+    private mutating func label(_ words: ArraySlice<Word>, as text: String, isHard: Bool) -> Label {
         guard alphabet.canWrite(text) else {
             unknownCharacters.formUnion(text.filter { [alphabet] in !alphabet.canWrite(String($0)) })
             return .unusable(.unknownCharacters)

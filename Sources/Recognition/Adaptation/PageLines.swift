@@ -1,38 +1,36 @@
 // A recognised page as training needs it: each line's words and pixels. A worker makes it, so that no command decodes a scan.
 
 import FoundationEssentials
-import SystemSupport
-
-/// A recognised word.
-package struct LineWord: Codable, Hashable, Sendable {
-    package var text: String
-    /// 0...100.
-    package var confidence: Double
-    /// In the image of its line.
-    package var columns: Range<Int>
-
-    package init(text: String, confidence: Double, columns: Range<Int>) {
-        (self.text, self.confidence, self.columns) = (text, confidence, columns)
-    }
-}
+import PageFormats
+import PageModel
 
 /// A recognised line.
-package struct ScannedLine: Codable, Hashable, Sendable {
+package struct ScannedLine: Hashable, Sendable {
     /// Pixels around the line in its image, so that each sample can be cropped differently.
     static let margin: Int = 10
 
-    /// In reading order.
-    package var words: [LineWord]
+    /// In reading order. Only the sides of their boxes count, which are in the image of the line.
+    package var words: [Word]
     /// Dark on light. Nil if the line is not horizontal, or the page has reached `PageLines.pixelLimit`.
     package var image: GreyImage?
 
-    package init(words: [LineWord], image: GreyImage?) { (self.words, self.image) = (words, image) }
+    package init(words: [Word], image: GreyImage?) { (self.words, self.image) = (words, image) }
 
     package var text: String { words.map(\.text).joined(separator: " ") }
 }
 
 /// The lines of one page.
-package struct PageLines: Codable, Sendable {
+package struct PageLines: Sendable {
+    /// What a worker sends.
+    private struct Answer: Codable {
+        /// A `StoredPage` with one line for each image.
+        let words: Data
+        let images: [GreyImage?]
+        let filePageCount: Int
+        let hasUnreadInk: Bool
+        let isSingleLine: Bool
+    }
+
     /// Tesseract's page segmentation mode that reads the whole image as one line.
     package static let singleLineMode: Int = 7
     /// Keeps the encoded page within the size of a result.
@@ -53,16 +51,19 @@ package struct PageLines: Codable, Sendable {
     /// Cuts the lines of a page.
     ///
     /// - Parameters:
-    ///   - hocr: the element of one page, with boxes in the pixels of `page`.
+    ///   - image: the page in the pixels of its outputs.
     ///   - isSingleLine: takes the whole image as one line.
-    package init(hocr: [UInt8], page: GreyImage, isSingleLine: Bool) throws(XMLReader.Malformed) {
+    package init(_ stored: StoredPage, image page: GreyImage, isSingleLine: Bool) {
         self.isSingleLine = isSingleLine
-        var found: [LocatedLine] = try LocatedLine.all(in: hocr)
-        if isSingleLine {
-            let words: [LineWord] = found.flatMap(\.words)
-            // The transcription is of the whole width, also where no word was found.
-            found = [LocatedLine(columns: 0..<page.width, rows: found.map(\.rows).hull, words: words)]
+        var recognised: Page = stored.page
+        let map: PageMap = stored.geometry.output.left
+        if map != .identity { recognised.move { map.point($0) } }
+        recognised.changeLines { ($0.height, $0.descent) = ($0.height * map.d, $0.descent * map.d) }
+        var found: [(columns: Range<Int>, rows: Range<Int>, words: [Word])] = recognised.lines.compactMap {
+            $0.words.isEmpty ? nil : (Range(pixels: $0.box.left, $0.box.right), $0.rows, $0.words)
         }
+        // The transcription is of the whole width, also where no word was found.
+        if isSingleLine { found = [(0..<page.width, found.map(\.rows).hull, found.flatMap(\.words))] }
         var pixelCount: Int = 0
         for line in found {
             let reduction: Int = max(1, line.rows.count / Self.usefulHeight)
@@ -70,11 +71,13 @@ package struct PageLines: Codable, Sendable {
             let columns: Range<Int> = line.columns.lowerBound - margin..<line.columns.upperBound + margin
             let rows: Range<Int> = line.rows.lowerBound - margin..<line.rows.upperBound + margin
             pixelCount += (columns.count / reduction) * (rows.count / reduction)
-            let words: [LineWord] = line.words.map { word in
+            let words: [Word] = line.words.map { word in
                 let own: Range<Int> = word.columns.clamped(to: line.columns)
                 let (left, right) = (own.lowerBound - columns.lowerBound, own.upperBound - columns.lowerBound)
-                return LineWord(
-                    text: word.text, confidence: word.confidence, columns: left / reduction..<right / reduction)
+                // The rules of labelling are in whole percent.
+                return Word(
+                    text: word.text, confidence: word.confidence.rounded(.down),
+                    columns: left / reduction..<right / reduction)
             }
             let isCut: Bool = !line.rows.isEmpty && !line.columns.isEmpty && pixelCount <= Self.pixelLimit
             let image: GreyImage? = isCut ? page.cropped(columns: columns, rows: rows, reduction: reduction) : nil
@@ -89,16 +92,18 @@ package struct PageLines: Codable, Sendable {
 
     /// Reads a worker's answer. Nil if it is inconsistent.
     package init?(encoded: [UInt8]) {
-        guard let page = try? JSONDecoder().decode(PageLines.self, from: Data(encoded)), page.filePageCount > 0,
-            page.words.allSatisfy({ (0...100).contains($0.confidence) })
+        guard let answer = try? JSONDecoder().decode(Answer.self, from: Data(encoded)), answer.filePageCount > 0,
+            let read = StoredPage(decoding: Array(answer.words), text: "")?.page.lines,
+            read.count == answer.images.count
         else { return nil }
-        for line in page.lines {
+        lines = zip(read, answer.images).map { ScannedLine(words: $0.words, image: $1) }
+        (filePageCount, hasUnreadInk, isSingleLine) = (answer.filePageCount, answer.hasUnreadInk, answer.isSingleLine)
+        for line in lines {
             guard let image = line.image else { continue }
             guard image.isValid, min(image.width, image.height) >= 2 * ScannedLine.margin,
                 line.words.allSatisfy({ $0.columns.lowerBound >= 0 && $0.columns.upperBound <= image.width })
             else { return nil }
         }
-        self = page
     }
 
     /// The worker's answer.
@@ -106,52 +111,52 @@ package struct PageLines: Codable, Sendable {
         let encoder = JSONEncoder()
         // White is all slashes in base64.
         encoder.outputFormatting = .withoutEscapingSlashes
-        return Array(try encoder.encode(self))
+        let box = PageBox(around: [])
+        let paragraph = Paragraph(lines: lines.map { Line(words: $0.words, level: box) })
+        var page = StoredPage(
+            Page(number: 1, width: 0, height: 0, resolution: 0, regions: [Region(box: box, paragraphs: [paragraph])]))
+        let answer = Answer(
+            words: Data(page.encode(text: "") ?? []), images: lines.map(\.image), filePageCount: filePageCount,
+            hasUnreadInk: hasUnreadInk, isSingleLine: isSingleLine)
+        return Array(try encoder.encode(answer))
     }
 
     package var text: String { lines.map { $0.text + "\n" }.joined() }
-    package var words: [LineWord] { lines.flatMap(\.words) }
+    package var words: [Word] { lines.flatMap(\.words) }
 }
 
-extension [LineWord] {
+extension [Word] {
     /// Without spaces.
     package var characterCount: Int { reduce(0) { $0 + $1.text.count } }
 
     /// The mean over the characters, 0...100.
     package var confidence: Double {
-        reduce(0) { $0 + $1.confidence * Double($1.text.count) } / Double(Swift.max(1, characterCount))
+        reduce(0) { $0 + Double($1.confidence) * Double($1.text.count) } / Double(Swift.max(1, characterCount))
     }
 }
 
-/// A line of the product's own hOCR, in the pixels of its page.
-private struct LocatedLine {
-    var columns: Range<Int>
-    /// Empty if the line is not horizontal.
-    var rows: Range<Int>
-    var words: [LineWord] = []
-
-    static func all(in hocr: [UInt8]) throws(XMLReader.Malformed) -> [LocatedLine] {
-        try HOCRPage.all(in: hocr).flatMap(\.lines).compactMap { line in
-            let words: [LineWord] = line.words.compactMap { word in
-                guard case let box = word.title["bbox"], box.count == 4 else { return nil }
-                let confidence: Double = min(max(word.title["x_wconf"].first ?? 0, 0), 100)
-                return LineWord(text: word.text, confidence: confidence, columns: range(box[0], box[2]))
-            }
-            guard case let box = line.title["bbox"], box.count == 4, !words.isEmpty else { return nil }
-            return LocatedLine(columns: range(box[0], box[2]), rows: rows(of: box, line.title), words: words)
-        }
+extension Word {
+    /// A word in the image of a line.
+    package init(text: String, confidence: Float, columns: Range<Int>) {
+        let box = PageBox(left: Double(columns.lowerBound), top: 0, right: Double(columns.upperBound), bottom: 0)
+        self.init(text: text, box: box, confidence: confidence, source: .tesseract)
     }
 
-    /// Extends a box to the row's ascenders and descenders, as Tesseract does before it reads a line.
-    private static func rows(of box: [Double], _ title: HOCRPage.Title) -> Range<Int> {
-        guard case let baseline = title["baseline"], baseline.count == 2 else { return 0..<0 }
-        let lowest: Double =
-            box[3] + baseline[1] + baseline[0] * (box[2] - box[0]) / 2 + (title["x_descenders"].first ?? 0)
-        return range(min(box[1], lowest - (title["x_size"].first ?? 0)), max(box[3], lowest))
-    }
+    var columns: Range<Int> { Range(pixels: box.left, box.right) }
+}
 
-    private static func range(_ from: Double, _ to: Double) -> Range<Int> {
-        Int(from.rounded())..<Int(max(from, to).rounded())
+extension Line {
+    /// Its box extended to the ascenders and descenders, as Tesseract does before it reads a line. Empty unless it is
+    /// horizontal.
+    fileprivate var rows: Range<Int> {
+        guard quarterTurns == 0, start.x != end.x else { return 0..<0 }
+        let lowest: Double = baseline(at: box.middle.x) + descent
+        return Range(pixels: min(box.top, lowest - height), max(box.bottom, lowest))
     }
+}
 
+extension Range<Int> {
+    fileprivate init(pixels from: Double, _ to: Double) {
+        self = Int(from.rounded())..<Int(Swift.max(from, to).rounded())
+    }
 }

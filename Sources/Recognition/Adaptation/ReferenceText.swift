@@ -1,5 +1,7 @@
 // Finds recognised lines in a transcription, whose line breaks, spaces and order of lines play no part.
 
+import PageModel
+
 /// The text that a page should have.
 package struct ReferenceText: Sendable {
     /// The characters that a reading stands for, and the edits between the two.

@@ -8,7 +8,7 @@ import PageModel
 struct ReadPage {
     var result: PageResult
     /// From which its outputs are written.
-    let stored: StoredPage
+    private(set) var stored: StoredPage
     /// The page as it was decoded, where it was asked for.
     var original: OriginalPage?
 }
@@ -33,11 +33,19 @@ extension ReadPage {
             dpi: page.resolution, rotationDegrees: stored.geometry.rotationDegrees, isBlank: words.isEmpty,
             findings: findings, notes: notes)
         result.notes.textOrigin = Self.origin(of: words)
-        for warning in page.warnings {
-            switch warning {
-            case .unreadInk: result.notes.hasUnreadInk = true
-            case .ambiguousLayout: result.notes.add(remark: "page \(page.number): \(PageNotes.ambiguousLayoutMark)")
+        for warning in page.warnings where !result.notes.warnings.contains(warning.rawValue) {
+            if warning == .unreadInk {
+                result.notes.hasUnreadInk = true
+            } else {
+                result.notes.warnings.append(warning.rawValue)
             }
+        }
+        if result.notes.hasAmbiguousLayout {
+            result.notes.add(remark: "page \(page.number): \(PageNotes.ambiguousLayoutMark)")
+        }
+        result.model = stored.encode(text: result.text) ?? []
+        if result.model.isEmpty {
+            result.notes.add(remark: "page \(page.number): its layout is too large to be stored for other formats")
         }
     }
 
@@ -46,6 +54,7 @@ extension ReadPage {
         let sheet = Page(number: job.number, width: 827, height: 1_169, resolution: 100)
         self.init(
             result: .unread(failure), stored: StoredPage(sheet, layer: PageLayer(isArchival: job.profile.isArchival)))
+        result.model = stored.encode(text: result.text) ?? []
     }
 
     private static func origin(of words: [Word]) -> PageNotes.TextOrigin? {

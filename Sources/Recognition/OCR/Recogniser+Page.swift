@@ -82,8 +82,10 @@ extension Recogniser {
             &page, language: job.language, in: job.directory, profile: job.profile, deadline: job.deadline)
         let engine: Engine = try self.engine(for: prepared.language, in: job.directory)
         used(engine)
-        let original: OriginalPage? = keepsPicture ? OriginalPage(page) : nil
+        var original: OriginalPage? = keepsPicture ? OriginalPage(page) : nil
         let read: RecognisedPage = try read(&page, with: engine, job, keepsPixels: keepsPixels)
+        // A fallback engine's boxes must fit the page as the passes have rotated it.
+        if keepsPicture, page.image != nil { original = OriginalPage(page) }
         var notes = PageNotes(damage: page.damage, enhancement: read.enhancement.isNone ? nil : read.enhancement)
         notes.remark = read.remark
         if job.profile.quality == .best, !read.page.words.isEmpty || read.page.warnings.contains(.unreadInk),

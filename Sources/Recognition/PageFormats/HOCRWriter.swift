@@ -12,9 +12,9 @@ struct HOCRWriter {
     private var text: Markup = ""
     private var counts: (blocks: Int, paragraphs: Int, lines: Int, words: Int, symbols: Int) = (0, 0, 0, 0, 0)
 
-    static func page(_ page: Page, in placement: PagePlacement) -> Markup {
+    static func page(_ page: Page, in placement: PagePlacement, image: String) -> Markup {
         var writer = HOCRWriter(number: page.number, placement: placement)
-        writer.add(page)
+        writer.add(page, image: image)
         return writer.text
     }
 
@@ -26,11 +26,11 @@ struct HOCRWriter {
         isUnmoved = isUpright && scale == (1, 1)
     }
 
-    private mutating func add(_ page: Page) {
+    private mutating func add(_ page: Page, image: String) {
         let map: PageMap = placement.map(at: (0, 0))
         let (x, y): (Double, Double) = abs(map.b) > abs(map.a) ? (scale.down, scale.across) : (scale.across, scale.down)
         let resolution = Double(page.resolution)
-        text += "  <div class='ocr_page' id='page_\(number)' title='image \"unknown\"; "
+        text += "  <div class='ocr_page' id='page_\(number)' title='image \"\(image)\"; "
         text += "bbox 0 0 \(placement.width) \(placement.height); ppageno \(number - 1); "
         text += "scan_res \(resolution * x, decimals: 0) \(resolution * y, decimals: 0)"
         text += "\(angle(placement.leftDegrees))'>\n"

@@ -29,10 +29,12 @@ package enum PageFormat: String, CaseIterable, Sendable {
     case pdfLayer = "pdf-layer"
 
     /// The part of a file that belongs to one page.
-    package func written(_ stored: StoredPage) -> [UInt8] {
+    ///
+    /// - Parameter image: the name of the page's file, which a worker is not told. It is escaped for XML already.
+    package func written(_ stored: StoredPage, image: String? = nil) -> [UInt8] {
         let (page, placement): (Page, PagePlacement) = (stored.page, stored.geometry.output)
         return switch self {
-        case .hocr: HOCRWriter.page(page, in: placement).bytes
+        case .hocr: HOCRWriter.page(page, in: placement, image: image ?? "unknown").bytes
         case .alto: ALTOWriter.page(page, in: placement).bytes
         case .tsv: TSVWriter.page(page, in: placement).bytes
         case .words: WordsWriter.page(page, in: placement).bytes

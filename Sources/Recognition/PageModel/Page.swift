@@ -119,6 +119,18 @@ package struct Line: Hashable, Sendable {
         (self.words, self.box, self.start, self.end, self.height) = (words, box, start, end, height)
     }
 
+    /// A level line that fills a box, of which nothing else is known.
+    package init(words: [Word], level box: PageBox) {
+        let (descent, ascent): (Double, Double) = (Self.usualDescent * box.height, Self.usualDescent * box.height)
+        self.init(
+            words: words, box: box, start: PagePoint(x: box.left, y: box.bottom - descent),
+            end: PagePoint(x: box.right, y: box.bottom - descent), height: box.height)
+        (self.descent, self.ascent) = (descent, ascent)
+    }
+
+    /// As a share of a line's height.
+    private static let usualDescent: Double = 0.2
+
     /// Whether it runs across the page, with upright letters.
     package var isLevel: Bool { quarterTurns == 0 && !isVerticalScript }
     /// Of the baseline of a level line.

@@ -1,5 +1,7 @@
 // A page that is to be read again, what a reader found on it, or why it found nothing.
 
+import FoundationEssentials
+
 /// The image of one page.
 package struct ReaderPage: Hashable, Sendable {
     /// An absolute path of a PNG or JPEG file.
@@ -34,6 +36,8 @@ package struct PageReading: Hashable, Sendable, Codable {
     package var milliseconds = 0
     /// The `owner` of the page for which it was paid; nil where an earlier version has kept the answer.
     package var payer: String?
+    /// Its words with their boxes, as `StoredPage` codes them with `text`; nil where the reader tells no boxes.
+    var model: Data?
 
     package init(text: String, confidence: Float? = nil, costMicros: Int = 0, milliseconds: Int = 0) {
         // Control characters of a stranger's text would reach terminals, and a form feed parts pages in exports.

@@ -3,17 +3,7 @@
 // Tesseract is seldom wrong about long words of which it is certain. So a second text that lacks them is of a reader that does
 // not know the type or the script, has missed a part, or has made the text up: it is not kept, however good it looks.
 
-/// A word as Tesseract read it.
-package struct FirstPassWord: Hashable, Sendable {
-    package var text: String
-    /// 0...100.
-    package var confidence: Float
-
-    package init(text: String, confidence: Float) {
-        self.text = text
-        self.confidence = confidence
-    }
-}
+import PageModel
 
 package enum TextChoice {
     /// The mean character confidence below which a page is worth sending to a fallback engine. Chosen on 106 public
@@ -32,7 +22,7 @@ package enum TextChoice {
 
     /// Whether the mean character confidence of a page's words is below `lowConfidenceThreshold`, so that a fallback
     /// engine should reread it. Also true for a page without words.
-    package static func isLowConfidence(_ words: [FirstPassWord]) -> Bool {
+    package static func isLowConfidence(_ words: [Word]) -> Bool {
         var (sum, count) = (0.0, 0)
         for word in words {
             let length = word.text.unicodeScalars.count
@@ -43,7 +33,7 @@ package enum TextChoice {
     }
 
     /// The words that a second text must have: small letters alone, as often as they are on the page.
-    package static func certain(_ words: [FirstPassWord]) -> [String] {
+    package static func certain(_ words: [Word]) -> [String] {
         words.compactMap { word in
             guard word.confidence >= certainConfidence else { return nil }
             let letters = letters(of: word.text)

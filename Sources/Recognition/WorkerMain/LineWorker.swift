@@ -3,6 +3,7 @@
 import Adaptation
 import ClusterModel
 import OCR
+import PageFormats
 import Wire
 import WorkerPool
 
@@ -24,19 +25,19 @@ package struct LineWorker: WorkerRecogniser {
     {
         var request: WorkerRequest = request
         // The boxes must be those of recognised words, in the decoded page.
-        (request.profile.outputs, request.profile.existingText) = ([.text, .hocr], .ignore)
+        (request.profile.outputs, request.profile.existingText) = ([.text], .ignore)
         (request.profile.coordinates, request.profile.deskews) = (.upright, false)
         let stored: StoredResult = try worker.recognise(image: image, request: request)
         guard let result = try? ResultCodec.decode(stored.body), let page = result.pages.first,
-            let hocr = result.outputs.first(where: { $0.kind == .hocr })
-        else { throw Failure(.engineError, "the page has no hOCR") }
+            let words = page.stored
+        else { throw Failure(.engineError, "the page has no stored layout") }
         guard !page.notes.isUnread else { throw Failure(.engineError, page.notes.damage ?? "the page was not read") }
         let samples: [UInt8] = try PagePicture.greySamples(
             of: image, pages: request.pages, as: page, resolution: request.profile.dpi,
             limits: RecognitionLimits(request.limits))
         do {
-            var lines = try PageLines(
-                hocr: hocr.bytes, page: GreyImage(width: page.width, height: page.height, samples: samples),
+            var lines = PageLines(
+                words, image: GreyImage(width: page.width, height: page.height, samples: samples),
                 isSingleLine: request.profile.pageSegmentationMode == PageLines.singleLineMode)
             (lines.filePageCount, lines.hasUnreadInk) = (result.filePageCount ?? 1, page.notes.hasUnreadInk)
             return StoredResult(digest: stored.digest, body: try lines.encoded())

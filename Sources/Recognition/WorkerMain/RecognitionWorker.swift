@@ -88,10 +88,10 @@ package struct RecognitionWorker: WorkerRecogniser {
         let started = ContinuousClock.now
         var limits = RecognitionLimits(request.limits)
         limits.pageDeadline = pageDeadline
-        let fallbackSelector = request.profile.reader == nil ? nil : FallbackPageSelector(request.profile)
+        let hasFallback: Bool = request.profile.reader != nil
         var recognition = try recogniser.recognise(
             image: image, version: request.fileVersion, language: request.language,
-            profile: fallbackSelector?.profile ?? request.profile,
+            profile: request.profile,
             pages: request.pages, limits: limits,
             tolerance: PageTolerance(
                 isRepeated: request.isRepeated,
@@ -102,8 +102,8 @@ package struct RecognitionWorker: WorkerRecogniser {
                 return PageSplit.firstPart(pageCount: pageCount)
             }, pageBegins: { request.progress.pageStarted($0 + (isSecond ? request.limits.pages : 0)) },
             pictureSidePixels: request.pictureSidePixels,
-            picture: fallbackSelector == nil || isSecond ? nil : { request.progress.picture(of: $0, $1) })
-        fallbackSelector?.mark(&recognition)
+            picture: !hasFallback || isSecond ? nil : { request.progress.picture(of: $0, $1) })
+        for index in recognition.pages.indices where hasFallback { recognition.pages[index].requestFallback() }
         let result = JobResult(
             pages: recognition.pages, sourceSHA256: recognition.sourceSHA256, engine: recognition.engine,
             models: recognition.models,

@@ -1,23 +1,22 @@
 // Finds headings by their type size. Whatever is uncertain stays a paragraph.
 
+import PageModel
+
 /// The size of a page's running text.
 struct BodyType {
-    /// A page with fewer characters, such as a title page, is measured together with its neighbours.
-    private static let leastCharacterCount: Int = 400
     /// Above the median, because footnotes, tables and listings may fill most of a page.
     private static let quantile: Double = 0.7
 
     let size: Double
     let advance: Double
 
-    /// Nil without hOCR.
+    /// Nil for a page that was not measured.
     init?(of page: PrintedPage, among neighbours: [PrintedPage]) {
         guard let box = page.box, let own = BodyType(page.shapes) else { return nil }
         // Pixels are comparable only between pages of one format.
         let alike: [PrintedPage] = neighbours.filter { abs(($0.box?.height ?? 0) - box.height) < box.height / 20 }
         let common: BodyType = BodyType(page.shapes + alike.flatMap(\.shapes)) ?? own
-        let isSparse: Bool = page.shapes.reduce(0) { $0 + $1.characterCount } < Self.leastCharacterCount
-        self = isSparse && page.lines.count <= Headings.lineLimit || common.size > own.size ? common : own
+        self = common.size > own.size ? common : own
     }
 
     private init?(_ lines: [LineShape]) {
@@ -35,11 +34,10 @@ struct BodyType {
 }
 
 enum Headings {
-    static let lineLimit: Int = 3
-    private static let characterLimit: Int = 160
+    private static let lineLimit: Int = 3
     private static let leastConfidence: Double = 75
-    /// Relative to the body. A size that is estimated from a scan varies more than a font's.
-    private static let leastSize: (typeset: Double, scanned: Double) = (1.12, 1.22)
+    /// Relative to the body.
+    private static let leastSize: Double = 1.12
     /// Fonts of one size differ in height, so the characters must also be wider.
     private static let leastAdvance: Double = 1.1
     /// The least size of the first and second level. Fixed, so that a level means the same on every page.
@@ -52,7 +50,7 @@ enum Headings {
         let lines: [PrintedLine] = page.lines
         let large: [LineShape?] = lines.map { line in
             guard let shape = line.shape, shape.advance >= leastAdvance * body.advance else { return nil }
-            return shape.size >= body.size * (shape.isTypeset ? leastSize.typeset : leastSize.scanned) ? shape : nil
+            return shape.size >= body.size * leastSize ? shape : nil
         }
         let runs: [Range<Int>] = lines.indices.runs { index in
             guard let above = large[index - 1], let own = large[index] else { return true }
@@ -63,15 +61,7 @@ enum Headings {
         return runs.compactMap { run in
             guard let shape = large[run.lowerBound], readsAsHeading(lines[run]) else { return nil }
             let isOpened: Bool = lines[run.lowerBound].beginsParagraph || large[run.lowerBound - 1] != nil
-            let isContinued: Bool =
-                lines[run.upperBound...].first.map { next in
-                    !next.beginsParagraph
-                        && (next.beginsInLowerCase || shape.size < sizeTolerance * (next.shape?.size ?? 0))
-                } ?? false
-            // A full line in slightly larger type is more often an introduction.
-            let isFull: Bool =
-                !shape.isTypeset && shape.characterCount > characterLimit / 3 && shape.size < 1.5 * body.size
-            guard !isFull, isOpened || shape.isTypeset, !isContinued else { return nil }
+            guard isOpened || shape.isNative else { return nil }
             return (run, 1 + levelSizes.count { shape.size < $0 * body.size })
         }
     }
@@ -79,9 +69,7 @@ enum Headings {
     private static func readsAsHeading(_ lines: ArraySlice<PrintedLine>) -> Bool {
         let shapes: [LineShape] = lines.compactMap(\.shape)
         let (count, letters) = (shapes.reduce(0) { $0 + $1.characterCount }, lines.reduce(0) { $0 + $1.letterCount })
-        guard let first = lines.first, let end = lines.last?.text.unicodeScalars.last else { return false }
-        return lines.count <= lineLimit && count <= characterLimit && letters > 1 && 2 * letters > count
-            && !first.beginsInLowerCase && !",;-".unicodeScalars.contains(end)
+        return lines.count <= lineLimit && letters > 1 && 2 * letters > count && lines.first?.beginsInLowerCase == false
             // Wide gaps separate the labels of a figure or a form.
             && shapes.allSatisfy { $0.confidence >= leastConfidence && $0.gaps.dropFirst().max() ?? 0 < 2 * $0.size }
     }

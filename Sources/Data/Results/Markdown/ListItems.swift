@@ -1,6 +1,6 @@
 // Finds the lines that begin list items. A marker becomes Markdown's own only if it renders as what was printed.
 
-import ClusterModel
+import PageModel
 
 /// The first line of a list item.
 struct ListItem {
@@ -24,6 +24,11 @@ struct ListItem {
 
     /// With those of the Symbol and Wingdings fonts. Squares and circles are left out, because forms use them as check boxes.
     private static let bullets: Set<Unicode.Scalar> = Set("•◦▪‣⁃∙➢➤►▸\u{F0B7}\u{F0A7}".unicodeScalars)
+    /// In German, Danish and Norwegian, the day before them is written like the number of an item.
+    private static let months: Set<String> = [
+        "januar", "jänner", "februar", "märz", "mars", "marts", "april", "mai", "maj", "juni", "juli", "august",
+        "september", "oktober", "november", "dezember", "december", "desember",
+    ]
     private static let lineLimit: Int = 12
 
     let marker: Marker
@@ -45,7 +50,7 @@ struct ListItem {
             guard rest.contains(where: \.properties.isAlphabetic), first.properties.numericType == nil,
                 !first.properties.isUppercase,
                 resemblesBullet || "-–●■".unicodeScalars.contains(first)
-                    || first == "*" && line.shape?.isTypeset != false
+                    || first == "*" && line.shape?.isNative != false
             else { return nil }
             let isDash: Bool = first == "-" || first == "–"
             (marker, text) = isDash ? (.sign("-"), String(rest)) : (.sign("•"), line.text)
@@ -54,6 +59,9 @@ struct ListItem {
             guard ".)]".unicodeScalars.contains(last) else { return nil }
             let signs: String = name.unicodeScalars.first == first ? "\(last)" : "\(first)\(last)"
             if let value = Int(name), String(value) == name, (0..<1_000).contains(value) {
+                let isDate: Bool =
+                    signs == "." && Self.months.contains(String(rest).prefix(while: \.isLetter).lowercased())
+                guard !isDate else { return nil }
                 let isPlain: Bool = signs == "." || signs == ")"
                 (marker, text) =
                     isPlain ? (.number(value, delimiter: last), String(rest)) : (.label(value, signs: signs), line.text)
@@ -68,8 +76,8 @@ struct ListItem {
     /// Whether the first word has the place of a bullet: in a scan, a dot above the baseline; in a PDF, whose boxes do not
     /// follow the ink, a sign before a wide gap.
     private static func beginsWithBullet(_ shape: LineShape) -> Bool {
-        let (gaps, dot): ([Double], UprightBox) = (shape.gaps, shape.words[0])
-        guard !shape.isTypeset else {
+        let (gaps, dot): ([Double], PageBox) = (shape.gaps, shape.words[0])
+        guard !shape.isNative else {
             return gaps.first ?? 0 > max(1.4 * (gaps.dropFirst().max() ?? 0), 0.4 * shape.size)
         }
         guard let baseline = shape.baseline, abs(dot.width - dot.height) < dot.height / 4 else { return false }
@@ -78,11 +86,11 @@ struct ListItem {
     }
 
     /// The lines of a list that was read as a table, with its markers in the first of two columns; nil for any other table.
-    static func lines(of table: PageTable) -> [PrintedLine]? {
-        guard table.columnCount == 2, table.rows.allSatisfy({ !$0[0].isEmpty && !$0[0].contains(" ") }) else {
+    static func lines(of table: [[String]]) -> [PrintedLine]? {
+        guard table[0].count == 2, table.allSatisfy({ !$0[0].isEmpty && !$0[0].contains(" ") }) else {
             return nil
         }
-        let lines: [PrintedLine] = table.rows.map { PrintedLine(text: $0.joined(separator: " ")) }
+        let lines: [PrintedLine] = table.map { PrintedLine(text: $0.joined(separator: " ")) }
         return all(in: lines[...]).values.count { $0.marker != .sign("-") } == lines.count ? lines : nil
     }
 

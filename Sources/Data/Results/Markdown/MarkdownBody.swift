@@ -1,5 +1,7 @@
 // Writes running text, which lies between headings and tables, as paragraphs and lists.
 
+import PageModel
+
 struct MarkdownBody {
     /// Between two lists, which a renderer would otherwise number as one.
     static let listEnd: String = "<!-- -->"
@@ -12,7 +14,10 @@ struct MarkdownBody {
     /// The latest item at each depth of the open list, with the marker that was written for it.
     private var open: [(marker: ListItem.Marker, written: String, shape: LineShape?)] = []
 
-    init(_ lines: ArraySlice<PrintedLine>) {
+    private let reflow: ParagraphText
+
+    init(_ lines: ArraySlice<PrintedLine>, reflow: ParagraphText) {
+        self.reflow = reflow
         let items: [Int: ListItem] = ListItem.all(in: lines)
         var start: Int = lines.startIndex
         for index in lines.startIndex + 1...lines.endIndex {
@@ -68,7 +73,7 @@ struct MarkdownBody {
         }
         let rows: [Range<Int>] = lines.indices.runs { keepsLines && isEntry($0) }
         blocks.append(
-            rows.map { MarkdownText.line(ParagraphText.joined(lines[$0].map(\.text))) }.joined(separator: "\n"))
+            rows.map { MarkdownText.line(reflow.joined(lines[$0].map(\.text))) }.joined(separator: "\n"))
         open = []
     }
 
@@ -91,7 +96,7 @@ struct MarkdownBody {
         }
         open.removeSubrange(depth...)
         let indent = String(repeating: " ", count: open.reduce(0) { $0 + $1.written.count })
-        let text: String = MarkdownText.line(ParagraphText.joined([item.text] + lines.dropFirst().map(\.text)))
+        let text: String = MarkdownText.line(reflow.joined([item.text] + lines.dropFirst().map(\.text)))
         let line: String = (restarts ? indent + Self.listEnd + "\n" : "") + indent + written + text
         if isFirst { blocks.append(line) } else { blocks[blocks.count - 1] += "\n" + line }
         open.append((item.marker, written, shape))

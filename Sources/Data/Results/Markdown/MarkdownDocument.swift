@@ -4,10 +4,11 @@
 // not grow with the document, and the bytes do not depend on how it was split into jobs.
 
 import ClusterModel
-import SystemSupport
+import PageFormats
+import PageModel
 
 struct MarkdownDocument {
-    private struct Page {
+    private struct Sheet {
         let printed: PrintedPage
         let margins: [MarginLine]
         /// What its marker says after the number.
@@ -19,7 +20,7 @@ struct MarkdownDocument {
 
     private let omitsRunningHeads: Bool
     /// Consecutive pages, up to the latest.
-    private var window: [Page] = []
+    private var window: [Sheet] = []
     private var writtenCount: Int = 0
     private var pageCount: Int = 0
     /// The last page of the latest file that has a result.
@@ -52,15 +53,16 @@ struct MarkdownDocument {
             return
         }
         fill(through: first - 1, "missing")
-        let hocr: [HOCRPage]? = result.outputs.first { $0.kind == .hocr }.map {
-            (try? HOCRPage.all(in: $0.bytes)) ?? []
-        }
+        // A release up to 0.4 has measured its lines only in hOCR.
+        let hocr: [Page]? = result.hasModels ? nil : result.output(.hocr).map { HOCRReader.pages(in: $0) ?? [] }
         let isReadable: Bool = hocr?.count ?? result.pages.count == result.pages.count
         for (index, page) in result.pages.enumerated() {
             let status: String? = page.notes.damage.map { (page.notes.isUnread ? "failed: " : "damaged: ") + $0 }
-            append(
-                PrintedPage(number: first + index, text: page.text, hocr: isReadable ? hocr?[index] : nil),
-                status ?? (isReadable ? "" : "without headings: its hOCR is malformed"))
+            let stored: Page? = page.stored?.page
+            var printed = PrintedPage(
+                number: first + index, stored ?? page.content, measured: stored ?? (isReadable ? hocr?[index] : nil))
+            printed.separateLineNumbers()
+            append(printed, status ?? (isReadable ? "" : "without headings: its hOCR is malformed"))
         }
     }
 
@@ -77,17 +79,18 @@ struct MarkdownDocument {
     }
 
     private mutating func fill(through last: Int, _ status: String) {
-        while lastNumber < last { append(PrintedPage(number: lastNumber + 1, text: "", hocr: nil), status) }
+        let empty = Page(text: "", source: .tesseract)
+        while lastNumber < last { append(PrintedPage(number: lastNumber + 1, empty, measured: nil), status) }
     }
 
     private mutating func append(_ page: PrintedPage, _ status: String) {
-        window.append(Page(printed: page, margins: MarginLine.all(in: page), status: status))
+        window.append(Sheet(printed: page, margins: MarginLine.all(in: page), status: status))
         if window.count - writtenCount > Self.neighbourCount { writeNext() }
     }
 
     private mutating func writeNext() {
-        var neighbours: [Page] = window
-        let page: Page = neighbours.remove(at: writtenCount)
+        var neighbours: [Sheet] = window
+        let page: Sheet = neighbours.remove(at: writtenCount)
         let marker: String = MarkdownText.comment(
             "page \(page.printed.number)" + (page.status.isEmpty ? "" : " " + page.status))
         if writtenCount > 0 { bytes.append(0x0A) }
@@ -96,13 +99,14 @@ struct MarkdownDocument {
         if writtenCount < Self.neighbourCount { writtenCount += 1 } else { window.removeFirst() }
     }
 
-    private static func blocks(of table: PageTable) -> [String] {
-        if let list = ListItem.lines(of: table) { return MarkdownBody(list[...]).blocks }
-        return [MarkdownText.table(table.rows)]
+    private static func blocks(of table: [[String]]) -> [String] {
+        if let list = ListItem.lines(of: table) { return MarkdownBody(list[...], reflow: ParagraphText([])).blocks }
+        return [MarkdownText.table(table)]
     }
 
-    private func blocks(of page: Page, among neighbours: [Page]) -> [String] {
+    private func blocks(of page: Sheet, among neighbours: [Sheet]) -> [String] {
         let lines: [PrintedLine] = page.printed.lines
+        let reflow = ParagraphText(lines)
         let body = BodyType(of: page.printed, among: neighbours.map(\.printed))
         // What is not running text, by its first line.
         var fixed: [Int: (end: Int, text: String)] = [:]
@@ -122,13 +126,14 @@ struct MarkdownDocument {
         }
         let headings = body.map { Headings.all(in: page.printed, body: $0) } ?? []
         for (range, level) in headings where range.allSatisfy({ fixed[$0] == nil }) {
-            let text: String = MarkdownText.inline(ParagraphText.joined(lines[range].map(\.text)))
+            let text: String = MarkdownText.inline(reflow.joined(lines[range].map(\.text)))
             fixed[range.lowerBound] = (range.upperBound, String(repeating: "#", count: level) + " " + text)
         }
         var (blocks, index): ([String], Int) = ([], 0)
         while index < lines.count {
             let end: Int = fixed[index]?.end ?? lines.indices[index...].first { fixed[$0] != nil } ?? lines.count
-            let next: [String] = fixed[index].map { [$0.text] } ?? MarkdownBody(lines[index..<end]).blocks
+            let next: [String] =
+                fixed[index].map { [$0.text] } ?? MarkdownBody(lines[index..<end], reflow: reflow).blocks
             // Text that begins like an item is escaped, so this is a list.
             let isNumbered: Bool = [". ", ") "].contains { next[0].utf8.drop { $0 &- 0x30 < 10 }.starts(with: $0.utf8) }
             let mayFollowList: Bool = index > 0 && (lines[index].table ?? lines[index - 1].table) != nil
@@ -147,13 +152,10 @@ extension ExportRecord {
 
 /// What a batch stored too little for.
 package enum MarkdownAdvice {
-    /// Names the options that a batch lacks for headings and tables.
+    /// Names the option that a batch lacks for tables.
     ///
     /// - Parameter quality: nil if an earlier release did not record it.
-    package static func notes(outputs: [String], quality: String?) -> [String] {
-        let hasSizes: Bool = outputs.contains(Profile.Output.hocr.rawValue)
-        let isPlain: Bool = quality.flatMap(Profile.Quality.init) ?? .plain == .plain
-        return (hasSizes ? [] : ["headings are paragraphs in Markdown, because the batch lacks --outputs hocr"])
-            + (isPlain ? ["tables become paragraphs in Markdown without --quality better"] : [])
+    package static func notes(quality: String?) -> [String] {
+        NoTables.isExpected(at: quality) ? ["tables become paragraphs in Markdown without --quality better"] : []
     }
 }

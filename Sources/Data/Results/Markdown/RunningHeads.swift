@@ -1,5 +1,7 @@
 // Finds running heads and page numbers: lines in the top or bottom margin that nearby pages repeat.
 
+import PageModel
+
 /// A line that may be a running head or foot.
 struct MarginLine {
     /// Of a page's height, at the top and at the bottom.

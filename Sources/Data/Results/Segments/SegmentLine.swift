@@ -42,6 +42,10 @@ package struct SegmentRecord: Hashable, Sendable {
         let outputs = (record.result?.outputs ?? []).map { output in
             (output.kind.rawValue, JSONValue.text(Data(output.bytes).base64EncodedString()))
         }
+        let models: [[UInt8]] = record.result?.pages.map(\.model) ?? []
+        let stored: [(String, JSONValue)] =
+            models.allSatisfy(\.isEmpty)
+            ? [] : [("page_models", .array(models.map { .text(Data($0).base64EncodedString()) }))]
         var bytes: [UInt8] = []
         JSONValue.object(
             record.columns + record.details + [
@@ -49,7 +53,7 @@ package struct SegmentRecord: Hashable, Sendable {
                 ("first_page", JSONValue(record.page)), ("last_page", JSONValue(record.lastPage)),
                 ("source_version", JSONValue(record.version.map { String($0, radix: 16) })),
                 ("outputs", .object(outputs)),
-            ]
+            ] + stored
         ).write(to: &bytes)
         bytes.append(0x0A)
         return bytes
@@ -129,6 +133,7 @@ struct SegmentFields: Decodable {
         let textOrigin: String?
         let member: String?
         let remark: String?
+        let warnings: [String]?
         /// What was done to read the page better: all of them, or none.
         let readScale: Float?
         let readings: Int?
@@ -136,7 +141,7 @@ struct SegmentFields: Decodable {
 
         enum CodingKeys: String, CodingKey {
             case text, confidence, words, width, height, dpi, rotation, blank, script, skew, damage, unread, member,
-                remark
+                remark, warnings
             case textOrigin = "text_origin"
             case foundLanguage = "found_language"
             case scriptConfidence = "script_confidence"
@@ -193,6 +198,8 @@ struct SegmentFields: Decodable {
     let lastPage: Int?
     let sourceVersion: String?
     let outputs: [String: String]
+    /// One for each page, or none.
+    let pageModels: [Data]
     /// Where there is more than one; else the line itself is the page.
     let pageResults: [ReadPage]?
     let onlyPage: ReadPage?
@@ -204,6 +211,7 @@ struct SegmentFields: Decodable {
         case lastPage = "last_page"
         case pageResults = "page_results"
         case sourceVersion = "source_version"
+        case pageModels = "page_models"
     }
 
     init(from decoder: any Decoder) throws {
@@ -229,6 +237,7 @@ struct SegmentFields: Decodable {
         lastPage = try values.decodeIfPresent(Int.self, forKey: .lastPage)
         sourceVersion = try values.decodeIfPresent(String.self, forKey: .sourceVersion)
         outputs = try values.decodeIfPresent([String: String].self, forKey: .outputs) ?? [:]
+        pageModels = try values.decodeIfPresent([Data].self, forKey: .pageModels) ?? []
         pageResults = try values.decodeIfPresent([ReadPage].self, forKey: .pageResults)
         onlyPage = outcome == Outcome.done.name && pageResults == nil ? try ReadPage(from: decoder) : nil
     }
@@ -249,14 +258,15 @@ struct SegmentFields: Decodable {
             guard let sha256, let source = HexText.bytes(sha256), let engine, let models, let profile else {
                 throw ExportError("the line of job \(job) in the sink has no result")
             }
-            let results = (pageResults ?? [onlyPage].compactMap(\.self)).map { read in
+            var results = (pageResults ?? [onlyPage].compactMap(\.self)).map { read in
                 let page = read.page
                 var notes = PageNotes(
                     damage: page.damage, isUnread: page.unread == true, hasUnreadInk: page.unreadInk == true,
                     enhancement: page.enhancement)
                 notes.take(read.readings)
                 notes.textOrigin = page.textOrigin.flatMap(PageNotes.TextOrigin.init)
-                (notes.member, notes.remark) = (page.member, page.remark)
+                notes.member = page.member
+                notes.restore(remark: page.remark, warnings: page.warnings ?? [])
                 return PageResult(
                     text: page.text, confidence: page.confidence, wordCount: page.words, width: page.width,
                     height: page.height, dpi: page.dpi, rotationDegrees: page.rotation,
@@ -264,6 +274,7 @@ struct SegmentFields: Decodable {
                     findings: page.findings,
                     notes: notes)
             }
+            for (index, model) in zip(results.indices, pageModels) { results[index].model = Array(model) }
             var bodies: [OutputBody] = []
             for kind in Profile.Output.allCases {
                 guard let text = outputs[kind.rawValue] else { continue }

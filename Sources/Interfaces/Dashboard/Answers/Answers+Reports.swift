@@ -2,6 +2,8 @@
 
 import ClusterModel
 import FoundationEssentials
+import PageFormats
+import PageModel
 import Reports
 import Results
 
@@ -211,23 +213,35 @@ extension PageAnswer {
             page: number,
             firstPage: first, lastPage: last, text: page.text, confidence: page.confidence, width: page.width,
             height: page.height, rotation: page.rotationDegrees, skew: page.findings?.skewDegrees ?? 0,
-            words: Self.words(result, at: number - first) ?? Self.tableWords(result, page: number),
+            words: Self.words(result, at: number - first),
             damage: page.notes.damage, isElsewhere: !result.isWhole)
         pageCount = result.filePageCount ?? last
+        if let stored = page.stored { locateWords(of: stored) }
         if let reading = page.notes.fallbackReading, reading.isKept { reader = reading.reader }
         hasUnreadInk = page.notes.hasUnreadInk
         tables = PageTable.all(in: page.text).map { TableLines(firstLine: $0.firstLine, rowCount: $0.rows.count) }
     }
 
-    /// The words of a page by the output `tsv`, which is all that `node run` can ask for.
-    private static func tableWords(_ result: JobResult, page: Int) -> [WordBox]? {
-        result.outputs.first { $0.kind == .tsv }.map { WordBox.words(inTSV: $0.bytes, page: page) }
+    private mutating func locateWords(of stored: StoredPage) {
+        // The image is shown upright, also where the outputs have the coordinates of the file.
+        var placement: PagePlacement = stored.geometry.output
+        if placement.isRotated {
+            (width, height) = (stored.page.width, stored.page.height)
+            placement = PagePlacement(width: width, height: height)
+        }
+        words = stored.page.positionedWords.map { word, position in
+            let (left, top, right, bottom) = placement.box(word.box)
+            return WordBox(
+                text: word.text, confidence: (word.confidence * 100).rounded() / 100, box: [left, top, right, bottom],
+                line: position.line, block: position.block, table: position.cell?.table, row: position.cell?.row,
+                column: position.cell?.column)
+        }
     }
 
-    /// The words of a page: a line with an array for each page.
+    /// The words of a page that a release up to 0.4 has stored: a line with an array for each page.
     private static func words(_ result: JobResult, at index: Int) -> [WordBox]? {
-        guard let output = result.outputs.first(where: { $0.kind == .words }) else { return nil }
-        let lines = output.bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+        guard let output = result.output(.words) else { return nil }
+        let lines = output.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
         guard index < lines.count, let words = try? JSONDecoder().decode([WordBox].self, from: Data(lines[index]))
         else { return nil }
         return words.filter { $0.box.count == 4 }

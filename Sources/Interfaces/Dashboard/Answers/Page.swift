@@ -25,7 +25,7 @@ package struct PageAnswer: Encodable, Hashable, Sendable {
     package var rotation: Int = 0
     /// Degrees by which it was straightened on top of that.
     package var skew: Float = 0
-    /// As Tesseract read them; nil where the batch asks for neither `words` nor `tsv`.
+    /// Nil for a result of a release up to 0.4 without the output `words`.
     @Known package var words: [WordBox]?
     /// The fallback engine that produced `text`; nil if Tesseract did.
     @Known package var reader: String?
@@ -88,30 +88,6 @@ package struct WordBox: Codable, Hashable, Sendable {
     package var table: Int?
     package var row: Int?
     package var column: Int?
-
-    /// The words of a page of the output `tsv`, numbered as in its column `page_num`. Lines and blocks count from 1.
-    package static func words(inTSV bytes: [UInt8], page: Int) -> [WordBox] {
-        var words: [WordBox] = []
-        var (block, line) = (0, 0)
-        for row in bytes.split(separator: UInt8(ascii: "\n")) {
-            let fields = row.split(separator: UInt8(ascii: "\t"), maxSplits: 11, omittingEmptySubsequences: false)
-                .map { String(decoding: $0, as: UTF8.self) }
-            guard fields.count == 12, Int(fields[1]) == page else { continue }
-            let (level, text) = (fields[0], fields[11])
-            if level == "2" { block += 1 }
-            if level == "4" { line += 1 }
-            // Of 32 bits, so that no sum overflows.
-            let sides = fields[6...9].compactMap { Int32($0) }.map { Int($0) }
-            guard level == "5", sides.count == 4, let confidence = Float(fields[10]), !text.allSatisfy(\.isWhitespace)
-            else { continue }
-            let (right, bottom) = (sides[0] + sides[2], sides[1] + sides[3])
-            words.append(
-                WordBox(
-                    text: text, confidence: confidence, box: [sides[0], sides[1], right, bottom], line: line,
-                    block: block))
-        }
-        return words
-    }
 }
 
 /// An image that browsers show.

@@ -8,7 +8,7 @@ package struct UploadOptions: Encodable, Hashable, Sendable {
     /// The levels whose models are installed, lowest first.
     package var qualities: [String]
     package var defaultQuality: String
-    /// The default outputs, and those that searchable PDFs and highlighting need.
+    /// The default outputs, and the one that keeps uploads for their searchable PDFs.
     package var outputs: [String]
 
     package init(

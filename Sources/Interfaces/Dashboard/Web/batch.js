@@ -6,8 +6,6 @@ import { ask, change, keepFresh, save, session } from "./ask.js";
 import { distribution } from "./review.js";
 
 const FORMATS = ["text", "markdown", "csv", "jsonl", "pages", "sqlite", "tables", "pdf", "hocr", "alto", "tsv", "words", "dolma", "opensearch"];
-/** Only for batches that were submitted with them. */
-const OUTPUTS = ["pdf", "hocr", "alto", "tsv", "words"];
 
 /** @param {HTMLElement} main @param {URLSearchParams} questions */
 export async function batch(main, questions) {
@@ -40,9 +38,7 @@ export async function batch(main, questions) {
         act("Delete batch…", "remove", `Delete the batch ${printable(wanted)} and all its results? This cannot be undone.`)),
       jobs.damaged > 0 && h("p.quiet", {}, code("`node jobs --damaged` lists the damaged files and what is missing from each.")),
       h("p.tools.exports", {}, partial ? h("span.damaged", {}, `Partial download (${lacking(jobs, doubt)}) as`) : "Download as",
-        FORMATS.filter((format) => !OUTPUTS.includes(format) || answer.outputs.includes(format)
-          || answer.outputs.includes(`${format}-layer`))
-        .map((format) => download(wanted, format, partial)),
+        FORMATS.map((format) => download(wanted, format, partial)),
         answer.dismissed > 0 && counted(answer.dismissed, "dismissed failure"),
         answer.sink !== null && h("span", {}, "Results are written to ", name(answer.sink), ".")),
       failures(answer.failures, wanted, mayChange ? load : null),
@@ -56,7 +52,7 @@ export async function batch(main, questions) {
 /** @param {string} batch @param {string} format @param {boolean} isPartial */
 function download(batch, format, isPartial) {
   const href = address("./api/export", { batch, format, partial: `${isPartial}` });
-  if (format === "markdown") return h("a", { href, title: "Headings need --outputs hocr, and tables --quality better" }, format);
+  if (format === "markdown") return h("a", { href, title: "Tables need --quality better" }, format);
   // Only the export itself shows whether a batch has tables.
   return format !== "tables" ? h("a", { href }, format) : button(format, async () => {
     await save(href, `${batch}${isPartial ? ".partial" : ""}.tables.tar`);

@@ -12,10 +12,10 @@ const TYPING_PAUSE = 300;
 /** A table that took more milliseconds than this to load is not refreshed by itself. */
 const SLOW = 2_000;
 const STATES = ["pending", "done", "failed", "cancelled"];
-/** Formats of one document, with their file extensions. All but the first four need that output of the batch. */
+/** Formats of one document, with their file extensions. */
 const EXTENSIONS = { text: "txt", markdown: "md", json: "json", tables: "csv", pdf: "pdf", hocr: "hocr", alto: "xml", tsv: "tsv" };
 
-/** Whether a batch with these outputs gives searchable PDFs. @param {string[]} outputs */
+/** Whether a batch with these outputs is sure to give searchable PDFs. Others need their originals to be still there. @param {string[]} outputs */
 export const hasPDF = (outputs) => outputs.includes("pdf") || outputs.includes("pdf-layer");
 
 /** @param {HTMLElement} main @param {URLSearchParams} questions */
@@ -108,15 +108,10 @@ async function download(job, format) {
 }
 
 /**
- * Offers a document in each format that its batch has.
+ * Offers a document in each format.
  * @param {any} job
  */
 export function downloads(job) {
-  const formats = h("div.tools");
-  const fill = async () => {
-    const { outputs } = await ask("batch", { name: job.batch }).catch(() => ({ outputs: [] }));
-    show(formats, Object.keys(EXTENSIONS).filter((format, index) => index < 4 || outputs.includes(format) || outputs.includes(`${format}-layer`))
-      .map((format) => button(format, () => download(job, format))));
-  };
-  return h("details.again.save", { ontoggle: fill }, h("summary", {}, "Download document…"), formats);
+  const formats = h("div.tools", {}, Object.keys(EXTENSIONS).map((format) => button(format, () => download(job, format))));
+  return h("details.again.save", {}, h("summary", {}, "Download document…"), formats);
 }

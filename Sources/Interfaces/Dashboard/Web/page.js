@@ -115,7 +115,7 @@ function locator(answer, isWanted, onFound) {
     const located = await ask("words", { job: answer.job.job, page: answer.page }).catch((error) => error);
     if (located instanceof Error) show(status, name(located.message), " ", offer()); else onFound(located);
   };
-  if (isWanted) locate(); else show(status, "This batch stores no word coordinates. ", offer());
+  if (isWanted) locate(); else show(status, "This result has no word coordinates. ", offer());
   return status;
 }
 
@@ -340,7 +340,7 @@ function notes(answer) {
     isAwaited(answer) && "Not processed yet.",
     answer.outcome === "cancelled" && "Cancelled.",
     answer.has_unread_ink && "Large areas of this page were not recognised. Reprocess it at a higher quality, or try a fallback engine.",
-    answer.reader !== null && answer.words !== null && "Only words that Tesseract also found can be highlighted on the image.",
+    answer.reader !== null && answer.words !== null && "Highlights on the image may be approximate, because a fallback engine read this page.",
     answer.reader === null && answer.has_same_text === false
       && "The page was read again to locate its words. Only words that match the stored text can be highlighted on the image.",
   ];

@@ -54,8 +54,7 @@ extension API {
         }
         let pageCount: Int = records.compactMap(\.result).map { $0.pages.count - $0.unreadPageCount }.reduce(0, +)
         meter.noteDocument(pageCount: pageCount, taking: .now - start)
-        let advice: [String] = MarkdownAdvice.notes(
-            outputs: profile.outputs.map(\.rawValue), quality: profile.quality.rawValue)
+        let advice: [String] = MarkdownAdvice.notes(quality: profile.quality.rawValue)
         let unused: [String] = RecognitionRequest(options: options).warnings(forOutputs: [
             (format.kind ?? .words).output
         ])

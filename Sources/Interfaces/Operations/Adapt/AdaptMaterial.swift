@@ -2,6 +2,7 @@
 
 import Adaptation
 import ClusterModel
+import PageModel
 
 /// Pages by their use. Each page has exactly one.
 struct AdaptMaterial: Sendable {
@@ -70,7 +71,7 @@ struct AdaptMaterial: Sendable {
     private static func defect(of page: AdaptPage, _ labels: LabelledPage) -> Defect? {
         if let problem = page.problem { return .unreadable(problem) }
         guard labels.matchedShare < leastMatchedShare else { return nil }
-        let words: [LineWord] = page.lines.words
+        let words: [Word] = page.lines.words
         if max(words.characterCount, page.reference?.count ?? 0) < leastPageLength, !page.lines.hasUnreadInk {
             return .blank
         }

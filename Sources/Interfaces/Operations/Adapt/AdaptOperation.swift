@@ -9,6 +9,7 @@ import Glibc
 import NodeEngine
 import OCR
 import OCRClient
+import PageModel
 import Readers
 import Results
 import SystemPackage
@@ -205,7 +206,7 @@ private struct AdaptOperation: Sendable {
                 return TextScore(
                     truth: Alphabet.plain(truth), text: Alphabet.plain(ReferenceText(truth).ordering(page.lines.lines)))
             }
-            let words: [LineWord] = pages.flatMap(\.lines.words)
+            let words: [Word] = pages.flatMap(\.lines.words)
             return HeldOutScore(
                 errors: TextScore(of: scores), confidence: words.confidence, characterCount: words.characterCount)
         }

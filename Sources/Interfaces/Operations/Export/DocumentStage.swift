@@ -7,6 +7,7 @@
 import ClusterModel
 import NodeServices
 import OCRClient
+import PageFormats
 import Results
 import Submission
 import SystemSupport
@@ -223,6 +224,11 @@ final class DocumentStage: @unchecked Sendable {
                 recipe = InventoryHash.of(output.bytes, seed: recipe)
                 (hasLayer, hasAny) = (hasLayer || output.kind == .pdfLayer, true)
             }
+            guard let result, result.hasModels, result.output(.pdf) == nil, result.output(.pdfLayer) == nil else {
+                continue
+            }
+            for page in result.pages { recipe = InventoryHash.of(page.model + page.text.utf8, seed: recipe) }
+            (hasLayer, hasAny) = (true, true)
         }
         let isSingle: Bool = rows.summaries.count == 1 && rows.summaries[0].result?.filePageCount == nil
         guard hasAny, hasLayer || !isSingle else { return (nil, [:]) }

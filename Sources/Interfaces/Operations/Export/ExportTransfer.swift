@@ -129,8 +129,7 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
             throw ExportSummary.pendingFailure(
                 done: counts.done, failed: counts.failed, cancelled: counts.cancelled, pending: pending)
         }
-        try plan.checkOutputs(header.outputs, of: batch)
-        advise(outputs: header.outputs, quality: counts.quality)
+        advise(quality: counts.quality)
         plan.lacksShards = header.unknownShards > 0 || counts.completeness.isIncomplete
         if let sink = header.sink {
             guard header.undelivered == 0 || acceptsPartial else {
@@ -149,16 +148,15 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
         run = try ExportRun(plan, facts, output: output, resuming: resuming)
     }
 
-    func check(_ label: SinkLabel) throws {
-        try plan.checkOutputs(label.outputs, of: label.batch)
-        if request.sink != nil { advise(outputs: label.outputs, quality: label.options?["quality"]) }
+    func check(_ label: SinkLabel) {
+        if request.sink != nil { advise(quality: label.options?["quality"]) }
     }
 
     /// Makes sure that the user learns of an option that the format needs.
-    private func advise(outputs: [String], quality: String?) {
+    private func advise(quality: String?) {
         if NoTables.isExpected(at: quality) { plan.requiresTables = true }
         guard plan.format == .markdown else { return }
-        for note in MarkdownAdvice.notes(outputs: outputs, quality: quality) { context.report(.warning(note)) }
+        for note in MarkdownAdvice.notes(quality: quality) { context.report(.warning(note)) }
     }
 
     func begin(_ results: SinkResults) throws {
@@ -186,7 +184,16 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
         plan.lacksShards = true
     }
 
-    func take(_ record: ExportRecord) async throws { try await stage.take(record, write) }
+    func take(_ record: ExportRecord) async throws {
+        do {
+            try plan.format.tree?.require(in: record)
+        } catch {
+            run?.abandon()
+            run = nil
+            throw error
+        }
+        try await stage.take(record, write)
+    }
 
     private func write(_ record: ExportRecord) async throws {
         try run?.write(record)
@@ -223,21 +230,17 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
 }
 
 extension ExportHeader {
-    var markdownNotes: [String] { MarkdownAdvice.notes(outputs: outputs, quality: counts.quality) }
+    var markdownNotes: [String] { MarkdownAdvice.notes(quality: counts.quality) }
 }
 
-extension ExportPlan {
-    /// Throws when the results of a batch do not have what the format is made of.
-    func checkOutputs(_ outputs: [String], of batch: String) throws {
-        guard let kind = format.tree?.output, kind != .text, !outputs.isEmpty, !outputs.contains(kind.rawValue),
-            kind != .pdf || !outputs.contains(Profile.Output.pdfLayer.rawValue)
-        else {
-            return
-        }
-        let names = Set(outputs).union(["text"]).sorted().joined(separator: ", ")
+extension TreeKind {
+    /// Throws for a result of a release up to 0.4 that was not asked for this format.
+    func require(in record: ExportRecord) throws {
+        guard let result = record.result, result.isWhole, !isAvailable(in: result) else { return }
+        let names: String = (result.outputs.map(\.kind.rawValue) + ["text"]).sorted().joined(separator: ", ")
         throw OperationError(
-            "the batch \(batch) has no \(kind.rawValue): its results have \(names)",
-            hint: "submit with --outputs text,\(format.tree?.preferredOutput.rawValue ?? "") to produce it",
+            "the batch \(record.batch) has no \(rawValue): its results have \(names)",
+            hint: "results of releases up to 0.4 have only the outputs that were asked for; submit to a new batch",
             kind: .refused)
     }
 }

@@ -2,6 +2,7 @@
 
 import ClusterModel
 import OCRClient
+import PageFormats
 import Reports
 import Results
 
@@ -9,7 +10,7 @@ import Results
 package enum DocumentFormat: String, CaseIterable, Codable, Sendable {
     case text, json, hocr, alto, tsv, words, pdf, tables, markdown
 
-    /// Nil for `json`, which has the words if the result does.
+    /// Nil for `json`, which has the words too.
     package var kind: TreeKind? { TreeKind(rawValue: rawValue) }
 
     /// The value of Content-Type.
@@ -89,7 +90,8 @@ package final class SingleDocument {
     }
 
     private func addPages(of result: JobResult, language: String, from firstPage: Int) throws {
-        let words: [ArraySlice<UInt8>] = result.outputs.first { $0.kind == .words }?.bytes.split(separator: 0x0A) ?? []
+        let words: [ArraySlice<UInt8>] =
+            (result.output(.words) ?? result.written(as: .words))?.split(separator: 0x0A) ?? []
         for (index, page) in result.pages.enumerated() {
             if !pages.isEmpty { pages.append(UInt8(ascii: ",")) }
             JSONValue.object([
@@ -100,7 +102,7 @@ package final class SingleDocument {
                 ("rotation", JSONValue(page.rotationDegrees)), ("damage", JSONValue(page.notes.damage)),
                 ("unread_ink", .bool(page.notes.hasUnreadInk)), ("remark", JSONValue(page.notes.remark)),
             ]).write(to: &pages)
-            // The worker has written the words as JSON already.
+            // The words are JSON already.
             pages.removeLast()
             pages += #","words":"#.utf8
             pages += words.count == result.pages.count ? Array(words[index]) : Array("null".utf8)
@@ -151,9 +153,8 @@ extension OperationContext {
             try await stage.begin(admin)
             try await readFile(source, in: batch, from: admin) { header in
                 for note in header.markdownNotes where format == .markdown { report(.warning(note)) }
-                guard let tree = ExportFormat(rawValue: format.rawValue) else { return }
-                try ExportPlan(format: tree, path: nil).checkOutputs(header.outputs, of: header.counts.name)
             } take: { record in
+                try format.kind?.require(in: record)
                 try await stage.take(record) { try document.add($0) }
             }
             try await stage.finish { try document.add($0) }

@@ -116,14 +116,7 @@ extension OperationContext {
     )
         async throws -> [String]
     {
-        var warnings: [String] = request.recognition.warnings(forOutputs: [])
-        if !warnings.isEmpty {
-            // A dry run creates no batch.
-            let asked: [String]? = request.recognition.options["outputs"]?.split(separator: ",")
-                .map { TreeKind(typed: String($0))?.preferredOutput.rawValue ?? String($0) }
-            let outputs: [String] = try await admin.batches().batch(named: tally.batch)?.outputs ?? asked ?? []
-            warnings = request.recognition.warnings(forOutputs: outputs.compactMap(Profile.Output.init))
-        }
+        var warnings: [String] = []
         if tally.known > 0, request.priority != nil || tally.listsPriorities {
             warnings.append("jobs that were already submitted keep their priority")
         }

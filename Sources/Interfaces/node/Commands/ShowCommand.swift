@@ -128,7 +128,7 @@ package struct ShowCommand: AsyncParsableCommand {
         try stream.finish()
         if kind == .markdown, let batch = try await client.withNode({ try await $0.batches() }).batch(named: file.batch)
         {
-            for note in MarkdownAdvice.notes(outputs: batch.outputs, quality: batch.profile.quality.rawValue) {
+            for note in MarkdownAdvice.notes(quality: batch.profile.quality.rawValue) {
                 Output.message(note)
             }
         }

@@ -184,6 +184,12 @@ package nonisolated struct Ocr_V1_PageMessage: Sendable {
   /// Clears the value of `notes`. Subsequent reads from it will return its default value.
   package mutating func clearNotes() {self._notes = nil}
 
+  /// The words with their layout, as StoredPage codes them with the text. Not part of the digest.
+  package var model: Data = Data()
+
+  /// The names of the warnings that list the page for review, apart from unread ink. Not part of the digest.
+  package var warnings: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -558,7 +564,7 @@ nonisolated extension Ocr_V1_OutputMessage: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_PageMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PageMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}text\0\u{1}confidence\0\u{3}word_count\0\u{1}width\0\u{1}height\0\u{1}dpi\0\u{3}rotation_degrees\0\u{3}is_blank\0\u{1}findings\0\u{1}notes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}text\0\u{1}confidence\0\u{3}word_count\0\u{1}width\0\u{1}height\0\u{1}dpi\0\u{3}rotation_degrees\0\u{3}is_blank\0\u{1}findings\0\u{1}notes\0\u{1}model\0\u{1}warnings\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -576,6 +582,8 @@ nonisolated extension Ocr_V1_PageMessage: SwiftProtobuf.Message, SwiftProtobuf._
       case 8: try { try decoder.decodeSingularBoolField(value: &self.isBlank) }()
       case 9: try { try decoder.decodeSingularMessageField(value: &self._findings) }()
       case 10: try { try decoder.decodeSingularMessageField(value: &self._notes) }()
+      case 11: try { try decoder.decodeSingularBytesField(value: &self.model) }()
+      case 12: try { try decoder.decodeRepeatedStringField(value: &self.warnings) }()
       default: break
       }
     }
@@ -616,6 +624,12 @@ nonisolated extension Ocr_V1_PageMessage: SwiftProtobuf.Message, SwiftProtobuf._
     try { if let v = self._notes {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
     } }()
+    if !self.model.isEmpty {
+      try visitor.visitSingularBytesField(value: self.model, fieldNumber: 11)
+    }
+    if !self.warnings.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.warnings, fieldNumber: 12)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -630,6 +644,8 @@ nonisolated extension Ocr_V1_PageMessage: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.isBlank != rhs.isBlank {return false}
     if lhs._findings != rhs._findings {return false}
     if lhs._notes != rhs._notes {return false}
+    if lhs.model != rhs.model {return false}
+    if lhs.warnings != rhs.warnings {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -9,6 +9,7 @@ import ClusterModel
 import FoundationEssentials
 import Glibc
 import ImageSources
+import PageFormats
 import Readers
 import Synchronization
 import SystemSupport
@@ -133,6 +134,7 @@ package final class FallbackEngines: Sendable {
                     milliseconds: error.milliseconds ?? 0)
             }
         }
+        if result.fallbackPageCount > 0 { result.rewriteOutputs() }
         do throws(ResultCodecError) {
             let whole = try ResultCodec.encode(result)
             return pageCount.map { .recognisedFirstPart(whole, pageCount: $0) } ?? .recognised(whole)
@@ -178,11 +180,10 @@ package final class FallbackEngines: Sendable {
             reader: reader, isKept: isKept, otherText: isKept ? page.text : reading.text,
             costMicros: reading.costMicros, milliseconds: reading.milliseconds)
         guard isKept else { return }
-        // As Tesseract ends its texts.
-        page.text = reading.text + "\n"
         page.wordCount = reading.text.split(whereSeparator: \.isWhitespace).count
         // Nothing vouches for an unchecked text: its page stays among those that a person should look at.
         page.confidence = isUnchecked ? page.reviewConfidence ?? 0 : reading.confidence
+        reading.replaceText(of: &page, engine: reader)
         page.isBlank = false
         page.notes.hasUnreadInk = false
     }

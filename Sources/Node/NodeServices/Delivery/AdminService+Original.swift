@@ -23,8 +23,8 @@ extension AdminService {
             throw OperationError.badUsage("not a job ID")
         }
         let file: FileJobs = try await questions.file(ofJob: key)
-        // Only what a batch has made a layer of: this is no way to download any file that a node can read.
-        guard file.batch.profile.outputs.contains(.pdfLayer), let first = file.jobs.first,
+        // Only what has been recognised: this is no way to download any file that a node can read.
+        guard let first = file.jobs.first,
             file.result.parts.contains(where: { $0.outcome == .done })
         else { throw OperationError.notFound("job \(key) has no text layer") }
         let job = JobSpecification(first, batch: file.batch.id)

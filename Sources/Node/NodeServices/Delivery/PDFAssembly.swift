@@ -2,6 +2,7 @@
 
 import ClusterModel
 import ImageSources
+import PageFormats
 import Results
 import SystemPackage
 import SystemSupport
@@ -132,11 +133,16 @@ package struct PDFAssembly {
     {
         let row: ExportRecord
         do { row = try records.record(index) } catch { throw Failure(.engineError, error.message) }
-        guard let result = row.result, let body = result.outputs.first(where: { $0.kind == kind }) else { return nil }
+        guard let result = row.result else { return nil }
+        guard let bytes = kind == .pdfLayer ? result.textLayers : result.output(kind) else {
+            // Its pages would look recognised, and have no text.
+            guard result.isWhole, result.output(.pdf) == nil, kind == .pdfLayer else { return nil }
+            throw Failure(.engineError, "job \(row.job) has no stored layout; submit it again to a new batch")
+        }
         guard result.sourceSHA256 == source.content?.sha256 else {
             throw Failure(.sourceChanged, "the file changed while its pages were recognised; submit it again")
         }
-        return (row.page ?? 1, result.pages.count, body.bytes)
+        return (row.page ?? 1, result.pages.count, bytes)
     }
 
     private static func file(_ bytes: [UInt8]) throws(Failure) -> OpenFile {

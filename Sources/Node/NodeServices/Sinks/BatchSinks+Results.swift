@@ -175,7 +175,9 @@ extension JobResult {
     /// Fills in a stub's texts and outputs from its sink line, if `lines` has it.
     fileprivate mutating func complete(from lines: [Bits128: JobResult]) {
         guard let digest = wholeDigest, let line = lines[digest], line.pages.count == pages.count else { return }
-        for index in pages.indices { pages[index].text = line.pages[index].text }
+        for index in pages.indices {
+            (pages[index].text, pages[index].model) = (line.pages[index].text, line.pages[index].model)
+        }
         (outputs, wholeDigest) = (line.outputs, nil)
     }
 }

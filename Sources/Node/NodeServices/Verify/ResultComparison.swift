@@ -74,7 +74,7 @@ struct ResultComparison: Hashable, Sendable {
 
     private static func metrics(of page: PageResult) -> PageResult {
         var page = page
-        page.text = ""
+        (page.text, page.model) = ("", [])
         page.notes = .none
         return page
     }

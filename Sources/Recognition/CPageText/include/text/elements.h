@@ -9,11 +9,11 @@ namespace ocr {
 
 // Points into the strings of its page, and so is valid until that changes.
 class Elements {
-  public:
+public:
     // Throws std::bad_alloc.
     ocr_elements list(const PageText &text);
 
-  private:
+private:
     void add(const Paragraph &paragraph, bool is_verbatim);
     void add(const Word &word);
 
@@ -24,4 +24,4 @@ class Elements {
     std::vector<ocr_detail> details;
 };
 
-}  // namespace ocr
+} // namespace ocr
