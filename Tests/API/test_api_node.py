@@ -198,9 +198,7 @@ class OneNode(APITest):
         self.assertEqual(self.node.final(f"/v1/batches/{first['batch']}")["state"], "succeeded")
         for job, word in zip(first["jobs"], (SCAN_WORD, NOTICE_WORD), strict=True):
             self.assertIn(word, self.node.call("GET", f"/v1/jobs/{job['id']}/document").text)
-        self.assert_problem(
-            self.node.call("GET", f"/v1/jobs/{first['jobs'][0]['id']}/document?format=pdf"), 409, "no pdf"
-        )
+            self.assertIn(word, self.node.call("GET", f"/v1/jobs/{job['id']}/document?format=alto").text)
 
     def test_uploads_skip_what_a_folder_submission_skips_and_keep_their_names(self) -> None:
         files = {"a.gif": SCAN, "scan.001": SCAN, "Thumbs.db": b"x", "._a.gif": b"x", "notes.txt": b"", "README": b"x",

@@ -7,7 +7,7 @@ import os
 import subprocess
 from pathlib import Path
 
-from api_nodes import ROOT
+from api_nodes import ROOT, Node
 from documents import DocumentTest, image, words_of
 
 FIXTURES = ROOT / "Tests/Fixtures"
@@ -51,17 +51,21 @@ class Formats(DocumentTest):
         sink.mkdir()
         self.ocr("run", scan, "--to", "asked", "--format", ",".join(FORMATS))
         [row] = self.rows(scan)
-        sunk = ["--batch", self.batch[1] + "-sunk"]
-        self.ocr("submit", scan, *sunk, "--sink", sink)
-        self.ocr("wait", *sunk)
+        delivered = ["--batch", self.batch[1] + "-sink"]
+        self.ocr("submit", scan, *delivered, "--sink", sink)
+        self.ocr("wait", *delivered)
+        self.ocr("backup", "all.backup", *self.batch)
+        restored = Node(self.folder / "restored", self.addCleanup)
+        restored.run("restore", self.folder / "all.backup")
         for kind in FORMATS:
             ending = {"alto": "alto.xml", "words": "words.jsonl", "markdown": "md"}.get(kind, kind)
-            served = self.node.call("GET", f"/v1/jobs/{row['job']}/document", params={"format": kind}).content
-            later = [served] + [self.exported(kind, *origin) for origin in (self.batch, sunk, ["--from", sink])]
+            route = f"/v1/jobs/{row['job']}/document"
+            later = [node.call("GET", route, params={"format": kind}).content for node in (self.node, restored)]
+            later += [self.exported(kind, *origin) for origin in (self.batch, delivered, ["--from", sink])]
             for document in later:
                 # The head of ALTO names the profile, of which the outputs are a part.
-                body = document.split(b"<Layout>")[-1]
-                self.assertEqual(body, (self.folder / f"asked/a.png.{ending}").read_bytes().split(b"<Layout>")[-1], kind)
+                asked = (self.folder / f"asked/a.png.{ending}").read_bytes()
+                self.assertEqual(document.split(b"<Layout>")[-1], asked.split(b"<Layout>")[-1], kind)
         for origin in self.batch, ["--from", sink]:
             self.assertEqual(words_of(self.write("later.pdf", self.exported("pdf", *origin))), ["anchor"])
         served = self.node.call("GET", f"/v1/jobs/{row['job']}/document", params={"format": "pdf"}).content
