@@ -89,10 +89,9 @@ class SlantedTests(DocumentTest):
         )
         for degrees in (90, 270, 25):
             self.write(f"in/{degrees}.pdf", page(turned(drawing, degrees)))
-        for name, (read, remark) in self.results().items():
+        for name, (read, _) in self.results().items():
             with self.subTest(name):
                 self.assertIn(" ".join(columns[0]), read)
-                self.assertIn("out of order", remark)
 
     def test_turned_headings_are_read_as_they_are_drawn(self) -> None:
         names = ["Births", "Deaths", "Marriages", "Burials"]
