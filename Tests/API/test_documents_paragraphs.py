@@ -1,12 +1,10 @@
-"""The paragraphs of a digital page are those that a typesetter was given."""
+"""Footnote marks and drop capitals stay in the lines of a digital page."""
 
 from __future__ import annotations
 
 import io
 import itertools
-import random
 
-from reportlab.lib.enums import TA_JUSTIFY, TA_LEFT
 from reportlab.lib.styles import ParagraphStyle
 from reportlab.platypus import Paragraph, SimpleDocTemplate
 
@@ -24,55 +22,6 @@ CLAUSES = [
 
 
 class ParagraphTests(DocumentTest):
-    def test_indents_begin_or_continue_paragraphs(self) -> None:
-        chance, expected = random.Random(1), {}
-        for indent, alignment, gap in itertools.product((-36, -10, 14), (TA_LEFT, TA_JUSTIFY), (0, 6)):
-            entries = [
-                f"{name}, John, {', '.join(chance.sample(CLAUSES, chance.randint(3, 6)))}, died {day + 3} May 1850."
-                for day, name in enumerate(NAMES)
-            ]
-            style = ParagraphStyle(
-                "entry", leftIndent=max(-indent, 0), firstLineIndent=indent, alignment=alignment, spaceAfter=gap
-            )
-            document, margins = io.BytesIO(), dict.fromkeys(["topMargin", "leftMargin", "rightMargin"], 20)
-            SimpleDocTemplate(document, pagesize=(340, 420), **margins).build([Paragraph(e, style) for e in entries])
-            self.write(f"in/{indent}-{alignment}-{gap}.pdf", document.getvalue())
-            expected[f"{indent}-{alignment}-{gap}.pdf"] = entries
-        for row in self.rows("in"):
-            with self.subTest(row["source"]):
-                paragraphs = [" ".join(paragraph.split()) for paragraph in row["text"].split("\n\n")]
-                self.assertEqual(paragraphs, expected[row["source"].rpartition("/")[2]])
-
-    def test_no_paragraph_begins_within_an_entry_and_ends_in_the_next(self) -> None:
-        # The indent and the wording of each line.
-        shapes = {
-            "stop": [(0, "{}, John, labourer of Leeds."), (20, "Died 3 June 1850.")],
-            "short": [(0, "{}, John"), (20, "born 3 May 1810"), (20, "died 3 June 1850")],
-            "long": [(0, "{}, John"), (20, "Labourer of this parish, buried on 3 June 1850")],
-            "question": [(0, "Who was {}?"), (20, "A labourer of this parish, buried in June.")],
-            "particle": [(0, "van {}, Jan"), (20, "Died 3 June 1850.")],
-            "first": [(20, "John {}, labourer of this parish, died in"), (0, "May 1850.")],
-            "item": [(20, "b. John {}, of 1 Market Street, Otley and Park"), (0, "Villas, Telephone 1200;")],
-            "number": [(20, "John {}, of 1 Market Street, Otley; Reg."), (0, "12, Telephone 1200")],
-        }
-        expected = {}
-        # A page may begin and end within an entry.
-        for (shape, entry), gap, cut in itertools.product(shapes.items(), (0, 8), (0, 1)):
-            lines = [(number, *line) for number in range(len(NAMES)) for line in entry][cut : -cut or None]
-            drawing = "".join(
-                f"BT /F 10 Tf {30 + indent} {380 - 12 * row - gap * number} Td ({words.format(NAMES[number])}) Tj ET "
-                for row, (number, indent, words) in enumerate(lines)
-            )
-            self.write(f"in/{shape}-{gap}-{cut}.pdf", pdf(drawing, size="480 400"))
-            expected[f"{shape}-{gap}-{cut}.pdf"] = [
-                "\n".join(words.format(name) for own, _, words in lines if own == number)
-                for number, name in enumerate(NAMES)
-            ]
-        for row in self.rows("in"):
-            with self.subTest(name := row["source"].rpartition("/")[2]):
-                # Where the indents are in doubt, none divides the text.
-                self.assertIn(row["text"].strip().split("\n\n"), [expected[name], ["\n".join(expected[name])]])
-
     def test_a_high_footnote_mark_stays_behind_its_word(self) -> None:
         entries = [f"{name}, John, {', '.join(CLAUSES[:3])}, died in May." for name in NAMES[:3]]
         style, document = ParagraphStyle("entry", fontName="Times-Roman", fontSize=11, leading=13), io.BytesIO()

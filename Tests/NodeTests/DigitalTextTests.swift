@@ -64,27 +64,6 @@ import Testing
         }
     }
 
-    @Test func `records that may be mixed up need a review`() async throws {
-        let grooms: [String] = ["John Smith", "Peter Miller", "Henry Baker", "Thomas Wright", "Samuel Green"]
-        let brides: [String] = ["Mary Jones", "Anna Clark", "Jane Lewis", "Sarah Young", "Emma Allen"]
-        func date(_ year: Int) -> String { "\(3 + 2 * year) May 180\(year)" }
-        let dates: [String] = (0..<5).map(date)
-        var wrapped: [[String]] = [dates, grooms, brides]
-        for (column, rest) in ["", "Junior", "Reed"].enumerated() { wrapped[column].insert(rest, at: 2) }
-        let withAges: [[String]] = [dates, grooms.map { "\($0), 41" }, (5..<10).map(date), brides]
-        let short: [[String]] = [dates, grooms, (5..<7).map(date), Array(brides[..<2])]
-        let files: [[UInt8]] = [withAges, short, wrapped].map { columns in
-            var drawing = ""
-            for (left, column) in zip([20, 105, 240, 325], columns) {
-                for (row, cell) in column.enumerated() {
-                    drawing += "BT /F 9 Tf \(left) \(80 - 12 * row) Td (\(cell)) Tj ET "
-                }
-            }
-            return pdf(drawing, size: "400 100")
-        }
-        #expect(try await pages(of: files).map { $0.remarks(on: "ambiguous") } == [true, true, true])
-    }
-
     @Test func `concealed text on a background is no layer`() async throws {
         let paper = stream(
             "fc>", "/Subtype/Image/Width 1/Height 1/ColorSpace/DeviceGray/BitsPerComponent 8/Filter/ASCIIHexDecode")

@@ -59,33 +59,6 @@ import Testing
         #expect(isInOrder)
     }
 
-    @Test func `similar columns are a table if only one of them has numbers`() throws {
-        var page = DrawnPage(seed: 6)
-        page.columns([300, 300, 300], gutter: 60, isRuled: false, kind: .list, lineCount: 18)
-        let regions = try #require(PageRegions(page.ink))
-        let verdicts = [[], [0], [0, 1, 2]].map { numbered in
-            let lines = page.lines.map { Line($0.words, text: numbered.contains($0.column) ? "12" : "word") }
-            return regions.areFields(in: Page(lines), level: .level)
-        }
-        #expect(verdicts == [false, true, false])
-    }
-
-    @Test func `text that flows around a picture keeps the order of its reading`() throws {
-        var page = DrawnPage(seed: 2)
-        var lines: [[PageBox]] = []
-        for (full, narrow) in [((100.0, 800.0), (100.0, 500.0)), ((850, 1_550), (1_150, 1_550))] {
-            for row in 0..<50 {
-                let (left, right) = (15..<35).contains(row) ? narrow : full
-                lines.append(page.words(from: left, to: right, y: 100 + Double(row) * DrawnPage.pitch))
-            }
-        }
-        // The grain of the picture closes the gutter.
-        for row in 16..<34 { _ = page.words(from: 520, to: 1_130, y: 100 + Double(row) * DrawnPage.pitch, scale: 1.5) }
-        let regions = try #require(PageRegions(page.ink))
-        let isKept = lines.ordered(by: regions) == lines
-        #expect(regions.count > 2 && isKept)
-    }
-
     @Test func `first words that were read as a block of their own return to their lines`() throws {
         var page = DrawnPage(seed: 4)
         page.columns([500, 500], gutter: 50, isRuled: false, kind: .list, lineCount: 20)
@@ -95,12 +68,17 @@ import Testing
         #expect(areJoined)
     }
 
-    @Test(arguments: seeds)
-    func `a scratch does not divide a column`(seed: UInt64) {
-        var page = DrawnPage(seed: seed)
-        page.columns([1_400], gutter: 0, isRuled: false, kind: .prose, lineCount: 45)
-        page.ink.verticalRules = [PageInk.Rule(begin: 0, end: page.y, atBegin: 700, atEnd: 720)]
-        #expect(PageRegions(page.ink) == nil)
+    @Test func `the line of a drop capital returns before those beside the capital`() {
+        func box(_ left: Double, _ top: Double, _ bottom: Double) -> PageBox {
+            PageBox(left: left, top: top, right: left + 120, bottom: bottom)
+        }
+        var first = Line([box(100, 100, 245), box(240, 100, 135), box(380, 100, 135)])
+        (first.words[0].text, first.words[1].text) = ("T", "he")
+        let others = [Line([box(240, 157, 192)], text: "second"), Line([box(240, 214, 249)], text: "third")]
+        var read = Page(others)
+        read.regions += Page([first]).regions
+        let arranged = PageLayout.arrange(scan: read, columns: nil, level: .level)
+        #expect(arranged.paragraphTexts == [["The word", "second", "third"]])
     }
 
     @Test func `the lines of a table stay together`() throws {
@@ -112,8 +90,7 @@ import Testing
         let table = Region(
             kind: .table, box: cells[0].union(cells[1]), paragraphs: cells.map { Paragraph(lines: [Line([$0])]) })
         read.regions.append(table)
-        let regions = PageLayout.arrange(scan: read, columns: try #require(PageRegions(page.ink)), level: .level)
-            .regions
+        let regions = PageLayout.arrange(scan: read, columns: PageRegions(page.ink), level: .level).regions
         #expect(regions.map(\.pageColumn) == [1, 1, 2] && regions[1].paragraphs == table.paragraphs)
     }
 

@@ -65,10 +65,6 @@ void add_gutters(
     for (int left = begin, right = begin; left < end; left = right + 1) {
         for (right = left; right < end && coverage[right] <= allowed;) right++;
         if (left == begin || right == end || right - left < least_width) continue;
-        // A column with few entries hides in a wide gutter.
-        const size_t known = places.size();
-        if (allowed > 0) add_gutters(coverage, left - 1, right + 1, 0, least_width, places);
-        if (places.size() > known) continue;
         // The last of the emptiest places: most columns are aligned at their left edge, and overflow to the right.
         int best = left;
         for (int index = left; index <= right - least_width / 2; index++) best = coverage[index] <= coverage[best] ? index : best;

@@ -36,19 +36,12 @@ constexpr double widest_indent = 2, alignment_tolerance = 1;
 constexpr double narrowest_space = 0.35;
 // Lines that are so many times as far apart as those of a cell belong to different records.
 constexpr double record_spacing = 1.15;
-// The mean height of the rows of a grid is less.
-constexpr double highest_grid_row = 12;
 constexpr int depth_limit = 12;
 
 bool is_filled(const Phrase &cell) { return !cell.pieces.empty(); }
 bool is_split(const Row &row) { return row.phrases.size() > 1; }
 bool has_leader(const Row &row) {
     return std::any_of(row.phrases.begin(), row.phrases.end(), [](const Phrase &phrase) { return phrase.follows_leader; });
-}
-
-bool crosses(const Rule &horizontal, const Rule &vertical, double size) {
-    const double y = horizontal.at(vertical.at_begin), x = vertical.at(y);
-    return y > vertical.begin - size && y < vertical.end + size && horizontal.begin < x - 2 * size && horizontal.end > x + 2 * size;
 }
 
 template <typename Items, typename Test> size_t count_of(const Items &items, const Test &test) {
@@ -59,7 +52,7 @@ template <typename Items, typename Test> size_t count_of(const Items &items, con
 struct Column {
     size_t count = 0, letter_count = 0;
     double left = 0, right = 0, usual_width = 0;
-    bool is_prose = false, is_justified = false;
+    bool is_prose = false;
 };
 
 std::vector<Column> columns_of(const Grid &grid, double size) {
@@ -76,9 +69,7 @@ std::vector<Column> columns_of(const Grid &grid, double size) {
         column.right = quantile(cells, 0.8, [](const Area &cell) { return cell.right; });
         column.usual_width = quantile(cells, 0.5, [](const Area &cell) { return cell.width(); });
         const size_t full = count_of(cells, [&](const Area &cell) { return cell.width() > prose_fill * (column.right - column.left); });
-        const size_t flush = count_of(cells, [&](const Area &cell) { return std::fabs(cell.right - column.right) + std::fabs(cell.left - column.left) < 1.5 * size; });
         column.is_prose = column.usual_width >= narrowest_prose * size && 3 * cells.size() >= grid.size() && 5 * full >= 3 * cells.size();
-        column.is_justified = column.is_prose && 5 * flush >= 3 * cells.size();
     }
     return columns;
 }
@@ -114,97 +105,33 @@ bool is_heading(const Grid &grid, size_t index, const std::vector<Column> &colum
     return !is_aligned || !(is_usual || is_full);
 }
 
-// The number of columns after which the same columns follow again, as in an index or a directory; 0 if they do not.
-size_t period_of(const std::vector<Column> &columns, double size) {
-    for (size_t period = 1; 2 * period <= columns.size(); period++) {
-        const double shift = columns[period].left - columns[0].left;
-        bool repeats = columns.size() % period == 0 && shift > 12 * size;
-        bool has_text = false;
-        for (size_t index = period; repeats && index < columns.size(); index++) {
-            const Column &a = columns[index - period], &b = columns[index];
-            has_text = has_text || a.usual_width > widest_short_cell * size;
-            repeats = std::fabs(b.left - a.left - shift) < 1.5 * size
-                && std::fabs(a.usual_width - b.usual_width) < 0.25 * std::max(a.usual_width, b.usual_width) + size / 2;
-        }
-        if (repeats && has_text) return period;
-    }
-    return 0;
-}
-
 class Finder {
   public:
-    Finder(const Ink &ink, std::vector<Rule> column_rules) : ink(ink), size(ink.size), column_rules(std::move(column_rules)) {
-        std::copy_if(this->column_rules.begin(), this->column_rules.end(), std::back_inserter(grid_rules), [&](const Rule &rule) {
-            const size_t count = count_of(ink.horizontal_rules, [&](const Rule &other) { return crosses(other, rule, size); });
-            return count > least_marked_rows && rule.length() < highest_grid_row * size * static_cast<double>(count);
-        });
-    }
+    Finder(const Ink &ink, std::vector<Rule> column_rules) : ink(ink), size(ink.size), column_rules(std::move(column_rules)) {}
 
     std::vector<Table> tables;
 
     void search(const Rows &rows, int depth) {
-        size_t taken = 0;
         for (size_t first = 0, last = 0; first < rows.size(); first = last + 1) {
             last = first;
-            if (!is_split(rows[first]) && !is_in_grid(rows[first], rows[first])) continue;
+            if (!is_split(rows[first])) continue;
             int singles = 0;
             for (size_t next = first + 1; next < rows.size() && singles <= single_row_limit; next++) {
-                const size_t before = rules_through(rows[next - 1], rows[next - 1]), both = rules_through(rows[next - 1], rows[next]);
-                const bool is_ruled = both >= 2 || is_in_grid(rows[next - 1], rows[next]);
+                const size_t before = rules_through(rows[next - 1], rows[next - 1]);
+                const bool is_ruled = rules_through(rows[next - 1], rows[next]) >= 2;
                 if (!is_ruled && (before >= 2 || rules_through(rows[next], rows[next]) >= 2)) break;
                 if (!is_ruled && rows[next].middle - rows[next - 1].middle > widest_row_gap * size) break;
                 singles = is_split(rows[next]) || is_ruled ? 0 : singles + 1;
                 if (singles == 0) last = next;
             }
-            include_wrapped_lines(rows, taken, first, last);
-            taken = last + 1;
             examine(Rows(rows.begin() + static_cast<long>(first), rows.begin() + static_cast<long>(last) + 1), depth + 1);
         }
     }
 
   private:
-    // Extends a candidate by the further lines of its first and last cells, which are closer than its rows.
-    void include_wrapped_lines(const Rows &rows, size_t taken, size_t &first, size_t &last) const {
-        const auto pitch = [&](size_t lower) { return rows[lower].middle - rows[lower - 1].middle; };
-        std::vector<double> pitches, wrapped;
-        for (size_t index = first + 1; index <= last; index++) {
-            pitches.push_back(pitch(index));
-            if (index < last && !is_split(rows[index])) wrapped.push_back(std::min(pitch(index), pitch(index + 1)));
-        }
-        if (pitches.size() < least_marked_rows) return;
-        const bool are_common = wrapped.size() >= least_marked_rows && 4 * wrapped.size() >= pitches.size();
-        const double reach = are_common ? record_spacing * quantile(wrapped, 0.75) : quantile(pitches, 0.25) / record_spacing;
-        const auto continues = [&](const Row &row, const Row &inner) {
-            const auto is_aligned = [&](const Phrase &phrase) { return std::fabs(row.phrases[0].left - phrase.left) < size; };
-            return row.phrases.size() == 1 && std::fabs(row.middle - inner.middle) < reach
-                && (count_of(inner.phrases, is_aligned) > 0 || std::fabs(row.middle - inner.middle) < size);
-        };
-        for (int count = 0; count < single_row_limit; count++) {
-            if (first > taken && continues(rows[first - 1], rows[first])) first--;
-            if (last + 1 < rows.size() && continues(rows[last + 1], rows[last])) last++;
-        }
-    }
-
     // The column rules that run through both rows.
     size_t rules_through(const Row &upper, const Row &lower) const {
         return count_of(column_rules, [&](const Rule &rule) { return rule.begin < upper.middle + size && rule.end > lower.middle - size; });
-    }
-
-    // Whether a rule of a grid runs through both rows. A centred cell leaves each line of its row with one phrase.
-    bool is_in_grid(const Row &upper, const Row &lower) const {
-        return std::any_of(grid_rules.begin(), grid_rules.end(), [&](const Rule &rule) {
-            const auto is_near = [&](const Row &row) {
-                return std::any_of(row.phrases.begin(), row.phrases.end(), [&](const Phrase &phrase) { return is_on_grid(phrase, rule); });
-            };
-            return rule.begin < upper.middle && rule.end > lower.middle && is_near(upper) && is_near(lower);
-        });
-    }
-
-    // Whether a phrase is above a horizontal rule that crosses a column rule.
-    bool is_on_grid(const Phrase &phrase, const Rule &column_rule) const {
-        return std::any_of(ink.horizontal_rules.begin(), ink.horizontal_rules.end(), [&](const Rule &rule) {
-            return rule.begin < phrase.left + size && rule.end > phrase.right - size && crosses(rule, column_rule, size);
-        });
     }
 
     void examine(const Rows &rows, int depth) {
@@ -261,24 +188,19 @@ class Finder {
         return parts.size() > 1;
     }
 
-    // Columns of the page divide a candidate: those of prose, and those that repeat.
+    // Columns of prose are those of the page, and divide a candidate.
     bool split_at_gutters(const Rows &rows, const std::vector<Separator> &separators, const std::vector<Column> &columns, int depth) {
         const size_t prose_count = count_of(columns, [](const Column &column) { return column.is_prose; });
-        const size_t rule_count = count_of(separators, [](const Separator &one) { return one.is_drawn; });
-        const bool is_grid = rule_count >= 1 && count_of(rows, [&](const Row &row) { return is_underlined(row); }) * 2 > rows.size();
-        const size_t period = period_of(columns, size);
         double prose_letters = 0, letters = 0;
         for (const Column &column : columns) {
             letters += static_cast<double>(column.letter_count);
             prose_letters += column.is_prose ? static_cast<double>(column.letter_count) : 0;
         }
-        const bool is_beside_prose = rule_count < 2 && count_of(columns, [](const Column &column) { return column.is_justified; }) > 0;
-        const bool has_prose = 2 * count_of(rows, has_leader) < rows.size()
-            && (is_beside_prose || (prose_count >= 2 && prose_letters >= prose_share * letters));
-        if (separators.empty() || is_grid || (period == 0 && !has_prose)) return false;
+        const bool has_leaders = 2 * count_of(rows, has_leader) >= rows.size();
+        if (has_leaders || prose_count < 2 || prose_letters < prose_share * letters) return false;
         for (size_t first = 0, end = 0; first < columns.size(); first = end) {
-            end = first + std::max<size_t>(period, 1);
-            while (period == 0 && !columns[first].is_prose && end < columns.size() && !columns[end].is_prose) end++;
+            end = first + 1;
+            while (!columns[first].is_prose && end < columns.size() && !columns[end].is_prose) end++;
             Rows part;
             for (const Row &row : rows) {
                 const double left = first > 0 ? separators[first - 1].line.at(row.middle) : -HUGE_VAL;
@@ -296,8 +218,6 @@ class Finder {
         }
         return true;
     }
-
-    bool is_underlined(const Row &row) const { return rule_between(row.middle, row.middle + 2 * size, row); }
 
     // Whether horizontal rules, which may be broken, run between two heights along most of a row.
     bool rule_between(double upper, double lower, const Row &row) const {
@@ -335,45 +255,9 @@ class Finder {
         }
     }
 
-    // For each line of a table, whether it continues the cells of the line above it.
-    std::vector<bool> continuations(const Rows &rows, const Grid &grid) const {
-        const std::vector<Column> columns = columns_of(grid, size);
-        const auto key = static_cast<size_t>(std::find_if(columns.begin(), columns.end(), [&](const Column &column) {
-            return 2 * column.count > grid.size();
-        }) - columns.begin());
-        std::vector<bool> continues(rows.size());
-        std::vector<double> pitches;
-        for (size_t index = 1; index < rows.size(); index++) pitches.push_back(rows[index].middle - rows[index - 1].middle);
-        // A heading between rows has more space above it than a wrapped line.
-        const double wrap_pitch = std::min(2.5 * size, 1.25 * quantile(pitches, 0.25));
-        const auto has_key = [&](size_t index) { return key < columns.size() && is_filled(grid[index][key]); };
-        for (size_t first = 0, end = 1; first < rows.size(); first = end++) {
-            while (end < rows.size() && !rule_between(rows[end - 1].middle, rows[end].middle, rows[end - 1])) end++;
-            size_t keys = 0;
-            for (size_t index = first; index < end; index++) keys += has_key(index) ? 1 : 0;
-            const bool is_boxed = end - first <= cell_line_limit && end - first < rows.size() && keys <= 1;
-            bool is_keyed = has_key(first);
-            for (size_t index = first + 1; index < end; index++) {
-                // An entry that has run out of room.
-                bool is_wrapped = !has_key(index) && pitches[index - 1] < wrap_pitch;
-                for (size_t column = 0; column < columns.size(); column++) {
-                    const Phrase &cell = grid[index][column], &above = grid[index - 1][column];
-                    if (!is_filled(cell)) continue;
-                    is_wrapped = is_wrapped && column > key && is_filled(above) && above.width() > narrowest_prose * size
-                        && above.right > columns[column].right - 3 * size && cell.width() < above.width() + size;
-                }
-                // Cells that are centred vertically stand between the lines of their neighbours.
-                const bool is_staggered = rows[index].middle - rows[index - 1].middle < size && !(has_key(index) && is_keyed);
-                continues[index] = is_boxed || is_wrapped || is_staggered;
-                is_keyed = has_key(index) || (continues[index] && is_keyed);
-            }
-        }
-        join_records(rows, grid, columns, continues);
-        return continues;
-    }
-
-    // Joins the lines between rules or wider spaces, if most such groups have a cell of several lines beside cells of one.
-    void join_records(const Rows &rows, const Grid &grid, const std::vector<Column> &columns, std::vector<bool> &continues) const {
+    // For each line of a table, whether it continues the cells of the line above it. The lines between rules or wider spaces are
+    // joined if most such groups have a cell of several lines beside cells of one.
+    std::vector<bool> continuations(const Rows &rows, const Grid &grid, const std::vector<Column> &columns) const {
         std::vector<double> pitches(rows.size()), stacked;
         for (size_t index = 1; index < rows.size(); index++) {
             double least = HUGE_VAL;
@@ -392,7 +276,7 @@ class Finder {
         const double wide = quantile(stacked, 0.85);
         std::copy_if(stacked.begin(), stacked.end(), std::back_inserter(close), [&](double pitch) { return record_spacing * pitch < wide; });
         const double reach = record_spacing * (close.empty() ? wide : quantile(close, 0.25));
-        std::vector<bool> joined = continues;
+        std::vector<bool> joined(rows.size());
         std::vector<std::pair<size_t, size_t>> groups;
         for (size_t first = 0, end = 1; first < rows.size(); first = end++) {
             while (end < rows.size() && pitches[end] < reach && !rule_between(rows[end - 1].middle, rows[end].middle, rows[end - 1])) end++;
@@ -426,7 +310,8 @@ class Finder {
             if (has_early_lines(grid, first, end) && is_heading(grid, first, columns, is_usual, size)) continue;
             for (size_t index = first + 1; index < end; index++) joined[index] = true;
         }
-        if (record_count >= least_marked_rows && 4 * record_count >= 3 * groups.size()) continues = std::move(joined);
+        const bool are_records = record_count >= least_marked_rows && 4 * record_count >= 3 * groups.size();
+        return are_records ? joined : std::vector<bool>(rows.size());
     }
 
     // Accounts set a minus sign at the left edge of its column. Beside an empty cell, a dash in the gutter may stand for nil.
@@ -443,8 +328,8 @@ class Finder {
     void add(const Rows &rows, Grid grid, bool is_marked) {
         Table table;
         table.is_marked = is_marked;
-        const std::vector<bool> continues = continuations(rows, grid);
         const std::vector<Column> columns = columns_of(grid, size);
+        const std::vector<bool> continues = continuations(rows, grid, columns);
         for (size_t index = 0; index < rows.size(); index++) {
             std::vector<Piece> fillers = rows[index].fillers;
             attach_signs(grid[index], columns, fillers);
@@ -460,8 +345,6 @@ class Finder {
     const Ink &ink;
     const double size;
     const std::vector<Rule> column_rules;
-    // Those of them that many horizontal rules cross, unlike a rule between the columns of a page.
-    std::vector<Rule> grid_rules;
 };
 
 }  // namespace

@@ -90,12 +90,6 @@ extension Recogniser {
         }
         let findsLayout: Bool = try withEngine(context) { $0.seeksColumns(context.profile) }
         var best: BestReading = try firstReading(&page, context, seeksColumns: findsLayout)
-        if let regions = best.survey.regions, case let words = try best.reading.model(),
-            regions.areFields(in: words, level: words.level(in: best.survey))
-        {
-            best = try firstReading(&page, context, seeksColumns: false)
-            best.count += 1
-        }
         var omission: Failure?
         do throws(Failure) { try runFurtherPasses(&page, context, best: &best) } catch { omission = error }
         do throws(Failure) { try tryDewarped(page, context, best: &best) } catch { omission = omission ?? error }

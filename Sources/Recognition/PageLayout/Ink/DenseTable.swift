@@ -5,7 +5,7 @@ import PageModel
 /// Tables of numbers in narrow columns, with faint rules or none.
 package enum DenseTable {
     /// In capital heights.
-    private enum Rules {
+    private enum Limits {
         static let gaps: ClosedRange<Double> = 0.3...4
         /// Wider gaps separate cells in any table.
         static let tightGap: Double = 1.1
@@ -48,14 +48,14 @@ package enum DenseTable {
             of: channels(of: gaps(in: ink), size: ink.size), size: ink.size
         ).map { rules(of: $0, size: ink.size) }
         return (
-            tables.filter { $0.rules.count >= Rules.leastChannels }.flatMap(\.rules),
-            tables.filter { $0.tightCount >= Rules.leastChannels }.flatMap(\.rules)
+            tables.filter { $0.rules.count >= Limits.leastChannels }.flatMap(\.rules),
+            tables.filter { $0.tightCount >= Limits.leastChannels }.flatMap(\.rules)
         )
     }
 
     /// Between each piece and the next in its row, from top to bottom.
     private static func gaps(in ink: PageInk) -> [PageBox] {
-        let isText: (PageBox) -> Bool = { $0.height < 2 * ink.size && $0.width >= Rules.narrowestPiece * ink.size }
+        let isText: (PageBox) -> Bool = { $0.height < 2 * ink.size && $0.width >= Limits.narrowestPiece * ink.size }
         let letters: [PageBox] = ink.pieces.filter(isText)
         let dots: [PageBox] = ink.marks.filter { $0.height < 2 * $0.width }
         var bands: [Int: [PageBox]] = [:]
@@ -66,7 +66,7 @@ package enum DenseTable {
         var gaps: [PageBox] = []
         for letter in letters {
             let near: [Int] = Array(band(letter.top)...band(letter.bottom))
-            let reach: Double = letter.right + Rules.gaps.upperBound * ink.size
+            let reach: Double = letter.right + Limits.gaps.upperBound * ink.size
             let following: [PageBox] = near.flatMap { index -> ArraySlice<PageBox> in
                 let row: [PageBox] = bands[index] ?? []
                 return row[firstIndex(in: row, rightOf: letter.middle.x)...].prefix { $0.left <= reach }
@@ -80,7 +80,7 @@ package enum DenseTable {
             }
             spaces.sort { $0.width > $1.width }
             // A typewriter's decimal point has equal room on both sides.
-            guard let widest = spaces.first, widest.width >= Rules.gaps.lowerBound * ink.size,
+            guard let widest = spaces.first, widest.width >= Limits.gaps.lowerBound * ink.size,
                 spaces.count == 1 || widest.width >= 2 * spaces[1].width
             else { continue }
             gaps.append(widest)
@@ -103,14 +103,14 @@ package enum DenseTable {
             func pitch(_ channel: Channel) -> Double {
                 (gap.middle.y - channel.gaps[channel.gaps.count - 1].middle.y) / size
             }
-            if let oldest = open.first, pitch(oldest) > 2 * Rules.rowPitches.upperBound {
-                let isOver: (Channel) -> Bool = { pitch($0) > Rules.rowPitches.upperBound }
-                closed += open.filter { isOver($0) && $0.gaps.count >= Rules.leastRows }
+            if let oldest = open.first, pitch(oldest) > 2 * Limits.rowPitches.upperBound {
+                let isOver: (Channel) -> Bool = { pitch($0) > Limits.rowPitches.upperBound }
+                closed += open.filter { isOver($0) && $0.gaps.count >= Limits.leastRows }
                 open.removeAll(where: isOver)
             }
             let match: Int? = open.indices.filter {
-                min(open[$0].open.right, gap.right) - max(open[$0].open.left, gap.left) >= Rules.overlap * size
-                    && Rules.rowPitches.contains(pitch(open[$0]))
+                min(open[$0].open.right, gap.right) - max(open[$0].open.left, gap.left) >= Limits.overlap * size
+                    && Limits.rowPitches.contains(pitch(open[$0]))
             }.max { open[$0].gaps.count < open[$1].gaps.count }
             var channel: Channel = match.map { open.remove(at: $0) } ?? Channel(gaps: [], open: (0, 0))
             channel.gaps.append(gap)
@@ -121,7 +121,7 @@ package enum DenseTable {
         // Word spaces line up by chance in every second or third line.
         let pitches: (Channel) -> [Double] = { zip($0.gaps, $0.gaps.dropFirst()).map { $1.middle.y - $0.middle.y } }
         return (closed + open).filter { channel in
-            guard channel.gaps.count >= Rules.leastRows else { return false }
+            guard channel.gaps.count >= Limits.leastRows else { return false }
             let sorted: [Double] = pitches(channel).sorted()
             return sorted[sorted.count * 2 / 3] < 1.3 * sorted[sorted.count / 8]
         }
@@ -139,7 +139,7 @@ package enum DenseTable {
                 }
                 let distance: Double = abs(
                     own.position(at: (top + bottom) / 2) - other.line.position(at: (top + bottom) / 2))
-                return Rules.columnWidths.contains(distance / size)
+                return Limits.columnWidths.contains(distance / size)
             }
             let first: Int = groups.partition { $0.contains(where: isBeside) }
             groups = groups[..<first] + [groups[first...].joined() + [channel]]
@@ -162,12 +162,12 @@ package enum DenseTable {
         for channel in longest {
             let y: Double = (channel.top + channel.bottom) / 2
             let (x, slope) = (channel.line.position(at: y), slopes[slopes.count / 2])
-            guard rules.allSatisfy({ abs($0.position(at: y) - x) >= Rules.columnWidths.lowerBound * size }) else {
+            guard rules.allSatisfy({ abs($0.position(at: y) - x) >= Limits.columnWidths.lowerBound * size }) else {
                 continue
             }
             rules.append(
                 PageInk.Rule(begin: top, end: bottom, atBegin: x + slope * (top - y), atEnd: x + slope * (bottom - y)))
-            tightCount += channel.gaps.map(\.width).sorted()[channel.gaps.count / 2] < Rules.tightGap * size ? 1 : 0
+            tightCount += channel.gaps.map(\.width).sorted()[channel.gaps.count / 2] < Limits.tightGap * size ? 1 : 0
         }
         return (rules, tightCount)
     }

@@ -1,6 +1,6 @@
 // Finds the best gutter in a part of a page, as the downward path with the highest gain. A path can follow skewed, bent and
-// broken rules. It gains on white space and vertical rules that have long runs of text on both sides, loses on text and
-// dot leaders, and ends at horizontal rules and at headings that run across it.
+// broken rules. It gains on white space and vertical rules that have long runs of text on both sides, loses on text,
+// and ends at horizontal rules and at headings that run across it.
 
 /// A part of the grid with one span of columns in each of its rows.
 struct Zone {
@@ -37,20 +37,19 @@ struct GutterSearch {
         /// Shorter runs are table cells, house numbers or specks.
         static let run: Int = 5 * unit
         static let space: Int = unit / 2
-        /// Dot leaders join the cells of a row.
-        static let leader: Int = 3 * unit
         /// Of white between two lines of one column, also if they are double-spaced.
         static let leading: Int = 3 * unit
         /// A path that is so deep inside a run would cut a heading.
         static let crossing: Int = 5 * unit / 2
         /// Neighbouring lines touch only across a narrower gutter.
         static let wideGutter: Int = unit
-        /// A heading is higher than a line, or has so much white above or below it.
-        static let headingHeight: Int = 2 * unit
+        /// A heading has so much white above or below it.
         static let headingSpace: Int = 3 * unit / 2
         /// Of the columns beside a centred heading, and of its lines.
         static let pause: Int = 3 * unit
         static let highestTitle: Int = 6 * unit
+        /// The ends of a lower gutter would pass each other if they moved to the nearest white row.
+        static let lowestGutter: Int = 4 * unit
         /// A running head or a page number is at most so high, and so far from the columns.
         static let margin: (height: Int, distance: Int) = (5 * unit / 2, 2 * unit)
     }
@@ -76,7 +75,6 @@ struct GutterSearch {
         self.masks = masks
         let (width, height, reach) = (masks.text.width, masks.text.height, InkMasks.unit)
         let solid: Grid<Bool> = Self.closingGaps(of: masks.text, upTo: Lengths.leading)
-        let rules: Grid<Bool> = Self.closingGaps(of: masks.vertical, upTo: 2 * Lengths.leading)
         gains = Grid(width: width, height: height, repeating: 0)
         var sums = [Int](repeating: 0, count: width + 1)
         for y in 0..<height {
@@ -85,17 +83,11 @@ struct GutterSearch {
                 let near: Int = sums[min(x + reach + 1, width)] - sums[max(x - reach, 0)]
                 gains[x, y] = solid[x, y] ? Gains.text : 1 - Float(near) / Float(2 * reach + 1)
             }
-            for leader in (0..<width).split(whereSeparator: { !masks.dots[$0, y] }) where leader.count > Lengths.leader
-            {
-                gains.fill(leader, y..<y + 1, with: Gains.text)
-            }
             for run in masks.runs(in: 0..<width, row: y, gap: 0) where run.count > 2 * Lengths.crossing {
                 gains.fill(run.dropFirst(Lengths.crossing).dropLast(Lengths.crossing), y..<y + 1, with: Gains.crossing)
             }
             for x in 0..<width {
-                if rules[x, y], gains[x, y] != Gains.crossing {
-                    gains[x, y] = masks.vertical[x, y] ? Gains.rule : max(gains[x, y], 0)
-                }
+                if masks.vertical[x, y], gains[x, y] != Gains.crossing { gains[x, y] = Gains.rule }
                 if masks.horizontal[x, y] { gains[x, y] = Gains.barrier }
             }
         }
@@ -116,13 +108,13 @@ struct GutterSearch {
     /// Nil where no path gains enough.
     func best(in zone: Zone) -> Gutter? {
         let inner: [Range<Int>?] = extents(in: zone, ofRunsFrom: Lengths.run)
-        guard let whole = bestPath(in: zone, inner: inner), let path = betweenHeadings(whole, titles(in: zone)) else {
+        guard let path = bestPath(in: zone, inner: inner), let longest = betweenHeadings(path, titles(in: zone)) else {
             return nil
         }
-        let filled: [Int] = path.rows.filter { inner[$0 - zone.top] != nil }
-        let top: Int = Self.pastMargin(filled) ?? path.rows.lowerBound
-        let bottom: Int = Self.pastMargin(filled.reversed()) ?? path.rows.upperBound
-        guard bottom - top > 4 * InkMasks.unit else { return path }
+        let filled: [Int] = longest.filter { inner[$0 - zone.top] != nil }
+        let top: Int = Self.pastMargin(filled) ?? longest.lowerBound
+        let bottom: Int = Self.pastMargin(filled.reversed()) ?? longest.upperBound
+        guard bottom - top > Lengths.lowestGutter else { return path.part(longest) }
         let rows: Range<Int> =
             clearRow(near: top, outward: -1, in: zone)..<clearRow(near: bottom - 1, outward: 1, in: zone) + 1
         let columns: [Int] = rows.map { row in
@@ -153,7 +145,7 @@ struct GutterSearch {
     }
 
     /// The rows of each centred heading beside which all columns pause. It ends also those that it does not reach.
-    func titles(in zone: Zone) -> [Range<Int>] {
+    private func titles(in zone: Zone) -> [Range<Int>] {
         let extents: [Range<Int>?] = extents(in: zone, ofRunsFrom: 2 * InkMasks.unit)
         let (lefts, rights) = (extents.compactMap(\.?.lowerBound).sorted(), extents.compactMap(\.?.upperBound).sorted())
         guard !lefts.isEmpty else { return [] }
@@ -173,44 +165,29 @@ struct GutterSearch {
         }
     }
 
-    /// The longest part of a path that no heading crosses.
-    private func betweenHeadings(_ path: Gutter, _ titles: [Range<Int>]) -> Gutter? {
+    /// The rows of the longest part of a path that no heading crosses.
+    private func betweenHeadings(_ path: Gutter, _ titles: [Range<Int>]) -> Range<Int>? {
         let widths: [Int] = path.rows.map { whiteWidth(at: path[$0], $0) }
         let usual: Int = widths.sorted()[widths.count / 5]
-        func cutsWord(_ row: Int) -> Bool { gains[path[row], row] == Gains.crossing }
-        // A path finds its way through the spaces of a heading.
-        func isInSpace(_ row: Int) -> Bool {
-            usual >= Lengths.wideGutter && widths[row - path.top] <= min(usual / 2, Lengths.wideGutter)
-                && !masks.vertical[path[row], row]
-        }
+        let space: Int = usual >= Lengths.wideGutter ? min(usual / 2, Lengths.wideGutter) : -1
         let open: [Range<Int>] = path.rows.split { row in
-            cutsWord(row) || isInSpace(row) || titles.contains { $0.contains(row) }
+            let cutsWord: Bool = gains[path[row], row] == Gains.crossing
+            // A path also finds its way through the spaces of a heading.
+            let isInSpace: Bool = widths[row - path.top] <= space && !masks.vertical[path[row], row]
+            return cutsWord || isInSpace || titles.contains { $0.contains(row) }
         }
-        guard var parts = open.first.map({ [$0] }) else { return nil }
-        for (above, below) in zip(open, open.dropFirst()) {
-            let (line, x) = (above.upperBound..<below.lowerBound, path[above.upperBound])
-            let spaces: [Int] = [above.suffix(2 * Lengths.headingSpace), below.prefix(2 * Lengths.headingSpace)].map {
-                $0.split { whiteWidth(at: x, $0) < 2 * Lengths.crossing }.map(\.count).max() ?? 0
+        let parts: [[Range<Int>]] = open.runs { part, below in
+            let above: Range<Int> = part[part.count - 1]
+            let whites: [Int] = [above.suffix(2 * Lengths.headingSpace), below.prefix(2 * Lengths.headingSpace)].map {
+                rows in
+                rows.split { whiteWidth(at: path[above.upperBound], $0) < 2 * Lengths.crossing }.map(\.count).max() ?? 0
             }
-            let cutCount: Int = line.count(where: cutsWord)
-            let isHeading: Bool =
-                cutCount == 0
-                ? spaces.allSatisfy { $0 >= InkMasks.unit } && spaces.contains { $0 >= Lengths.headingSpace }
-                : cutCount >= Lengths.headingHeight || spaces.contains { $0 >= Lengths.headingSpace }
-                    || usual >= Lengths.wideGutter && !isRuled(path, line)
-            if isHeading || titles.contains(where: line.overlaps) {
-                parts.append(below)
-            } else {
-                parts[parts.count - 1] = parts[parts.count - 1].lowerBound..<below.upperBound
-            }
+            // Lines of two columns that touch have neighbours above and below.
+            let isSetOff: Bool =
+                whites.allSatisfy { $0 >= InkMasks.unit } && whites.contains { $0 >= Lengths.headingSpace }
+            return !isSetOff && !titles.contains(where: (above.upperBound..<below.lowerBound).overlaps)
         }
-        return parts.max { $0.count < $1.count }.map(path.part)
-    }
-
-    /// Whether the path follows a rule just above and below these rows, so that the rule only has a gap there.
-    private func isRuled(_ path: Gutter, _ rows: Range<Int>) -> Bool {
-        [rows.lowerBound - InkMasks.unit..<rows.lowerBound, rows.upperBound..<rows.upperBound + InkMasks.unit]
-            .allSatisfy { $0.clamped(to: path.rows).contains { masks.vertical[path[$0], $0] } }
+        return parts.map { $0[0].lowerBound..<$0[$0.count - 1].upperBound }.max { $0.count < $1.count }
     }
 
     /// The cells without text around one, as far as `Lengths.crossing` on each side.

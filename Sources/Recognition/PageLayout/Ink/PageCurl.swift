@@ -19,7 +19,7 @@ package struct PageCurl: Sendable {
     private typealias Sample = (y: Double, slope: Double)
 
     /// In capital heights, unless they are slopes or counts.
-    private enum Rules {
+    private enum Limits {
         static let strip: Double = 3
         static let letterHeights: ClosedRange<Double> = 0.5...1.5
         /// Between two letters that are compared.
@@ -48,7 +48,7 @@ package struct PageCurl: Sendable {
     ///   - size: the height of capital letters.
     package init?(_ pieces: [PageBox], size: Double) {
         guard size > 0 else { return nil }
-        stripWidth = Rules.strip * size
+        stripWidth = Limits.strip * size
         let strips: [[Sample]] = Self.samples(of: pieces, size: size)
         let fits: [Linear?] = strips.indices.map { index in
             guard !strips[index].isEmpty else { return nil }
@@ -63,8 +63,8 @@ package struct PageCurl: Sendable {
         let skew: Double = Array(ends.joined()).quantile(0.5)
         let isBent: Bool = ends.contains { slopes in
             slopes.indices.contains {
-                abs(slopes[$0...].prefix(Rules.bendStrips).reduce(0) { $0 + $1 - skew }) * Rules.strip
-                    >= Rules.leastBend
+                abs(slopes[$0...].prefix(Limits.bendStrips).reduce(0) { $0 + $1 - skew }) * Limits.strip
+                    >= Limits.leastBend
             }
         }
         guard isBent else { return nil }
@@ -79,7 +79,7 @@ package struct PageCurl: Sendable {
                     factor: edge.factor * (1 + stripWidth * slope.factor)))
         }
         let inner: ArraySlice<Linear> = edges[first.index...last.index + 1]
-        guard edges.allSatisfy({ Rules.factors.contains($0.factor) }) else { return nil }
+        guard edges.allSatisfy({ Limits.factors.contains($0.factor) }) else { return nil }
         // The flat part of the page stays in its place.
         let flat = Linear(offset: inner.map(\.offset).quantile(0.5), factor: inner.map(\.factor).quantile(0.5))
         self.edges = edges.map { Linear(offset: $0.at(-flat.offset / flat.factor), factor: $0.factor / flat.factor) }
@@ -97,17 +97,17 @@ package struct PageCurl: Sendable {
 
     /// Those of each strip.
     private static func samples(of pieces: [PageBox], size: Double) -> [[Sample]] {
-        func strip(_ x: Double) -> Int { Int(max(x, 0) / (Rules.strip * size)) }
-        let letters: [PageBox] = pieces.filter { Rules.letterHeights.contains($0.height / size) }
+        func strip(_ x: Double) -> Int { Int(max(x, 0) / (Limits.strip * size)) }
+        let letters: [PageBox] = pieces.filter { Limits.letterHeights.contains($0.height / size) }
             .sorted { $0.middle.y < $1.middle.y }
         var strips = [[Sample]](repeating: [], count: strip(letters.map(\.right).max() ?? 0) + 1)
         for (index, letter) in letters.enumerated() {
             // Any lower letter may be on the next line.
             for other in letters[(index + 1)...].prefix(while: { $0.middle.y - letter.middle.y < letter.height }) {
                 let distance: Double = other.middle.x - letter.middle.x
-                guard Rules.distances.contains(abs(distance) / size),
-                    abs(other.height - letter.height) <= Rules.heightTolerance * size,
-                    case let slope = (other.middle.y - letter.middle.y) / distance, abs(slope) <= Rules.steepestSlope
+                guard Limits.distances.contains(abs(distance) / size),
+                    abs(other.height - letter.height) <= Limits.heightTolerance * size,
+                    case let slope = (other.middle.y - letter.middle.y) / distance, abs(slope) <= Limits.steepestSlope
                 else { continue }
                 strips[strip(letter.middle.x + distance / 2)].append((letter.middle.y, slope))
             }
@@ -118,9 +118,9 @@ package struct PageCurl: Sendable {
     /// Least squares without the outliers; nil for a strip without lines of text.
     private static func fit(_ samples: [Sample], size: Double) -> Linear? {
         var fit = Linear(offset: 0, factor: 0)
-        for tolerance in Rules.tolerances {
+        for tolerance in Limits.tolerances {
             let near: [Sample] = samples.filter { abs($0.slope - fit.at($0.y)) <= tolerance }
-            guard near.count >= Rules.leastSamples, Double(near.count) >= Rules.fittingShare * Double(samples.count)
+            guard near.count >= Limits.leastSamples, Double(near.count) >= Limits.fittingShare * Double(samples.count)
             else { return nil }
             func mean(_ value: (Sample) -> Double) -> Double { near.reduce(0) { $0 + value($1) } / Double(near.count) }
             let (y, slope) = (mean(\.y), mean(\.slope))

@@ -82,13 +82,14 @@ struct InkMasks {
     static let cellLimit: Int = 4_000_000
 
     /// In capital heights.
-    private enum Rules {
+    private enum Limits {
         /// Higher pieces are pictures, frames or the edge of the book.
         static let highestLetter: Double = 14
         /// Pieces that are so many times as high as wide, and higher than a bracket, are remains of a rule.
         static let ruleSlenderness: Double = 6
         static let highestBracket: Double = 1.6
-        static let dotReach: Double = 0.4
+        /// Times its height. Letters that touch make no wider piece.
+        static let widestWord: Double = 12
         /// A rule that ends at a gutter must not close it.
         static let ruleOverhang: Double = 1
     }
@@ -97,8 +98,6 @@ struct InkMasks {
     private(set) var letters: Grid<Bool>
     /// Letters, and the spaces between their words.
     private(set) var text: Grid<Bool>
-    /// Dots and dashes, each widened to reach the next one of a leader.
-    private(set) var dots: Grid<Bool>
     private(set) var vertical: Grid<Bool>
     private(set) var horizontal: Grid<Bool>
 
@@ -110,12 +109,8 @@ struct InkMasks {
         let (width, height) = (frame.column(extent.right) + 1, frame.row(extent.bottom) + 1)
         guard width * height <= Self.cellLimit else { return nil }
         text = Grid(width: width, height: height, repeating: false)
-        (letters, dots, vertical, horizontal) = (text, text, text, text)
+        (letters, vertical, horizontal) = (text, text, text)
         for piece in ink.pieces { add(piece, size: ink.size) }
-        for mark in ink.marks {
-            let (box, row) = (mark.grown(Rules.dotReach * ink.size, 0), frame.row(mark.middle.y))
-            dots.fill(frame.column(box.left)..<frame.column(box.right) + 1, row - 1..<row + 2, with: true)
-        }
         for rule in ink.verticalRules {
             for y in frame.row(rule.begin)...frame.row(max(rule.end, rule.begin)) {
                 let x: Int = frame.column(rule.position(at: frame.top + Double(y) * frame.cell))
@@ -123,7 +118,7 @@ struct InkMasks {
             }
         }
         for rule in ink.horizontalRules {
-            let overhang: Double = Rules.ruleOverhang * ink.size
+            let overhang: Double = Limits.ruleOverhang * ink.size
             for x in stride(from: frame.column(rule.begin + overhang), to: frame.column(rule.end - overhang), by: 1) {
                 let y: Int = frame.row(rule.position(at: frame.left + Double(x) * frame.cell))
                 horizontal.fill(x..<x + 1, y..<y + 2, with: true)
@@ -132,16 +127,15 @@ struct InkMasks {
     }
 
     private mutating func add(_ piece: PageBox, size: Double) {
+        let isVerticalRule: Bool =
+            piece.height > max(Limits.ruleSlenderness * piece.width, Limits.highestBracket * size)
+        let isHorizontalRule: Bool = piece.width > Limits.widestWord * piece.height
+        guard !isVerticalRule, !isHorizontalRule, piece.height <= Limits.highestLetter * size else { return }
         let rows: Range<Int> = frame.row(piece.top)..<frame.row(piece.bottom) + 1
-        if piece.height > Rules.ruleSlenderness * piece.width, piece.height > Rules.highestBracket * size {
-            let x: Int = frame.column(piece.middle.x)
-            if piece.width < size / 2 { vertical.fill(x..<x + 1, rows, with: true) }
-        } else if piece.height <= Rules.highestLetter * size, piece.width <= 12 * piece.height {
-            letters.fill(frame.column(piece.left)..<frame.column(piece.right) + 1, rows, with: true)
-            // In proportion to the letter, so that it closes the spaces of headlines too.
-            let reach: Double = min(piece.height, 2 * piece.width) / 3
-            text.fill(frame.column(piece.left - reach)..<frame.column(piece.right + reach) + 1, rows, with: true)
-        }
+        letters.fill(frame.column(piece.left)..<frame.column(piece.right) + 1, rows, with: true)
+        // In proportion to the letter, so that it closes the spaces of headlines too.
+        let reach: Double = min(piece.height, 2 * piece.width) / 3
+        text.fill(frame.column(piece.left - reach)..<frame.column(piece.right + reach) + 1, rows, with: true)
     }
 
     /// The stretches of text in a part of a row. They bridge up to `gap` white cells, and end at vertical rules.

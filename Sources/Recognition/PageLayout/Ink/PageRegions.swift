@@ -9,16 +9,16 @@ import PageModel
 indirect enum Division: Sendable {
     /// With its number, from 0.
     case region(Int)
-    /// - Parameter isClosed: a rule or a title runs between them, so no text continues from the lower part into the upper.
-    case stack(upper: Division, lower: Division, isClosed: Bool)
+    case stack(upper: Division, lower: Division)
     case columns(left: Division, right: Division)
 
-    /// The numbers of its regions, which are consecutive.
-    var regions: ClosedRange<Int> {
+    /// The numbers of its regions, in reading order.
+    func regions(isRightToLeft: Bool) -> [Int] {
         switch self {
-        case .region(let number): number...number
-        case .stack(let first, let second, _), .columns(let first, let second):
-            first.regions.lowerBound...second.regions.upperBound
+        case .region(let number): [number]
+        case .stack(let upper, let lower): [upper, lower].flatMap { $0.regions(isRightToLeft: isRightToLeft) }
+        case .columns(let left, let right):
+            (isRightToLeft ? [right, left] : [left, right]).flatMap { $0.regions(isRightToLeft: isRightToLeft) }
         }
     }
 }
@@ -33,7 +33,6 @@ package struct PageRegions: Sendable {
     /// For each region the box around its lines, without the edge of the book; nil for one without text.
     package let bodies: [PageBox?]
     let shapes: [TextShape]
-    let hasProse: Bool
     let division: Division
     private let grid: Grid<UInt8>
 
@@ -43,13 +42,7 @@ package struct PageRegions: Sendable {
         let search = GutterSearch(masks)
         var trial = Divider(search, choose: search.best)
         _ = trial.divide(trial.page)
-        var test = GutterTest(trial.gutters, between: trial.zones, in: masks)
-        if case let fewer = test.withoutChannels(in: masks), fewer.count < trial.gutters.count {
-            trial = Divider(search) { zone in Self.longest(of: fewer, in: zone) }
-            _ = trial.divide(trial.page)
-            test = GutterTest(trial.gutters, between: trial.zones, in: masks)
-        }
-        let gutters: [Gutter] = test.accepted
+        let gutters: [Gutter] = GutterTest.accepted(of: trial.gutters, between: trial.zones, in: masks)
         guard !gutters.isEmpty else { return nil }
         var divider = Divider(search) { zone in Self.longest(of: gutters, in: zone) }
         division = divider.divide(divider.page)
@@ -57,12 +50,12 @@ package struct PageRegions: Sendable {
         for (number, zone) in divider.zones.enumerated() {
             for row in zone.rows { grid.fill(zone[row], row..<row + 1, with: UInt8(number)) }
         }
-        (shapes, hasProse) = (divider.zones.map { TextShape($0, in: masks) }, test.hasProse)
+        shapes = divider.zones.map { TextShape($0, in: masks) }
         bodies = divider.zones.map { TextShape.box(of: $0, in: masks) }
         (self.frame, self.grid) = (masks.frame, grid)
     }
 
-    package var count: Int { division.regions.count }
+    package var count: Int { shapes.count }
     /// The region of each cell, row by row.
     package var labels: (values: [UInt8], width: Int) { (grid.values, grid.width) }
 
@@ -82,9 +75,6 @@ package struct PageRegions: Sendable {
 
 /// Divides zones at the gutters that `choose` gives.
 private struct Divider {
-    /// A rule along so much of the text's width separates what is above it from what is below.
-    private static let ruledShare: Double = 0.7
-
     let search: GutterSearch
     let choose: (Zone) -> Gutter?
     /// By the numbers of their regions.
@@ -111,16 +101,8 @@ private struct Divider {
         var division: Division = .columns(left: left, right: right)
         if bottom < zone.rows.upperBound {
             let lower: Division = divide(zone.part(bottom..<zone.rows.upperBound))
-            division = .stack(upper: division, lower: lower, isClosed: isClosed(zone, at: bottom))
+            division = .stack(upper: division, lower: lower)
         }
-        return upper.map { .stack(upper: $0, lower: division, isClosed: isClosed(zone, at: top)) } ?? division
-    }
-
-    private func isClosed(_ zone: Zone, at row: Int) -> Bool {
-        let near: Range<Int> = (row - 3 * InkMasks.unit..<row + 3 * InkMasks.unit).clamped(to: zone.rows)
-        if search.titles(in: zone).contains(where: { $0.overlaps(near) }) { return true }
-        let ruled: Int = zone[row].count { x in near.contains { masks.horizontal[x, $0] } }
-        let inked: Int = zone[row].count { x in zone.rows.count { masks.text[x, $0] } > zone.rows.count / 10 }
-        return Double(ruled) >= Self.ruledShare * Double(max(inked, 1))
+        return upper.map { .stack(upper: $0, lower: division) } ?? division
     }
 }

@@ -1,18 +1,10 @@
 // Brings the lines and tables of a scan into the order of its regions, and numbers those.
 //
-// Lines keep the order of recognition unless the page contradicts it: text alternates across a gutter, returns across a
-// page-wide rule or line, or goes upward within a region.
+// Within a region, lines keep the order of recognition unless that goes upward.
 
 import PageModel
 
 struct ColumnOrder: LayoutStage {
-    private enum Limits {
-        /// Of the width of some columns. A wider line runs across them, and ends them as a rule does.
-        static let spanningShare: Double = 0.7
-        /// Of the lines. Where the page contradicts the order of more, none of it is trusted.
-        static let distrustedShare: Double = 0.1
-    }
-
     /// What moves as a whole: a line, or a table.
     private struct Item {
         /// Where it was read, as indices of the page's regions and their paragraphs.
@@ -26,11 +18,14 @@ struct ColumnOrder: LayoutStage {
 
     func apply(to page: Page, _ context: LayoutContext) -> Page {
         guard let columns = context.columns else { return page }
-        let items: [Item] = order(items(of: page, in: columns, context.frame), in: columns.division, context.frame)
-            .items
+        let members: [Int: [Item]] = Dictionary(grouping: items(of: page, in: columns, context.frame), by: \.column)
+        let filled: [[Item]] = columns.division.regions(isRightToLeft: context.frame.isMirrored).compactMap {
+            members[$0]
+        }
         var ordered: Page = page
-        ordered.regions = items.runs { $0[0].column == $1.column }.enumerated().flatMap { number, column in
-            column.runs { $0[0].source.region == $1.source.region }.map { items in
+        ordered.regions = filled.enumerated().flatMap { number, column in
+            column.map(\.box).downward.map { column[$0] }.runs { $0[0].source.region == $1.source.region }.map {
+                items in
                 var region: Region = region(of: items, from: page.regions[items[0].source.region])
                 region.pageColumn = number + 1
                 return region
@@ -71,42 +66,5 @@ struct ColumnOrder: LayoutStage {
         var part: Region = source
         part.paragraphs = paragraphs
         return part
-    }
-
-    /// - Returns: also how many items had to move between regions.
-    private func order(_ items: [Item], in division: Division, _ frame: TextFrame) -> (items: [Item], moved: Int) {
-        let (first, second, isBinding): (Division, Division, Bool)
-        switch division {
-        case .region: return (items.map(\.box).downward.map { items[$0] }, 0)
-        case .stack(let upper, let lower, let isClosed):
-            (first, second, isBinding) = (upper, lower, isClosed || hasSpanningLine(items))
-        case .columns(let left, let right):
-            (first, second, isBinding) = frame.isMirrored ? (right, left, true) : (left, right, true)
-        }
-        let regions: ClosedRange<Int> = first.regions
-        let one = order(items.filter { regions.contains($0.column) }, in: first, frame)
-        let other = order(items.filter { !regions.contains($0.column) }, in: second, frame)
-        let moved: Int = one.moved + other.moved
-        let misplaced: Int = misplacedCount(items.map { regions.contains($0.column) })
-        let isTrusted: Bool = Double(moved) <= Limits.distrustedShare * Double(items.count)
-        // Text that flows around a picture passes between the parts of a stack more than once.
-        let flows: Bool = !isBinding && misplaced > 0 && isTrusted
-        return flows ? (items, moved) : (one.items + other.items, moved + misplaced)
-    }
-
-    private func hasSpanningLine(_ items: [Item]) -> Bool {
-        let width: Double = (items.map(\.box.right).max() ?? 0) - (items.map(\.box.left).min() ?? 0)
-        return items.contains { $0.box.width >= Limits.spanningShare * width }
-    }
-
-    /// The fewest items that must move for all true ones to precede all false ones.
-    private func misplacedCount(_ areFirst: [Bool]) -> Int {
-        var count: Int = areFirst.count { $0 }
-        var least: Int = count
-        for isFirst in areFirst {
-            count += isFirst ? -1 : 1
-            least = min(least, count)
-        }
-        return least
     }
 }

@@ -6,9 +6,6 @@ private enum Limits {
     /// Lines, and their share of a region's. With fewer that cross a gutter, they are only cut.
     static let leastCrossings: Int = 3
     static let crossingShare: Double = 0.1
-    /// Numbers per line, in a column of a table that holds numbers and in one that does not.
-    static let numbered: Double = 0.8
-    static let unnumbered: Double = 0.15
     /// The confidence, 0...100, from which a word is more often right than wrong.
     static let legibleConfidence: Float = 60
 }
@@ -35,23 +32,6 @@ extension PageRegions {
         }
         return crossings.indices.filter {
             Double(crossings[$0]) >= max(Double(Limits.leastCrossings), Limits.crossingShare * Double(totals[$0]))
-        }
-    }
-
-    /// Whether a reading shows that the columns are those of a table after all. The columns of a list have entries of one
-    /// kind, whereas a table may have a number in each line of one column and none in another.
-    package func areFields(in page: Page, level: PagePoint) -> Bool {
-        guard !hasProse else { return false }
-        var numbers = [Double](repeating: 0, count: count)
-        for word in page.words where word.hasDigit {
-            let (x, y): (Double, Double) = TextFrame(along: level).box(word.box).middle
-            numbers[region(x: x, y: y)] += 1
-        }
-        func columns(withNumbersPerLine range: ClosedRange<Double>) -> [TextShape] {
-            zip(shapes, numbers).filter { $0.isTall && range.contains($1 / Double($0.lineCount)) }.map(\.0)
-        }
-        return columns(withNumbersPerLine: Limits.numbered ... .infinity).contains { numbered in
-            columns(withNumbersPerLine: 0...Limits.unnumbered).contains { $0.pairsOff(with: numbered) }
         }
     }
 
