@@ -37,11 +37,11 @@ const CodeTree &tree_of(const library::Codes &codes) {
 
 void decode(library::BeamSearch *search, const library::Activations &output, double other_factor, double offset,
     double least_in_word, const library::Characters *characters, int choice_mode) {
-    const int width = output.real.rows, code_count = output.real.columns;
+    const int width = output.real().rows, code_count = output.real().columns;
     const auto leave_it = [&] {
         library_decode(search, output, other_factor, offset, least_in_word, characters, choice_mode);
     };
-    if (choice_mode != 0 || characters == nullptr || search->is_simple || output.is_whole || width <= 0)
+    if (choice_mode != 0 || characters == nullptr || search->is_simple || output.is_whole() || width <= 0)
         return leave_it();
     const CodeTree &tree = tree_of(*search->codes);
     if (tree.code_count() != code_count || tree.has_inside(search->blank)) return leave_it();
@@ -49,7 +49,7 @@ void decode(library::BeamSearch *search, const library::Activations &output, dou
     thread_local PathSearch paths;
     const PathSearch::Settings settings = {
         static_cast<float>(other_factor), offset, static_cast<float>(least_in_word)};
-    paths.run(*search, tree, *characters, settings, output.real.values, width, code_count);
+    paths.run(*search, tree, *characters, settings, output.real().values, width, code_count);
 }
 
 }  // namespace

@@ -3,9 +3,12 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <unordered_map>
 #include <vector>
+
+#include "library_version.h"
 
 namespace fast::library {
 
@@ -22,11 +25,22 @@ struct CharacterCode {
 // The codes of all characters, by the character's number.
 struct Codes {
     std::vector<CharacterCode> characters;
-    std::unordered_map<int, int> decoder;
-    std::vector<bool> starts;
-    std::unordered_map<int, int> next, last;
-    int count;
+
+    int count() const;
 };
+
+template <typename Map>
+struct CodesOf : Codes {
+    Map decoder;
+    std::vector<bool> starts;
+    Map next, last;
+    int code_count;
+};
+
+inline int Codes::count() const {
+    return is_revised() ? static_cast<const CodesOf<std::map<int, int>> *>(this)->code_count
+                        : static_cast<const CodesOf<std::unordered_map<int, int>> *>(this)->code_count;
+}
 
 struct Character {
     char text[31];
@@ -48,18 +62,35 @@ struct Character {
 
 struct Characters {
     std::vector<Character> all;
-    void *map;
+
+    bool is_between_spaces(int character) const;
+};
+
+template <typename Map>
+struct CharactersOf : Characters {
+    Map map;
     char **scripts;
     int script_counts[2];
     bool flags[4];
     int no_script, common, latin, cyrillic, greek, han, hiragana, katakana, thai, hangul;
 
-    bool is_between_spaces(int character) const {
-        if (character == no_character) return true;
-        const int script = all[static_cast<size_t>(character)].properties.script;
+    bool has_spaces(int script) const {
         return script != han && script != thai && script != hangul && script != hiragana && script != katakana;
     }
 };
+
+struct RevisedCharacterMap {
+    std::unordered_map<std::string, int> numbers;
+    size_t longest;
+};
+
+inline bool Characters::is_between_spaces(int character) const {
+    if (character == no_character) return true;
+    const int script = all[static_cast<size_t>(character)].properties.script;
+    if (!is_revised()) return static_cast<const CharactersOf<void *> *>(this)->has_spaces(script);
+    const auto *own = static_cast<const CharactersOf<RevisedCharacterMap> *>(this);
+    return script == own->no_script || own->has_spaces(script);
+}
 
 // A place in the dictionaries.
 struct WordPlace {
@@ -83,26 +114,38 @@ struct PathNode {
     bool starts_words = false, starts_word = false, ends_word = false, is_repeated = false;
     float certainty = 0, score = 0;
     const PathNode *previous = nullptr;
+};
+
+struct EarlierNode : PathNode {
     void *places = nullptr;
     uint64_t hash = 0;
 };
 
-struct KeyedNode {
-    PathNode node;
-    double key;
+// The library follows `read_before` of all nodes of a path, to the last one that completed a character.
+struct RevisedNode : PathNode {
+    const PathNode *read_before = nullptr;
+    void *places = nullptr;
+    uint64_t hash = 0;
 };
 
+constexpr int beam_count = 2 * 3 * (CharacterCode::longest + 1);
+
 // All paths that are kept of a step.
+template <typename Node>
 struct Beams {
-    static constexpr int count = 2 * 3 * (CharacterCode::longest + 1);
-    std::vector<KeyedNode> heaps[count];
-    PathNode starts[3];
+    struct KeyedNode {
+        Node node;
+        double key;
+    };
+
+    std::vector<KeyedNode> heaps[beam_count];
+    Node starts[3];
 };
 
 struct BeamSearch {
     std::vector<int> choices[5];
     const Codes *codes;
-    std::vector<Beams *> steps, second_steps;
+    std::vector<void *> steps, second_steps;
     int step_count;
     std::vector<int> ranks;
     int best, second;
@@ -112,7 +155,8 @@ struct BeamSearch {
     int blank;
 };
 
-static_assert(sizeof(CharacterCode) == 44 && sizeof(Codes) == 240 && sizeof(Character) == 152);
-static_assert(sizeof(WordPlace) == 24 && sizeof(PathNode) == 48 && sizeof(KeyedNode) == 56);
+static_assert(sizeof(CharacterCode) == 44 && sizeof(Character) == 152 && sizeof(WordPlace) == 24);
+static_assert(sizeof(CodesOf<std::unordered_map<int, int>>) == 240 && sizeof(CodesOf<std::map<int, int>>) == 216);
+static_assert(sizeof(EarlierNode) == 48 && sizeof(RevisedNode) == 56);
 
 }  // namespace fast::library

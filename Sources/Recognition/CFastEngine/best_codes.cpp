@@ -17,10 +17,10 @@ const Replaced<int(const library::Activations *, int, int, int, float *)> librar
 
 int find_best(const library::Activations *output, int column, int except, int or_except, float *certainty) {
     constexpr int lanes = 16;
-    const int count = output->real.columns;
-    if (certainty != nullptr || except >= 0 || or_except >= 0 || output->is_whole || count < lanes)
+    const int count = output->real().columns;
+    if (certainty != nullptr || except >= 0 || or_except >= 0 || output->is_whole() || count < lanes)
         return library_find_best(output, column, except, or_except, certainty);
-    const float *const values = output->real.values + static_cast<ptrdiff_t>(column) * count;
+    const float *const values = output->real().values + static_cast<ptrdiff_t>(column) * count;
     float greatest[lanes];
     std::copy(values, values + lanes, greatest);
     // The last lanes may overlap those before them.

@@ -83,10 +83,10 @@ void score_classes(Pruner *, const Templates *, int feature_count, const Feature
 void match(const Matcher *, const Class *, const uint32_t *prototype_mask, const uint32_t *configuration_mask,
     int16_t feature_count, const Feature *, Rating *, int adaptation_threshold, int debug, bool has_windows);
 
-const Replaced<void(Pruner *, const Templates *, int, const Feature *)> library_score_classes(
+const ReplacedUntilRevised<void(Pruner *, const Templates *, int, const Feature *)> library_score_classes(
     "_ZN9tesseract11ClassPruner13ComputeScoresEPKNS_20INT_TEMPLATES_STRUCTEiPKNS_18INT_FEATURE_STRUCTE", score_classes,
     Presence::depends_on_build);
-const Replaced<decltype(match)> library_match(
+const ReplacedUntilRevised<decltype(match)> library_match(
     "_ZN9tesseract14IntegerMatcher5MatchEPNS_16INT_CLASS_STRUCTEPjS3_sPKNS_18INT_FEATURE_STRUCTEPNS_13UnicharRatingEiib",
     match, Presence::depends_on_build);
 const Borrowed<void(Evidence *, const Class *, int16_t)> normalise_sums(

@@ -58,14 +58,14 @@ void free_prototypes(void *classifier);
 void rate_for_templates(void *classifier, Feature *, const Templates *, uint8_t *penalties, uint8_t *pruner_penalties);
 void rate_classes(void *classifier, const Feature &, uint8_t *penalties);
 
-Replaced<decltype(read_prototypes)> library_read_prototypes(
+ReplacedUntilRevised<decltype(read_prototypes)> library_read_prototypes(
     "_ZN9tesseract8Classify14ReadNormProtosEPNS_5TFileE", read_prototypes, Presence::depends_on_build);
-Replaced<decltype(free_prototypes)> library_free_prototypes(
+ReplacedUntilRevised<decltype(free_prototypes)> library_free_prototypes(
     "_ZN9tesseract8Classify14FreeNormProtosEv", free_prototypes, Presence::depends_on_build);
-const Replaced<decltype(rate_for_templates)> library_rate_for_templates(
+const ReplacedUntilRevised<decltype(rate_for_templates)> library_rate_for_templates(
     "_ZN9tesseract8Classify21ComputeCharNormArraysEPNS_14FEATURE_STRUCTEPNS_20INT_TEMPLATES_STRUCTEPhS5_",
     rate_for_templates, Presence::depends_on_build);
-const Replaced<decltype(rate_classes)> library_rate_classes(
+const ReplacedUntilRevised<decltype(rate_classes)> library_rate_classes(
     "_ZN9tesseract8Classify23ComputeIntCharNormArrayERKNS_14FEATURE_STRUCTEPh", rate_classes,
     Presence::depends_on_build);
 const Borrowed<float(void *, int, const Feature &, bool)> rate_class(

@@ -59,7 +59,7 @@ CodeTree::CodeTree(const library::Codes &codes) : codes_(codes.characters) {
         for (Branch &branch : place.last) branch.value = places[branch.value].character;
         places_.push_back({add(place.last), add(place.next)});
     }
-    orders_.resize(static_cast<size_t>(codes.count));
+    orders_.resize(static_cast<size_t>(codes.count()));
     int order = 0;
     for (const Branch &branch : last(root)) orders_[branch.code].last = order++;
     order = 0;
@@ -67,7 +67,7 @@ CodeTree::CodeTree(const library::Codes &codes) : codes_(codes.characters) {
 }
 
 bool CodeTree::is_of(const library::Codes &codes) const {
-    return orders_.size() == static_cast<size_t>(codes.count) &&
+    return orders_.size() == static_cast<size_t>(codes.count()) &&
         std::equal(codes_.begin(), codes_.end(), codes.characters.begin(), codes.characters.end(),
             [](const library::CharacterCode &one, const library::CharacterCode &other) {
                 return one.length == other.length && std::equal(one.codes, one.codes + one.length, other.codes);

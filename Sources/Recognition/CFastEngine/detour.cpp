@@ -13,6 +13,7 @@
 #include <cstring>
 
 #include "instructions.h"
+#include "library_version.h"
 
 #ifndef MAP_FIXED_NOREPLACE
 #define MAP_FIXED_NOREPLACE 0x100000
@@ -139,6 +140,7 @@ std::string Detour::install() {
     std::vector<Detour *> detours;
     std::vector<Function> functions;
     for (Detour *detour : all()) {
+        if (detour->is_outdated_ && library::is_revised()) continue;
         const Function function = find_function(detour->symbol_);
         if (function.code == nullptr && detour->presence_ == Presence::depends_on_build) continue;
         if (function.code == nullptr) return std::string("the library has no ") + detour->symbol_;

@@ -48,6 +48,8 @@ protected:
 
     /// The way into the library's own function.
     void *own_ = nullptr;
+    /// Whether a revised library keeps its own function.
+    bool is_outdated_ = false;
 
 private:
     const char *symbol_;
@@ -71,6 +73,17 @@ public:
 
     Result operator()(Arguments... arguments) const {
         return reinterpret_cast<Result (*)(Arguments...)>(own_)(arguments...);
+    }
+};
+
+/// The same for a function whose behaviour or types the library has changed after 5.5.3. Later versions keep their own,
+/// so only replacements of this kind may call it.
+template <typename Function>
+class ReplacedUntilRevised : public Replaced<Function> {
+public:
+    ReplacedUntilRevised(const char *symbol, Function *replacement, Presence presence = Presence::always)
+        : Replaced<Function>(symbol, replacement, presence) {
+        this->is_outdated_ = true;
     }
 };
 

@@ -13,6 +13,7 @@
 #include "borrowed.h"
 #include "class_sizes.h"
 #include "detour.h"
+#include "library_version.h"
 #include "loading.h"
 #include "one_thread.h"
 
@@ -21,7 +22,7 @@ namespace fast {
 namespace {
 
 // Those whose sources were compared with `library_types.h` and with the functions that are replaced.
-constexpr const char *known_versions[] = {"5.3.0", "5.3.4", "5.5.0", "5.5.1", "5.5.2", "5.5.3"};
+constexpr const char *known_versions[] = {"5.3.0", "5.3.4", "5.5.0", "5.5.1", "5.5.2", "5.5.3", "5.5.7"};
 
 std::string why_unknown() {
     const char *version = tesseract::TessBaseAPI::Version();
@@ -73,6 +74,11 @@ std::string outputs(tesseract::TessBaseAPI &api, Pix *page) {
 }
 
 }  // namespace
+
+bool library::is_revised() {
+    static const bool is_later = strverscmp(tesseract::TessBaseAPI::Version(), "5.5.3") > 0;
+    return is_later;
+}
 
 std::string prepare() {
     std::string reason = why_unknown();

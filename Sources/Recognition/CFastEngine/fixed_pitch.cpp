@@ -72,10 +72,10 @@ void assign(
     Cut *, Cut *cuts, short origin, short x, bool is_faked, bool is_middle, short offset, Statistics *projection,
     float scale, short zero, short pitch, short tolerance);
 
-const Replaced<double(short, short, short, short, short, Statistics *, float, short &, void *, short, short)>
+const ReplacedUntilRevised<double(short, short, short, short, short, Statistics *, float, short &, void *, short, short)>
     library_check_row(
         "_ZN9tesseract17check_pitch_sync3EsssssPNS_5STATSEfRsPNS_12FPSEGPT_LISTEss", check_row);
-const Replaced<void(Cut *, Cut *, short, short, bool, bool, short, Statistics *, float, short, short, short)>
+const ReplacedUntilRevised<void(Cut *, Cut *, short, short, bool, bool, short, Statistics *, float, short, short, short)>
     library_assign("_ZN9tesseract7FPCUTPT6assignEPS0_ssbbsPNS_5STATSEfsss", assign);
 
 // Which places of a row have ink, a bit each.

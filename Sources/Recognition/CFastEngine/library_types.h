@@ -1,9 +1,9 @@
 // What this engine assumes of libtesseract's private memory.
 //
 // The library exports its functions but not the members of its classes. The types below repeat only the *order and
-// types* of members up to the last one that is read; the library owns all but a few copies. They hold for 5.3.0 to 5.5.3
-// built with single-precision networks (the default, and what Debian and Ubuntu ship). `fast_engine.cpp` refuses any
-// other version, and compares results bit by bit before the engine is used.
+// types* of members up to the last one that is read; the library owns all but a few copies. They hold for the known
+// versions, with a second form where `is_revised`, built with single-precision networks (the default, and what Debian and
+// Ubuntu ship). `fast_engine.cpp` refuses any other version, and compares results bit by bit before the engine is used.
 
 #pragma once
 
@@ -11,6 +11,8 @@
 #include <cstdint>
 #include <string>
 #include <vector>
+
+#include "library_version.h"
 
 struct Pix;
 
@@ -30,17 +32,27 @@ struct Table {
     int rows, columns, capacity;
 };
 
+template <typename Value>
+struct RevisedTable : Table<Value> {
+    int padding;
+};
+
 // The weights of one layer: a row for each output, its last column the bias. A network of integers has `whole` and
 // `scales`, one of floats has `real`.
-struct Weights {
-    Table<float> real;
-    Table<int8_t> whole;
-    Table<float> transposed;
+template <template <typename> class TableOf>
+struct WeightsOf {
+    TableOf<float> real;
+    TableOf<int8_t> whole;
+    TableOf<float> transposed;
     bool is_whole;
-    bool with_adam;
     std::vector<float> scales;
-    Table<float> deltas, updates, squares;
+    TableOf<float> deltas, updates, squares;
     std::vector<int8_t> shaped;
+};
+
+using EarlierWeights = WeightsOf<Table>;
+struct RevisedWeights : WeightsOf<RevisedTable> {
+    const void *shaped_for;
 };
 
 // Where the values of a plane of `height` × `width` positions lie, for each image of a batch.
@@ -77,32 +89,70 @@ struct Pool : Layer {
     int width, height;
 };
 
+template <typename Weights>
 struct Dense : Layer {
     Weights weights;
 };
 
-// Gates in the library's order: cell input, input gate, forget gate, output gate; a fifth for 2-D networks only.
 struct Memory : Layer {
     int padded_inputs;
     int states;
     int feedback;
     bool two_dimensional;
+};
+
+// Gates in the library's order: cell input, input gate, forget gate, output gate; a fifth for 2-D networks only.
+template <typename Weights>
+struct MemoryOf : Memory {
     Weights gates[5];
     Layer *softmax;
 };
 
 // What flows between layers: a row of features for each position.
 struct Activations {
-    Table<float> real;
-    Table<int8_t> whole;
-    bool is_whole;
-    Shape shape;
+    template <template <typename> class TableOf>
+    struct Of;
+
+    // Calls `body` with the form that the library has.
+    template <typename Body>
+    decltype(auto) visit(Body body) const;
+
+    const Table<float> &real() const;
+    const Table<int8_t> &whole() const;
+    bool is_whole() const;
+    const Shape &shape() const;
 };
+
+template <template <typename> class TableOf>
+struct Activations::Of : Activations {
+    TableOf<float> floats;
+    TableOf<int8_t> integers;
+    bool has_integers;
+    Shape positions;
+};
+
+template <typename Body>
+decltype(auto) Activations::visit(Body body) const {
+    return is_revised() ? body(static_cast<const Of<RevisedTable> &>(*this)) : body(static_cast<const Of<Table> &>(*this));
+}
+
+inline const Table<float> &Activations::real() const {
+    return *visit([](const auto &own) -> const Table<float> * { return &own.floats; });
+}
+inline const Table<int8_t> &Activations::whole() const {
+    return *visit([](const auto &own) -> const Table<int8_t> * { return &own.integers; });
+}
+inline bool Activations::is_whole() const {
+    return visit([](const auto &own) { return own.has_integers; });
+}
+inline const Shape &Activations::shape() const {
+    return *visit([](const auto &own) { return &own.positions; });
+}
 
 static_assert(sizeof(void *) == 8, "the offsets are those of 64-bit machines");
 static_assert(sizeof(Table<float>) == 32 && sizeof(Table<int8_t>) == 32);
-static_assert(sizeof(Weights) == 248 && offsetof(Weights, scales) == 104);
-static_assert(sizeof(Activations) == 144 && offsetof(Activations, shape) == 72);
+static_assert(sizeof(EarlierWeights) == 248 && offsetof(EarlierWeights, scales) == 104 && sizeof(RevisedWeights) == 304);
+static_assert(sizeof(Activations::Of<Table>) == 144 && sizeof(Activations::Of<RevisedTable>) == 160);
 
 // A setting, behind what describes it.
 template <typename Value>

@@ -6,6 +6,8 @@
 #include <cstring>
 #include <numeric>
 
+#include "borrowed.h"
+
 namespace fast {
 
 namespace {
@@ -23,16 +25,29 @@ const Kind &as(const library::Layer &layer) {
 
 const std::vector<library::Layer *> &layers(const library::Layer &group) { return as<library::Group>(group).layers; }
 
+// The weights of a dense layer, or those of the four gates of a memory. None for a memory that has a softmax.
+template <typename Weights>
+std::vector<LayerWeights> weights_as(const library::Layer &layer) {
+    const auto view = [](const Weights &weights) { return LayerWeights{weights.whole, weights.is_whole, &weights.scales}; };
+    if (layer.type != memory && layer.type != summary) return {view(as<library::Dense<Weights>>(layer).weights)};
+    const auto &own = as<library::MemoryOf<Weights>>(layer);
+    if (own.softmax != nullptr) return {};
+    return {view(own.gates[0]), view(own.gates[1]), view(own.gates[2]), view(own.gates[3])};
+}
+
+std::vector<LayerWeights> weights_of(const library::Layer &layer) {
+    return library::is_revised() ? weights_as<library::RevisedWeights>(layer) : weights_as<library::EarlierWeights>(layer);
+}
+
 // Every set of weights below a layer, in order.
-void collect(const library::Layer &layer, std::vector<const library::Weights *> &all) {
+void collect(const library::Layer &layer, std::vector<LayerWeights> &all) {
     switch (layer.type) {
         case series: case reversed: case transposed:
             for (const library::Layer *below : layers(layer)) collect(*below, all);
             break;
-        case memory: case summary:
-            for (int gate = 0; gate < 4; gate++) all.push_back(&as<library::Memory>(layer).gates[gate]);
+        case memory: case summary: case tanh_dense: case softmax:
+            for (const LayerWeights &weights : weights_of(layer)) all.push_back(weights);
             break;
-        case tanh_dense: case softmax: all.push_back(&as<library::Dense>(layer).weights); break;
     }
 }
 
@@ -43,8 +58,12 @@ constexpr int steps_at_once = 16;
 // Columns whose sequences run side by side.
 constexpr int columns_at_once = 4;
 
-// What the convolution puts out for a square.
-constexpr size_t feature_size = 16;
+// How a revised library rounds these depends on the processor, so its own functions are called.
+const Borrowed<void (*)(const float *, int, int, const float *, int, float *)> multiply_rows(
+    "_ZN9tesseract14RowDotProductsE", Presence::depends_on_build);
+const Borrowed<void (*)(int, const float *, float *)> apply_tanh("_ZN9tesseract10TanhVectorE", Presence::depends_on_build);
+const Borrowed<void (*)(int, const float *, int8_t *)> round_to_bytes(
+    "_ZN9tesseract17FloatToInt8VectorE", Presence::depends_on_build);
 
 // What lies beyond the edges of an image.
 class Noise {
@@ -54,14 +73,20 @@ public:
     uint64_t state() const { return state_; }
 
     int8_t next() {
-        state_ = is_standard_ ? state_ * 48271 % INT32_MAX : state_ * 6364136223846793005 + 1442695040888963407;
-        const uint64_t drawn = is_standard_ ? state_ : state_ >> 33;
+        const uint64_t drawn = draw();
         // The library rounds 254 × drawn / INT32_MAX − 127 in doubles. With an odd divisor that is never within their
         // precision of a half.
         return static_cast<int8_t>(static_cast<int>((254 * drawn + INT32_MAX / 2) / INT32_MAX) - 127);
     }
 
+    float next_float() { return static_cast<float>(2.0 * static_cast<double>(draw()) / INT32_MAX - 1.0); }
+
 private:
+    uint64_t draw() {
+        state_ = is_standard_ ? state_ * 48271 % INT32_MAX : state_ * 6364136223846793005 + 1442695040888963407;
+        return is_standard_ ? state_ : state_ >> 33;
+    }
+
     // Up to 5.5.0 the generator is std::minstd_rand.
     const bool is_standard_ = std::strcmp(tesseract::TessBaseAPI::Version(), "5.5.1") < 0;
     uint64_t state_;
@@ -73,19 +98,19 @@ std::unique_ptr<Network> Network::read(
     const library::Layer &layer, const Curves &curves, const Kernel &kernel) {
     std::unique_ptr<Network> network(new Network(curves, kernel));
     if (!network->read_layers(layer)) return nullptr;
-    std::vector<const library::Weights *> all;
+    std::vector<LayerWeights> all;
     collect(layer, all);
-    for (const library::Weights *weights : all) network->scales_.push_back(weights->scales);
+    for (const LayerWeights &weights : all) network->scales_.push_back(*weights.scales);
     return network;
 }
 
 bool Network::is_copy_of(const library::Layer &layer) const {
-    std::vector<const library::Weights *> all;
+    std::vector<LayerWeights> all;
     collect(layer, all);
     return std::equal(all.begin(), all.end(), scales_.begin(), scales_.end(),
-        [](const library::Weights *weights, const std::vector<float> &scales) {
-            return weights->scales.size() == scales.size() &&
-                   std::memcmp(weights->scales.data(), scales.data(), scales.size() * sizeof(float)) == 0;
+        [](const LayerWeights &weights, const std::vector<float> &scales) {
+            return weights.scales->size() == scales.size() &&
+                   std::memcmp(weights.scales->data(), scales.data(), scales.size() * sizeof(float)) == 0;
         });
 }
 
@@ -97,15 +122,15 @@ bool Network::read_layers(const library::Layer &top) {
     if (parts.size() < 6 || parts[0]->type != input || parts[1]->type != series || parts[2]->type != pool ||
         parts[3]->type != transposed || parts.back()->type != softmax)
         return false;
-    std::vector<const library::Weights *> all;
+    std::vector<LayerWeights> all;
     collect(top, all);
-    for (const library::Weights *weights : all) {
-        const auto rows = static_cast<size_t>(weights->whole.rows);
-        if (!weights->is_whole || rows == 0 || weights->scales.size() < rows) return false;
-        if (!std::all_of(weights->scales.begin(), weights->scales.begin() + rows, [](float s) { return s >= 0; }))
+    for (const LayerWeights &weights : all) {
+        const auto rows = static_cast<size_t>(weights.whole.rows);
+        if (!weights.is_whole || rows == 0 || weights.scales->size() < rows) return false;
+        if (!std::all_of(weights.scales->begin(), weights.scales->begin() + rows, [](float s) { return s >= 0; }))
             return false;
-        const int8_t *values = weights->whole.values;
-        if (std::count(values, values + rows * weights->whole.columns, INT8_MIN) > 0) return false;
+        const int8_t *values = weights.whole.values;
+        if (std::count(values, values + rows * weights.whole.columns, INT8_MIN) > 0) return false;
     }
 
     height_ = top.inputs;
@@ -120,16 +145,18 @@ bool Network::read_layers(const library::Layer &top) {
     if (height_ < 3 || height_ % 3 != 0) return false;
 
     // Three inputs a column, and a fourth that counts for nothing.
-    library::Weights with_gaps = as<library::Dense>(*convolution_parts[1]).weights;
+    LayerWeights with_gaps = weights_of(*convolution_parts[1])[0];
     std::vector<int8_t> values(16 * 13);
     for (int row = 0; row < 16; row++) {
         const int8_t *from = with_gaps.whole.values + row * 10;
         for (int tap = 0; tap < 9; tap++) values[row * 13 + tap / 3 * 4 + tap % 3] = from[tap];
         values[row * 13 + 12] = from[9];
+        const float scale = (*with_gaps.scales)[row] * INT8_MAX;
+        for (int tap = 0; tap < 10; tap++) float_convolution_.push_back(from[tap] * scale);
     }
     with_gaps.whole.values = values.data();
     with_gaps.whole.columns = 13;
-    convolution_ = pack({&with_gaps}, 0, 12);
+    convolution_ = pack({with_gaps}, 0, 12);
 
     if (layers(*parts[3]).size() != 1 || layers(*parts[3])[0]->type != summary) return false;
     if (!read_recurrence(*layers(*parts[3])[0], upright_)) return false;
@@ -146,24 +173,22 @@ bool Network::read_layers(const library::Layer &top) {
         width = recurrence.states;
         along_.push_back(std::move(recurrence));
     }
-    const auto &last = as<library::Dense>(*parts.back());
-    if (last.inputs != width || last.weights.whole.columns != width + 1) return false;
+    const library::Layer &last = *parts.back();
+    if (last.inputs != width || weights_of(last)[0].whole.columns != width + 1) return false;
     classes_ = last.outputs;
-    softmax_ = pack({&last.weights}, 0, width);
+    softmax_ = pack(weights_of(last), 0, width);
     return true;
 }
 
 bool Network::read_recurrence(const library::Layer &layer, Recurrence &recurrence) const {
     const auto &memory = as<library::Memory>(layer);
     const int states = memory.states;
-    if (memory.two_dimensional || memory.feedback != 0 || memory.softmax != nullptr || states % lanes != 0 ||
+    const std::vector<LayerWeights> gates = weights_of(layer);
+    if (memory.two_dimensional || memory.feedback != 0 || gates.empty() || states % lanes != 0 ||
         layer.inputs % group != 0 || memory.padded_inputs != layer.inputs + states)
         return false;
-    std::vector<const library::Weights *> gates;
-    for (int gate = 0; gate < 4; gate++) {
-        gates.push_back(&memory.gates[gate]);
-        if (gates[gate]->whole.rows != states || gates[gate]->whole.columns != memory.padded_inputs + 1) return false;
-    }
+    for (const LayerWeights &gate : gates)
+        if (gate.whole.rows != states || gate.whole.columns != memory.padded_inputs + 1) return false;
     recurrence.states = states;
     recurrence.input = pack(gates, 0, layer.inputs);
     recurrence.state = pack(gates, layer.inputs, states);
@@ -179,10 +204,10 @@ bool Network::read_recurrence(const library::Layer &layer, Recurrence &recurrenc
 // Four gates share a block, eight rows of each; a single matrix fills blocks with its rows, the last with zeros.
 // Biases take the kernel's offset back for all inputs of a row, also where another matrix has the rest of them.
 Network::Weights Network::pack(
-    const std::vector<const library::Weights *> &gates, int first_input, int input_count) const {
+    const std::vector<LayerWeights> &gates, int first_input, int input_count) const {
     const int rows_of_gate = block_rows / static_cast<int>(gates.size());
     Weights packed;
-    packed.blocks = (gates[0]->whole.rows + rows_of_gate - 1) / rows_of_gate;
+    packed.blocks = (gates[0].whole.rows + rows_of_gate - 1) / rows_of_gate;
     packed.groups = input_count / group;
     const auto raised = [offset = kernel_.weight_offset](int8_t weight) { return static_cast<int8_t>(weight + offset); };
     packed.packed.resize(static_cast<size_t>(packed.blocks) * packed.groups * group * block_rows, raised(0));
@@ -190,13 +215,13 @@ Network::Weights Network::pack(
     packed.scale.resize(packed.blocks * block_rows);
     for (int place = 0; place < packed.blocks * block_rows; place++) {
         const int block = place / block_rows, in_block = place % block_rows;
-        const library::Weights &weights = *gates[in_block / rows_of_gate];
+        const LayerWeights &weights = gates[in_block / rows_of_gate];
         const int row = block * rows_of_gate + in_block % rows_of_gate;
         if (row >= weights.whole.rows) continue;
         const int8_t *values = weights.whole.values + row * weights.whole.columns;
         const int32_t sum = std::accumulate(values, values + weights.whole.columns - 1, 0);
         packed.bias[place] = values[weights.whole.columns - 1] * INT8_MAX - sum * kernel_.offset;
-        packed.scale[place] = weights.scales[row];
+        packed.scale[place] = (*weights.scales)[row];
         for (int i = 0; i < input_count; i++) {
             const int in_group = block * packed.groups + i / group;
             packed.packed[(in_group * block_rows + in_block) * group + i % group] = raised(values[first_input + i]);
@@ -257,10 +282,53 @@ void Network::convolve(const int8_t *pixels, int width, uint64_t &random, uint8_
     }
 }
 
-void Network::run(const int8_t *pixels, int width, uint64_t &random, float *output) const {
+bool Network::takes_floats() { return multiply_rows.is_there() && apply_tanh.is_there() && round_to_bytes.is_there(); }
+
+void Network::convolve(const float *pixels, int width, uint64_t &random, uint8_t *output) const {
+    constexpr int count = feature_size, taps = 9;
     const int steps = Network::steps(width), rows = height_ / 3;
-    std::vector<uint8_t> features(steps * rows * feature_size);
-    convolve(pixels, width, random, features.data());
+    std::vector<float> sums(static_cast<size_t>(width) * count);
+    std::vector<int8_t> rounded(sums.size()), greatest(static_cast<size_t>(steps) * count);
+    // Neighbours with the same surroundings share their features.
+    std::vector<int> numbers(width);
+    float biases[count], patches[2][taps];
+    for (int feature = 0; feature < count; feature++) biases[feature] = float_convolution_[feature * (taps + 1) + taps];
+    Noise noise(random);
+    for (int y = 0; y < height_; y++) {
+        int distinct = 0;
+        for (int x = 0; x < width; x++) {
+            float *const patch = patches[x % 2];
+            const bool is_edge = x == 0 || x == width - 1 || y == 0 || y == height_ - 1;
+#pragma GCC unroll 9
+            for (int tap = 0; tap < taps; tap++) {
+                const int px = x + tap / 3 - 1, py = y + tap % 3 - 1;
+                const bool is_inside = !is_edge || (px >= 0 && px < width && py >= 0 && py < height_);
+                patch[tap] = is_inside ? pixels[py * width + px] : noise.next_float();
+            }
+            if (x == 0 || std::memcmp(patches[0], patches[1], sizeof patches[0]) != 0) {
+                float *const sum = &sums[static_cast<size_t>(distinct++) * count];
+                (*multiply_rows)(float_convolution_.data(), taps + 1, count, patch, taps, sum);
+                for (int feature = 0; feature < count; feature++) sum[feature] += biases[feature];
+            }
+            numbers[x] = distinct - 1;
+        }
+        (*apply_tanh)(distinct * count, sums.data(), sums.data());
+        (*round_to_bytes)(distinct * count, sums.data(), rounded.data());
+        if (y % 3 == 0) std::fill(greatest.begin(), greatest.end(), INT8_MIN);
+        for (int x = 0; x < 3 * steps; x++) {
+            int8_t *__restrict const square = &greatest[static_cast<size_t>(x / 3) * count];
+            const int8_t *__restrict const own = &rounded[static_cast<size_t>(numbers[x]) * count];
+            for (int feature = 0; feature < count; feature++) square[feature] = std::max(square[feature], own[feature]);
+        }
+        for (int step = 0; step < steps && y % 3 == 2; step++)
+            for (int feature = 0; feature < count; feature++)
+                output[(step * rows + y / 3) * count + feature] = greatest[step * count + feature] + kernel_.offset;
+    }
+    random = noise.state();
+}
+
+void Network::recognise(const std::vector<uint8_t> &features, int steps, float *output) const {
+    const int rows = height_ / 3;
 
     int widest = upright_.states;
     for (const Recurrence &recurrence : along_) widest = std::max(widest, recurrence.states);

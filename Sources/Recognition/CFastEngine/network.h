@@ -16,6 +16,13 @@
 
 namespace fast {
 
+/// What is read of the library's weights of one layer or gate. The library owns the values.
+struct LayerWeights {
+    library::Table<int8_t> whole;
+    bool is_whole;
+    const std::vector<float> *scales;
+};
+
 class Network {
 public:
     static std::unique_ptr<Network> read(const library::Layer &, const Curves &, const Kernel &);
@@ -33,9 +40,20 @@ public:
 
     // Takes a plane of `height()` rows of pixels and puts out a row of probabilities for each step. `random` fills what
     // lies beyond the edges, and moves on as the library's does.
-    void run(const int8_t *pixels, int width, uint64_t &random, float *output) const;
+    template <typename Pixel>
+    void run(const Pixel *pixels, int width, uint64_t &random, float *output) const {
+        std::vector<uint8_t> features(static_cast<size_t>(steps(width)) * (height_ / 3) * feature_size);
+        convolve(pixels, width, random, features.data());
+        recognise(features, steps(width), output);
+    }
+
+    // Whether `run` takes floats, which a revised library gives to a network of integers.
+    static bool takes_floats();
 
 private:
+    // What the convolution puts out for a square.
+    static constexpr size_t feature_size = 16;
+
     // A load that crosses two cache lines costs as much as two.
     template <typename Value>
     struct CacheAligned {
@@ -69,14 +87,18 @@ private:
 
     Network(const Curves &curves, const Kernel &kernel) : curves_(curves), kernel_(kernel) {}
     bool read_layers(const library::Layer &);
-    Weights pack(const std::vector<const library::Weights *> &gates, int first_input, int input_count) const;
+    Weights pack(const std::vector<LayerWeights> &gates, int first_input, int input_count) const;
     bool read_recurrence(const library::Layer &, Recurrence &) const;
     void convolve(const int8_t *pixels, int width, uint64_t &random, uint8_t *output) const;
+    void convolve(const float *pixels, int width, uint64_t &random, uint8_t *output) const;
+    void recognise(const std::vector<uint8_t> &features, int steps, float *output) const;
 
     const Curves &curves_;
     const Kernel &kernel_;
     int height_ = 0, classes_ = 0;
     Weights convolution_, softmax_;
+    // For each feature, nine weights and the bias.
+    std::vector<float> float_convolution_;
     Recurrence upright_;
     std::vector<Recurrence> along_;
     std::vector<std::vector<float>> scales_;

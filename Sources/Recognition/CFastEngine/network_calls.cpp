@@ -5,6 +5,7 @@
 #include <list>
 #include <memory>
 #include <mutex>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -110,6 +111,45 @@ bool is_same(const library::Shape &a, const library::Shape &b) {
            a.heights == b.heights && a.widths == b.widths;
 }
 
+// Runs a line through a network of ours. Gives false if the network has turned out to differ from the library's.
+template <typename Pixel, typename RunLibrary>
+bool run(Layer *layer, const Networks::Entry &known, const Activations &input, const Pixel *line, Activations *output,
+    RunLibrary run_library) {
+    const Network &network = *known.network;
+    const int *size = input.shape().size;
+    uint64_t &random = Network::random(*layer);
+    if (!known.is_trusted) {
+        // The beginning of the first line of every network goes through both.
+        const OneThread one_thread;
+        const int height = size[1], width = std::min(size[2], trial_width), steps = Network::steps(width);
+        std::vector<Pixel> pixels(static_cast<size_t>(height) * width);
+        for (int y = 0; y < height; y++) std::copy_n(line + y * size[2], width, &pixels[y * width]);
+
+        const uint64_t first_random = random;
+        uint64_t own_random = random;
+        std::vector<float> own(static_cast<size_t>(steps) * network.classes());
+        network.run(pixels.data(), width, own_random, own.data());
+        input.visit([&](auto part) {
+            auto &table = std::get<library::Table<Pixel> &>(
+                std::tuple<library::Table<float> &, library::Table<int8_t> &>(part.floats, part.integers));
+            table.values = pixels.data();
+            table.rows = table.capacity = height * width;
+            part.positions = {{1, height, width}, {height * width, width, 1}, {height}, {width}};
+            run_library(part);
+        });
+        const bool is_equal = own_random == random && !output->is_whole() && is_same(output->shape(), row_of(steps)) &&
+                              output->real().columns == network.classes() &&
+                              std::memcmp(own.data(), output->real().values, own.size() * sizeof(float)) == 0;
+        networks.judge(*layer, is_equal);
+        random = first_random;
+        if (!is_equal) return false;
+    }
+    const Shape shape = row_of(Network::steps(size[2]));
+    resize(output, false, &shape, network.classes());
+    network.run(line, size[2], random, output->real().values);
+    return true;
+}
+
 void forward(
     Layer *layer, bool debug, const Activations &input, const void *transposed, void *scratch, Activations *output) {
     // A network the library runs comes here again for each group of layers inside it.
@@ -119,41 +159,14 @@ void forward(
         library_forward(layer, debug, line, transposed, scratch, output);
         is_inside = was_inside;
     };
-    const int *size = input.shape.size;
-    Networks::Entry known = {};
-    if (best_kernel() != nullptr && !is_inside && !debug && size[0] == 1 && size[2] >= 3) known = networks.find(*layer);
-    if (known.network == nullptr || !input.is_whole || input.whole.columns != 1 ||
-        size[1] != known.network->height())
-        return run_library(input);
-
-    const Network &network = *known.network;
-    uint64_t &random = Network::random(*layer);
-    if (!known.is_trusted) {
-        // The beginning of the first line of every network goes through both.
-        const OneThread one_thread;
-        const int height = size[1], width = std::min(size[2], trial_width), steps = Network::steps(width);
-        std::vector<int8_t> pixels(static_cast<size_t>(height) * width);
-        for (int y = 0; y < height; y++) std::copy_n(input.whole.values + y * size[2], width, &pixels[y * width]);
-        Activations part = input;
-        part.whole.values = pixels.data();
-        part.whole.rows = part.whole.capacity = height * width;
-        part.shape = {{1, height, width}, {height * width, width, 1}, {height}, {width}};
-
-        const uint64_t first_random = random;
-        uint64_t own_random = random;
-        std::vector<float> own(static_cast<size_t>(steps) * network.classes());
-        network.run(pixels.data(), width, own_random, own.data());
-        run_library(part);
-        const bool is_equal = own_random == random && !output->is_whole && is_same(output->shape, row_of(steps)) &&
-                              output->real.columns == network.classes() &&
-                              std::memcmp(own.data(), output->real.values, own.size() * sizeof(float)) == 0;
-        networks.judge(*layer, is_equal);
-        random = first_random;
-        if (!is_equal) return run_library(input);
-    }
-    const Shape shape = row_of(Network::steps(size[2]));
-    resize(output, false, &shape, network.classes());
-    network.run(input.whole.values, size[2], random, output->real.values);
+    const auto run_ours = [&](const auto &table) {
+        const int *size = input.shape().size;
+        if (best_kernel() == nullptr || is_inside || debug || size[0] != 1 || size[2] < 3) return false;
+        const Networks::Entry known = networks.find(*layer);
+        return known.network != nullptr && table.columns == 1 && size[1] == known.network->height() &&
+               (input.is_whole() || Network::takes_floats()) && run(layer, known, input, table.values, output, run_library);
+    };
+    if (!(input.is_whole() ? run_ours(input.whole()) : run_ours(input.real()))) run_library(input);
 }
 
 }  // namespace

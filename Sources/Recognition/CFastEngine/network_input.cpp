@@ -27,21 +27,24 @@ const Borrowed<void(Activations *, int, int, int, float, float)> set_pixel("_ZN9
 void copy_image(Activations *input, int batch, library::Image image, float black, float contrast, void *random) {
     Pix *const pixels = image.pixels;
     const int width = pixGetWidth(pixels), height = pixGetHeight(pixels);
-    const int *const size = input->shape.size;
-    if (batch != 0 || !input->is_whole || input->whole.columns != 1 || pixGetDepth(pixels) != 8 || size[0] != 1 ||
-        size[1] != height || size[2] != width || input->whole.rows < width * height || width * height < 256)
-        return library_copy_image(input, batch, image, black, contrast, random);
+    const int *const size = input->shape().size;
+    const auto copy = [&](const auto &table) {
+        if (batch != 0 || table.columns != 1 || pixGetDepth(pixels) != 8 || size[0] != 1 || size[1] != height ||
+            size[2] != width || table.rows < width * height || width * height < 256)
+            return library_copy_image(input, batch, image, black, contrast, random);
 
-    int8_t values[256];
-    for (int grey = 0; grey < 256; grey++) {
-        set_pixel(input, 0, 0, grey, black, contrast);
-        values[grey] = input->whole.values[0];
-    }
-    int8_t *output = input->whole.values;
-    for (int y = 0; y < height; y++) {
-        const l_uint32 *row = pixGetData(pixels) + static_cast<ptrdiff_t>(y) * pixGetWpl(pixels);
-        for (int x = 0; x < width; x++) *output++ = values[GET_DATA_BYTE(row, x)];
-    }
+        decltype(table.empty) values[256];
+        for (int grey = 0; grey < 256; grey++) {
+            set_pixel(input, 0, 0, grey, black, contrast);
+            values[grey] = table.values[0];
+        }
+        auto *output = table.values;
+        for (int y = 0; y < height; y++) {
+            const l_uint32 *row = pixGetData(pixels) + static_cast<ptrdiff_t>(y) * pixGetWpl(pixels);
+            for (int x = 0; x < width; x++) *output++ = values[GET_DATA_BYTE(row, x)];
+        }
+    };
+    input->is_whole() ? copy(input->whole()) : copy(input->real());
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ enum Level { block, paragraph, line, word, symbol };
 
 bool find_box(const Reader *, int level, int *left, int *top, int *right, int *bottom);
 
-const Replaced<bool(const Reader *, int, int *, int *, int *, int *)> library_find_box(
+const ReplacedUntilRevised<bool(const Reader *, int, int *, int *, int *, int *)> library_find_box(
     "_ZNK9tesseract12PageIterator19BoundingBoxInternalENS_17PageIteratorLevelEPiS2_S2_S2_", find_box);
 const Borrowed<Box(const walk::TextRow *, bool, bool)> box_of_letters(
     "_ZNK9tesseract3ROW23restricted_bounding_boxEbb");

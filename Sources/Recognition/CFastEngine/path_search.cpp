@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <type_traits>
 #include <utility>
 
 #include "borrowed.h"
@@ -76,7 +77,7 @@ void PathSearch::run(library::BeamSearch &search, const CodeTree &tree, const li
             if (start.code >= 0 && has_room(index, start.score)) push(index, start);
         }
     }
-    hand_over(search);
+    library::is_revised() ? hand_over<library::RevisedNode>(search) : hand_over<library::EarlierNode>(search);
 }
 
 float PathSearch::certainty(float probability) const {
@@ -428,21 +429,26 @@ PathSearch::Node *PathSearch::new_node() {
 }
 
 // Of all columns the library reads only the last.
+template <typename LibraryNode>
 void PathSearch::hand_over(library::BeamSearch &search) const {
-    if (search.steps.empty()) search.steps.push_back(new library::Beams);
-    library::Beams &beams = *search.steps[0];
-    const auto forget = [](library::PathNode &node) {
+    using Beams = library::Beams<LibraryNode>;
+    if (search.steps.empty()) search.steps.push_back(new Beams);
+    Beams &beams = *static_cast<Beams *>(search.steps[0]);
+    const auto forget = [](LibraryNode &node) {
         delete static_cast<std::vector<library::WordPlace> *>(node.places);
         node = {};
     };
-    for (library::PathNode &start : beams.starts) forget(start);
+    for (LibraryNode &start : beams.starts) forget(start);
     for (int i = 0; i < beam_count; i++) {
-        for (library::KeyedNode &kept : beams.heaps[i]) forget(kept.node);
+        for (auto &kept : beams.heaps[i]) forget(kept.node);
         beams.heaps[i].clear();
         auto &heap = column_->heaps[i];
         for (int n = 0; n < heap.count(); n++) {
-            library::PathNode node = *heap.items()[n].node;
-            node.places = nullptr;
+            const Node &own = *heap.items()[n].node;
+            LibraryNode node;
+            static_cast<library::PathNode &>(node) = own;
+            node.hash = own.hash;
+            if constexpr (std::is_same_v<LibraryNode, library::RevisedNode>) node.read_before = own.read_before;
             beams.heaps[i].push_back({node, node.score});
         }
     }

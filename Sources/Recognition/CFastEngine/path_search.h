@@ -51,11 +51,9 @@ private:
         std::vector<Answer> answers;
     };
 
-    struct Node : library::PathNode {
+    struct Node : library::RevisedNode {
         // In the code tree.
         int place = CodeTree::root;
-        // The last that completed a character, before this one.
-        const Node *read_before = nullptr;
     };
     struct KeptNode {
         float score;
@@ -88,7 +86,7 @@ private:
     };
 
     static constexpr int lengths = library::CharacterCode::longest + 1;
-    static constexpr int beam_count = library::Beams::count;
+    static constexpr int beam_count = library::beam_count;
     static constexpr int widest = 16;
     static_assert(beam_count == 2 * next_count * lengths && beam_count <= 64);
 
@@ -103,7 +101,7 @@ private:
     static int beam(bool is_word, Next next, int length) { return (is_word * next_count + next) * lengths + length; }
     static bool has_read(const Node &node) { return node.character != library::no_character && !node.is_repeated; }
     static const Node *last_read(const Node *node) {
-        return node == nullptr || has_read(*node) ? node : node->read_before;
+        return node == nullptr || has_read(*node) ? node : static_cast<const Node *>(node->read_before);
     }
 
     float certainty(float probability) const;
@@ -124,6 +122,7 @@ private:
     const Answer &ask(Places &, int character);
     Places *new_places();
     Node *new_node();
+    template <typename LibraryNode>
     void hand_over(library::BeamSearch &) const;
 
     // Of the current run.

@@ -24,11 +24,11 @@ bool next(Reader *, int level);
 bool is_at_beginning(const Reader *, int level);
 void append_marks(const Reader *, std::string *text);
 
-const Replaced<bool(Reader *, int)> library_next(
+const ReplacedUntilRevised<bool(Reader *, int)> library_next(
     "_ZN9tesseract14ResultIterator4NextENS_17PageIteratorLevelE", next);
-const Replaced<bool(const Reader *, int)> library_is_at_beginning(
+const ReplacedUntilRevised<bool(const Reader *, int)> library_is_at_beginning(
     "_ZNK9tesseract14ResultIterator15IsAtBeginningOfENS_17PageIteratorLevelE", is_at_beginning);
-const Replaced<void(const Reader *, std::string *)> library_append_marks(
+const ReplacedUntilRevised<void(const Reader *, std::string *)> library_append_marks(
     "_ZNK9tesseract14ResultIterator17AppendSuffixMarksEPNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEE",
     append_marks);
 const Borrowed<void(Reader *, int)> begin_word("_ZN9tesseract12PageIterator9BeginWordEi");

@@ -24,7 +24,7 @@ using library::Image;
 
 void set_stroke_widths(Image page, Blob *blob);
 
-const Replaced<void(Image, Blob *)> library_set_stroke_widths(
+const ReplacedUntilRevised<void(Image, Blob *)> library_set_stroke_widths(
     "_ZN9tesseract18SetBlobStrokeWidthENS_5ImageEPNS_8BLOBNBOXE", set_stroke_widths);
 
 // Widths from 0 to `last`, which also stands for all that is more.

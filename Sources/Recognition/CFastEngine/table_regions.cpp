@@ -30,7 +30,7 @@ static_assert(offsetof(Finder, partitions) == 16);
 
 bool are_one_table(Finder *finder, const Bounds &one, const Bounds &other);
 
-const Replaced<bool(Finder *, const Bounds &, const Bounds &)> library_are_one_table(
+const ReplacedUntilRevised<bool(Finder *, const Bounds &, const Bounds &)> library_are_one_table(
     "_ZN9tesseract11TableFinder16BelongToOneTableERKNS_4TBOXES3_", are_one_table);
 
 bool touch(const Bounds &one, const Bounds &other) {

@@ -22,10 +22,10 @@ void *restart_row(Iterator *);
 void restart_paragraph(Reader *);
 bool is_in_first_row(const Reader *);
 
-const Replaced<void *(Iterator *)> library_restart_row("_ZN9tesseract11PAGE_RES_IT11restart_rowEv", restart_row);
-const Replaced<void(Reader *)> library_restart_paragraph(
+const ReplacedUntilRevised<void *(Iterator *)> library_restart_row("_ZN9tesseract11PAGE_RES_IT11restart_rowEv", restart_row);
+const ReplacedUntilRevised<void(Reader *)> library_restart_paragraph(
     "_ZN9tesseract12PageIterator16RestartParagraphEv", restart_paragraph);
-const Replaced<bool(const Reader *)> library_is_in_first_row(
+const ReplacedUntilRevised<bool(const Reader *)> library_is_in_first_row(
     "_ZNK9tesseract12PageIterator32IsWithinFirstTextlineOfParagraphEv", is_in_first_row);
 const Borrowed<void(Reader *, int)> begin_word("_ZN9tesseract12PageIterator9BeginWordEi");
 

@@ -182,7 +182,8 @@ int compare_pitches(unsigned seed, int rounds) {
     const auto check_row = library_function<double(
         short, short, short, short, short, Histogram *, float, short &, Segment *, short, short)>(
         "_ZN9tesseract17check_pitch_sync3EsssssPNS_5STATSEfRsPNS_12FPSEGPT_LISTEss");
-    if (check_row == nullptr) return -1;
+    // A revised library has other arguments, and keeps its own function.
+    if (check_row == nullptr) return fast::library::is_revised() ? 0 : -1;
     return differences(seed, rounds, [=](Source &source) {
         // Letters of a row, some of them touching.
         const int width = source.number(100, 900), letter = source.number(8, 40);

@@ -97,7 +97,8 @@ int compare_searches(unsigned seed, int rounds) {
         const int longest = number(random, 0, 1) == 0 ? 1 : number(random, 2, 4);
         const int characters = number(random, 6, 80);
         const int code_count = longest == 1 ? characters + 1 : number(random, 8, 40);
-        Object codes = room(sizeof(fast::library::Codes)), set = room(2 * sizeof(fast::library::Characters));
+        Object codes = room(2 * sizeof(fast::library::CodesOf<std::map<int, int>>));
+        Object set = room(2 * sizeof(fast::library::CharactersOf<fast::library::RevisedCharacterMap>));
         make_codes(codes.data());
         set_codes(codes.data(), draw_codes(random, characters, longest, code_count));
         make_characters(set.data());
@@ -105,11 +106,12 @@ int compare_searches(unsigned seed, int rounds) {
 
         const int width = number(random, 1, 60);
         std::vector<float> columns = draw_columns(random, width, code_count);
-        Object output = room(sizeof(Activations));
-        auto *const seen = reinterpret_cast<Activations *>(output.data());
-        seen->real.values = columns.data();
-        seen->real.rows = width;
-        seen->real.columns = code_count;
+        Object output = room(sizeof(Activations::Of<fast::library::RevisedTable>));
+        // Both forms begin alike, and the rest is empty.
+        auto *const seen = reinterpret_cast<Activations::Of<fast::library::Table> *>(output.data());
+        seen->floats.values = columns.data();
+        seen->floats.rows = width;
+        seen->floats.columns = code_count;
 
         Path paths[2];
         for (const bool is_fast : {false, true}) {
