@@ -94,7 +94,7 @@ package final class TextIndex: @unchecked Sendable {
             CREATE TABLE IF NOT EXISTS texts(id INTEGER PRIMARY KEY, line BLOB NOT NULL);
             CREATE TRIGGER IF NOT EXISTS forget AFTER DELETE ON lines BEGIN
               DELETE FROM texts WHERE id = old.id; DELETE FROM documents WHERE id = old.id; END;
-            -- What `holdings` has found since the last change.
+            -- What `holdings` has found since the last change, and the version that the index is known to match.
             CREATE TABLE IF NOT EXISTS totals(batch TEXT PRIMARY KEY, jobs, checksum, lacking, epochs, done);
             """)
         openFile = file
@@ -139,6 +139,20 @@ package final class TextIndex: @unchecked Sendable {
         }
         if !unwritten.isEmpty { try await queue.run { [unwritten] in try self.write(unwritten) } }
         return problems
+    }
+
+    /// Whether `confirm` was called with this version, and the index has not changed since.
+    package func matches(version: UInt64) async throws -> Bool {
+        try await queue.run {
+            try self.file().connection.integer("SELECT count(*) FROM totals WHERE batch = '/\(version)'") == 1
+        }
+    }
+
+    /// Records that the index has all texts of a folder, as it was at some version.
+    package func confirm(version: UInt64) async throws {
+        try await queue.run {
+            try self.file().connection.execute("DELETE FROM totals; INSERT INTO totals(batch) VALUES ('/\(version)')")
+        }
     }
 
     /// Drops the objects that are gone, and returns the indexes of the new ones.

@@ -42,7 +42,6 @@ package final class DocumentFolder {
     private var joined: [UInt64: Bool] = [:]
     /// Whether an input of the current pass was not found, so that others may be missing only for a while too.
     private var lacksSources: Bool = false
-    private var hasFinished: Bool = false
     package private(set) var report = FolderReport()
 
     /// Opens the folder for this writer alone, and makes it where it is missing.
@@ -105,8 +104,6 @@ package final class DocumentFolder {
         try? save()
         if let cached { close(cached.descriptor) }
         TemporaryTree.remove(work)
-        // It tells a search that documents may be missing.
-        if !hasFinished { _ = CPath.with(work) { mkdir($0, 0o700) } }
         OutputFile.release(root)
     }
 
@@ -196,7 +193,6 @@ package final class DocumentFolder {
         }
         try save()
         FolderTexts.removeHiddenTexts(in: path, except: origins.byDocument.values.lazy.map(\.source))
-        hasFinished = true
     }
 
     /// Removes a document, and the folders that this leaves empty. Returns false, and keeps it, if it was edited.

@@ -58,11 +58,13 @@ package struct FolderTexts: Sendable {
         }
     }
 
-    /// Nil for a folder that `run` has not written.
-    package init?(in folder: String) throws(ExportError) {
-        guard FileStatus(folder + "/.ocr-documents") != nil || FileStatus(folder + "/.ocr-sources") != nil else {
-            return nil
-        }
+    /// Whether `run` has written to a folder.
+    package static func isOfRun(_ folder: [UInt8]) -> Bool {
+        ["/.ocr-documents", "/.ocr-sources"].contains { FileStatus(folder + $0.utf8) != nil }
+    }
+
+    /// Reads the records of a folder that `run` has written.
+    package init(in folder: String) throws(ExportError) {
         let root: [UInt8] = Array((folder + "/").utf8)
         var documents: [SourceReference: [UInt8]] = [:]
         for (document, origin) in try DocumentOrigins(in: Array(folder.utf8)).byDocument
@@ -88,6 +90,7 @@ package struct FolderTexts: Sendable {
         texts.sort { $1.source.bytes.lexicographicallyPrecedes($0.source.bytes) }
         if FileStatus(folder + "/.ocr-sources") == nil { problem = "\(folder) has no record of its documents" }
         if FileStatus(folder + "/.ocr-unfinished") != nil { problem = "the run that writes \(folder) has not finished" }
+        problem = try UnfinishedRuns(in: Array(folder.utf8)).problem ?? problem
     }
 
     private static func isText(_ document: [UInt8]) -> Bool {

@@ -28,20 +28,25 @@ extension OperationContext {
             folder = String(decoding: scratch.path, as: UTF8.self)
         }
         let root: any SinkStorage = try SinkResults.storage(at: text, context: self)
-        let documents: FolderTexts? = try await BlockingQueue("folder-texts").run { [location = root.text] in
-            location.hasPrefix("/") ? try FolderTexts(in: location) : nil
-        }
-        guard documents == nil || batch == nil else {
+        let path: [UInt8] = Array(root.text.utf8)
+        guard batch == nil || !FolderTexts.isOfRun(path) else {
             throw OperationError.badUsage("\(root.text) was written by `run`, and has no batches", hint: "omit --batch")
         }
-        let locations: [any SinkStorage] = documents == nil ? try await Self.batches(batch, in: root) : [root]
+        let isFolder: Bool = batch == nil && root.text.hasPrefix("/")
+        let tree: ResultTree? = isFolder ? await BlockingQueue("result-tree").run { ResultTree(path) } : nil
+        var locations: [any SinkStorage] =
+            try tree?.locations.map { try SinkResults.storage(at: $0, context: self) } ?? []
+        if locations.isEmpty { locations = try await Self.batches(batch, in: root) }
         let merge = try await SearchMerge(query, limit: limit) { question in
-            var parts: [SearchResults] = []
+            var parts: [SearchResults] = (tree?.problems ?? []).map {
+                SearchResults(
+                    shortfall: .missedPages($0, hint: "make it readable, or search a folder that does not have it"))
+            }
             for storage in locations {
                 let part = try await SearchResults(of: storage.text) {
                     try await TextIndex.with(of: storage.text, in: folder) { index in
                         let gap: OperationError? =
-                            question.isForSuggestions ? nil : try await update(index, storage, documents, whileIndexing)
+                            question.isForSuggestions ? nil : try await update(index, storage, tree, whileIndexing)
                         var results: SearchResults = try await index.search(
                             question.query, limit: question.limit, timeout: question.timeout, as: nil)
                         results.shortfall = gap ?? results.shortfall
@@ -66,14 +71,9 @@ extension OperationContext {
 
     /// The named batch of a sink, or all of them.
     private static func batches(_ name: String?, in root: any SinkStorage) async throws -> [any SinkStorage] {
-        if name == nil, try await root.label() == nil {
-            // The children of a folder omit a batch that this user cannot read, or that has lost its label.
-            let names: [String] =
-                root.text.hasPrefix("/")
-                ? (try? Files.names(in: root.text))?.filter { FileStatus("\(root.text)/\($0)")?.isFolder == true } ?? []
-                : try await root.children(limit: .max)
+        if name == nil, !root.text.hasPrefix("/"), try await root.label() == nil {
             var batches: [any SinkStorage] = []
-            for child in try names.filter({ $0 != "lost+found" }).sorted().map({ try root.child($0) }) {
+            for child in try await root.children(limit: .max).map({ try root.child($0) }) {
                 do {
                     let none = SinkProof(opening: nil, inventory: nil)
                     if try await child.label() == nil, try await child.proof() == none { continue }
@@ -88,19 +88,21 @@ extension OperationContext {
     }
 
     /// Brings an index up to date. Returns why it may lack pages.
-    ///
-    /// - Parameter documents: nil for a batch in a sink.
     private func update(
-        _ index: TextIndex, _ storage: any SinkStorage, _ documents: FolderTexts?, _ progress: (UInt64) -> Void
+        _ index: TextIndex, _ storage: any SinkStorage, _ tree: ResultTree?, _ progress: (UInt64) -> Void
     ) async throws -> OperationError? {
-        if let documents {
+        if let tree, tree.runs.contains(storage.text) {
+            if let version = tree.version, try await index.matches(version: version) { return nil }
             let queue = BlockingQueue("folder-texts")
+            let documents: FolderTexts = try await queue.run { [folder = storage.text] in try FolderTexts(in: folder) }
             let skipped = try await index.update(
                 to: documents.texts.map(\.name), maySupersede: false, progress: progress
             ) {
                 number in .document(try await queue.run { try documents.texts[number].record() })
             }
-            return (documents.problem ?? skipped.first).map { .missedPages($0, hint: "repeat the `node run` command") }
+            let problem: String? = documents.problem ?? skipped.first
+            if problem == nil, let version = tree.version { try await index.confirm(version: version) }
+            return problem.map { .missedPages($0, hint: "repeat the `node run` command") }
         }
         guard let label = try await storage.label() else { throw SinkError("it has no \(SinkLabel.name)") }
         let reading = try await SinkReading(storage, label, expected: nil)

@@ -2,6 +2,7 @@
 
 import ClusterModel
 import Glibc
+import Results
 import Submission
 import SystemSupport
 
@@ -38,6 +39,19 @@ struct RunInput: Sendable {
         var folders = named.map(Self.folder)
         if isList { folders.append(try SourceFeed.absolute([UInt8(ascii: ".")])) }
         base = Self.common(folders)
+    }
+
+    /// What its output folder records until the run has finished.
+    func recorded(_ filter: SourceFilter) throws -> [UnfinishedRuns.Input] {
+        let patterns: [UInt8] = filter.include.flatMap { "+".utf8 + $0 } + filter.exclude.flatMap { "-".utf8 + $0 }
+        let lists: [[UInt8]] = try manifest.map { [try SourceFeed.absolute($0)] } ?? []
+        func entry(_ source: [UInt8], _ selection: [UInt8]) -> UnfinishedRuns.Input {
+            UnfinishedRuns.Input(SourceReference(bytes: source).withoutSecrets.bytes, selection: selection)
+        }
+        return named.map { entry($0, patterns) }
+            + (lists + sources.filter { $0 == SourceList.standardInput }).map {
+                entry($0, UnfinishedRuns.list + patterns)
+            }
     }
 
     // MARK: Folders

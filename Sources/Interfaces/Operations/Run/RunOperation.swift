@@ -68,13 +68,17 @@ private final class RunOperation: Sendable {
         try checkNames(input)
         let writer: RunWriter
         do {
-            writer = try RunWriter(request, stream: stream, base: input.base, selection: selection, context: context)
+            writer = try RunWriter(request, stream: stream, input: input, selection: selection, context: context)
         } catch let error as ExportError {
             throw OperationError(error.message, hint: error.hint, kind: .refused)
         }
         defer { writer.abandon() }
         if let clientID, let folder = request.folder { RunDirectory.keep(clientID: clientID, in: folder) }
-        let worker: Worker = try await worker(for: input, runDirectory)
+        let worker: Worker
+        do { worker = try await self.worker(for: input, runDirectory) } catch {
+            writer.fail(error)
+            throw error
+        }
         // Without a folder a run leaves nothing in a running node, nor a batch that no later run could find.
         let isPassing: Bool = request.folder == nil && (worker.own == nil || input.hasImage || input.isList)
         let passing: String? = isPassing ? "run-" + String(UInt64.random(in: 0 ..< .max), radix: 36) : nil
@@ -82,6 +86,7 @@ private final class RunOperation: Sendable {
         do {
             result = .success(try await perform(input, writer, worker, passing))
         } catch {
+            writer.fail(error)
             result = .failure(error)
         }
         let isCancelled: Bool = Task.isCancelled
@@ -228,6 +233,7 @@ private final class RunOperation: Sendable {
             batch.name = tally.batch
             self.batch.withLock { [batch] in $0 = batch }
             try check(tally, input)
+            writer.isSubmitted = true
             writer.history = try await batch.align(with: selection, input, admin)
             if let unlisted, writer.history.listedCount > tally.listedCount {
                 throw OperationError(

@@ -38,18 +38,24 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     private(set) var markdownNotes: [String] = []
     private let kinds: [TreeKind]
     private var quality: String?
+    /// Nil without a folder.
+    private var unfinished: UnfinishedRuns?
+    private let inputs: [UnfinishedRuns.Input]
+    /// Whether the node has accepted the whole submission.
+    var isSubmitted: Bool = false
     /// Of this pass.
     private var tableCount: Int = 0
     /// Time between two passes is so many times what one takes: reading results again must not slow down the work.
     private static let restFactor = 20
     private static let shortestRest = Duration.seconds(2)
 
-    /// - Parameters:
-    ///   - stream: gets everything in one pass at the end, if the request has neither a folder nor a file.
-    ///   - base: as of `DocumentFolder`.
+    /// - Parameter stream: gets everything in one pass at the end, if the request has neither a folder nor a file.
     init(
-        _ request: RunRequest, stream: any ByteOutput, base: [UInt8], selection: RunSelection, context: OperationContext
+        _ request: RunRequest, stream: any ByteOutput, input: RunInput, selection: RunSelection,
+        context: OperationContext
     ) throws {
+        let base: [UInt8] = input.base
+        inputs = try input.recorded(request.list.filter)
         self.context = context
         self.selection = selection
         stage = DocumentStage(request.documents, makesPDFs: request.kinds.contains(.pdf), context: context)
@@ -70,6 +76,8 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
                 folder, kinds: request.kinds, base: request.documents.join == nil ? base : parent,
                 overwrites: request.overwrites, stripsExtension: request.documents.stripsExtension, style: style)
             stage.hasPDF = documents.hasPDF
+            unfinished = try UnfinishedRuns(in: folder)
+            try unfinished?.begin(inputs)
             target = .folder(documents)
         } else {
             target = .stream(try DocumentStream(request.kinds.first ?? .text, style: style, to: file ?? stream))
@@ -78,6 +86,15 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
 
     /// Removes the temporary file of an output file that was not finished.
     func abandon() { file?.abandon() }
+
+    /// Takes note of the error that ends the run. One that was refused leaves its folder as complete as it was.
+    func fail(_ error: any Error) {
+        guard !isSubmitted, !Task.isCancelled, !OperationError.isLostConnection(error),
+            OperationError(from: error).kind != .incomplete
+        else { return }
+        // If this fails, a search says that the run has not finished.
+        try? unfinished?.begin([])
+    }
 
     /// Documents that are new or changed.
     var written: UInt64 {
@@ -113,6 +130,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
             if source.isPath { return RunInput.isMissing(source.bytes) || FolderFacts.lacksScans(source.bytes) }
             return selection.role(of: source) == .foreign && prefixes.contains { source.bytes.starts(with: $0) }
         }
+        try unfinished?.finish(inputs) { RunInput.isMissing($0.bytes) && !mayBeUnmounted($0.bytes) }
     }
 
     /// Reads the whole batch once and writes every document that is new. Returns what the batch is now.
