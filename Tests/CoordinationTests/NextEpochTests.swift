@@ -33,6 +33,20 @@ import Testing
         #expect(NextEpoch.hasRestarted(NextEpoch.changedFile(after: 0)))
     }
 
+    @Test(arguments: [1, 62, 63, 500])
+    func `tells which redo a file has arrived after, also after a retry`(number: Int) {
+        for start in [0, NextEpoch.changedFile(after: 0)] {
+            let arrival = NextEpoch.retry(after: NextEpoch.arrival(afterOrder: number, in: start))
+            #expect(NextEpoch.isArrival(arrival, afterOrders: (number - 1)...number))
+            #expect(!NextEpoch.isArrival(arrival, afterOrders: (number + 1)...(number + 9)))
+            #expect(!NextEpoch.isImproved(arrival) && !NextEpoch.isRelabel(arrival, to: "deu"))
+            #expect(NextEpoch.changedFile(after: arrival) == NextEpoch.changedFile(after: start))
+            for other in [start, NextEpoch.relabel(to: "deu", after: start), better(0, after: start)] {
+                #expect(!NextEpoch.isArrival(other, afterOrders: 0...number))
+            }
+        }
+    }
+
     @Test func `ends at the last one`() {
         #expect(NextEpoch.retry(after: .max) == .max && NextEpoch.changedFile(after: .max) == .max)
         #expect(better(1_000, after: .max) == .max && NextEpoch.relabel(to: "eng", after: .max) == .max)

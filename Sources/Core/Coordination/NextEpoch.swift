@@ -23,6 +23,12 @@ package enum NextEpoch {
     /// The epochs after that of a relabel which `isRelabel` still attributes to it.
     private static let retryCount: UInt32 = 8
 
+    /// The epochs between those of relabels and of better results say which `redo` a file has arrived after. Each order
+    /// number has several, so that retries keep it.
+    private static let firstArrival: UInt32 = 1_040
+    private static let epochsPerArrival: UInt32 = 16
+    private static let arrivalCount: Int = Int((firstQuality - firstArrival) / epochsPerArrival)
+
     private static let maximumQuality = 1_000
 
     /// Of a job that has no result: whoever has one meanwhile is right.
@@ -47,6 +53,19 @@ package enum NextEpoch {
     /// Whether a relabel to that language has begun this epoch, or one a few retries before it.
     package static func isRelabel(_ epoch: UInt32, to language: String) -> Bool {
         hasRestarted(epoch) && epoch &- relabel(to: language, after: epoch - blockSize) < retryCount
+    }
+
+    /// A new or changed file is submitted while the `redo` with this order number has yet to select its jobs.
+    package static func arrival(afterOrder number: Int, in epoch: UInt32) -> UInt32 {
+        let rank = UInt32(number.magnitude % UInt(arrivalCount))
+        return max(epoch, sum(block(of: epoch), firstArrival + rank * epochsPerArrival))
+    }
+
+    /// Whether `arrival` has begun this epoch, or one a few retries before it, for one of these order numbers.
+    package static func isArrival(_ epoch: UInt32, afterOrders numbers: ClosedRange<Int>) -> Bool {
+        numbers.prefix(arrivalCount).contains {
+            epoch &- arrival(afterOrder: $0, in: block(of: epoch)) < epochsPerArrival
+        }
     }
 
     /// A second pass in that language has given a better result.

@@ -3,6 +3,7 @@ import Glibc
 import ClusterModel
 import OCRClient
 import Operations
+import Reports
 import Results
 
 /// `node redo`.
@@ -59,14 +60,17 @@ package struct RedoCommand: AsyncParsableCommand {
             if profile.asked["pdfa"] != nil || profile.asked["coordinates"] != nil {
                 Output.show(.warning("--pdfa and --coordinates change only the outputs of pages whose text improves"))
             }
-            let passes: [RedoProgress]
+            let (batches, passes): (BatchList, [RedoProgress])
             do {
-                passes = try await client.withNode { try await follow($0) }
+                (batches, passes) = try await client.withNode { (try await $0.batches(), try await follow($0)) }
             } catch {
                 throw advised(OperationError(from: error))
             }
             Output.endProgress()
             report(passes)
+            for counts in passes.compactMap({ batches.batch(named: batch ?? $0.batch)?.counts }) {
+                noteUnfinished(counts)
+            }
             return try end(passes)
         }
     }
@@ -108,6 +112,16 @@ package struct RedoCommand: AsyncParsableCommand {
         if let few = passes.first(where: { $0.copies < $0.wantedCopies }) {
             Output.message("note: \(few.copies) of \(few.wantedCopies) replicas")
         }
+    }
+
+    /// Says that the pass selects more than was counted, which may cost money.
+    private func noteUnfinished(_ counts: BatchStatus) {
+        let isArriving: Bool = counts.completeness.unfinished.contains { $0.active && !$0.repair }
+        guard counts.remaining > 0 || isArriving else { return }
+        Output.message(
+            "note: batch \(HumanText.printable(counts.name)) has \(HumanText.count(counts.remaining)) unfinished jobs"
+                + (isArriving ? " and is still being submitted" : "") + "; their low-confidence results "
+                + "\(dryRun ? "would" : "will") be recognised again too, but not those of later submissions")
     }
 
     private func end(_ passes: [RedoProgress]) throws -> Int32 {

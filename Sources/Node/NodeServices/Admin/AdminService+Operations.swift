@@ -73,7 +73,7 @@ extension AdminService {
             for found in try await own.batches(named: name) {
                 let batch: BatchID = found.id
                 do {
-                    if kind == .cancel, found.improves != nil { try await admissions.withdrawOrders(filling: found) }
+                    try await admissions.withdrawOrders(against: kind, on: found)
                     if let record = try await admissions.order(kind, in: batch) { orders.append((record.id, batch)) }
                     if kind != .cancel, orders.last?.batch == batch { try await sinks.openSink(of: batch) }
                 } catch let error as OperationError {
@@ -194,7 +194,7 @@ extension AdminService {
                 "model-in-use", "this records a model that batch \(first.name) uses",
                 hint: "it is removed with that batch")
         }
-        try await admissions.withdrawOrders(filling: batch)
+        try await admissions.withdrawOrders(against: .cancel, on: batch)
         let removed = try await [batch] + own.secondPasses(of: [batch.id])
         let survey = try await questions.survey()
         var response = Ocr_V1_CountResponse()

@@ -179,6 +179,8 @@ struct SecondPass {
     private var submissions: [JobSpecification] = []
     private var complaints: [String: String] = [:]
     var progress = Ocr_V1_RedoProgress()
+    /// The numbers of its own order and of the later ones, if it selects after its command has returned.
+    var laterOrders: ClosedRange<Int>?
     /// Whether some jobs had no first result yet when it selected.
     private(set) var hasPassedOverJobs: Bool = false
 
@@ -224,15 +226,25 @@ struct SecondPass {
         part.belowConfidence = parameters.belowConfidence
         var rows: [Ocr_V1_ExportRow] = []
         func takeRows() async throws {
-            for row in try await questions.current(exchange(&rows, with: [])) where try await take(row) {
-                try await report(progress)
-            }
+            let wanted: [Ocr_V1_ExportRow] = try await covered(questions.current(exchange(&rows, with: [])))
+            for row in wanted where try await take(row) { try await report(progress) }
         }
         try await questions.merged(part, questions.chosenNodes(survey)) { row in
             rows.append(row)
             if rows.count == Limits.lookupCount { try await takeRows() }
         }
         try await takeRows()
+    }
+
+    /// Leaves out the files that were submitted after the command. The first job of a file tells that.
+    private func covered(_ rows: [Ocr_V1_ExportRow]) async throws -> [Ocr_V1_ExportRow] {
+        guard let laterOrders else { return rows }
+        let files: [JobKey] = rows.map {
+            JobKeys.key(batch: first.id, source: SourceReference(bytes: Array($0.source)), pages: .all)
+        }
+        let heads: [Ocr_V1_JobDetail] = try await admissions.questions.answered(Array(Set(files)), withResult: false)
+        let later = Set(heads.filter { NextEpoch.isArrival($0.line.epoch, afterOrders: laterOrders) }.map(\.line.job))
+        return zip(rows, files).filter { !later.contains($1.description) }.map(\.0)
     }
 
     /// Takes a job; returns whether a chunk was submitted.

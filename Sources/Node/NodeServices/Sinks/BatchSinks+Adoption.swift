@@ -19,6 +19,8 @@ struct AdoptedChunk: Sendable {
     var entries: [Submission]
     /// The number of entries that the sink already has as ended, for the current version of their source.
     var deliveredCount = 0
+    /// The entries that the sink had been given before, in that version.
+    var knownKeys: Set<JobKey> = []
 }
 
 extension BatchSinks {
@@ -47,6 +49,7 @@ extension BatchSinks {
                 try await admitToReader(adoptions.flatMap(\.unread), of: batch)
             }
             chunk.entries += adoptions.map(\.first)
+            chunk.knownKeys.formUnion(adoptions.filter { $0.acceptance == nil }.map(\.first.key))
             chunk.deliveredCount += adoptions.count { $0.isAdopted }
         }
         return chunk

@@ -14,7 +14,7 @@ import SwiftProtobuf
 import Wire
 
 extension Admissions {
-    /// How long a command waits for the watches to scan, so that its order does not catch files that arrive after it.
+    /// How long an order covers a watch after its scan has found incomplete files.
     private static let orderScanTimeout: Duration = .seconds(5)
     private static let orderPollInterval: Duration = .milliseconds(50)
 
@@ -47,13 +47,6 @@ extension Admissions {
     ///
     /// - Returns: the open record; nil if the batch has no such files.
     func order(_ kind: ClusterModel.Operation.Kind, in batch: BatchID) async throws -> SubmissionRecord? {
-        // `retry` withdraws a cancellation, and `cancel` withdraws a second pass that has yet to select its jobs.
-        let withdrawn: [SubmissionRecord] = JobOrder.all(in: try await changes.submissions(of: batch)).filter {
-            $0.record.isUnfinished
-                && (kind == .retry(onlyFailed: false) && $0.order.kind == .cancel
-                    || kind == .cancel && $0.order.kind == nil)
-        }.map(\.record.retired)
-        if !withdrawn.isEmpty { try await changes.announce(withdrawn, in: batch) }
         guard let change = JobOrder.Change(kind) else { return nil }
         let (record, order, earlier) = try await draft(change, in: batch)
         guard !order.covers.isEmpty else {
@@ -65,25 +58,45 @@ extension Admissions {
         return record
     }
 
-    /// Withdraws the orders that would add jobs to a second pass, or create it again. Does nothing for another batch.
-    func withdrawOrders(filling pass: Batch) async throws {
-        guard let first = try await own.batches(named: nil).first(where: { $0.id == pass.improves }) else { return }
-        let withdrawn: [SubmissionRecord] = try JobOrder.all(in: try await changes.submissions(of: first.id)).filter {
-            guard $0.record.isUnfinished, case .redo(let bytes) = $0.order.change else { return false }
-            return try RedoParameters(Ocr_V1_RedoRequest(serializedBytes: bytes)).name(of: first) == pass.id.name
-        }.map(\.record.retired)
-        if !withdrawn.isEmpty { try await changes.announce(withdrawn, in: first.id) }
+    /// Withdraws the orders that a command on a whole batch contradicts. `retry` withdraws a cancellation. `cancel` withdraws
+    /// each `redo` that has yet to select jobs from the batch, or for it.
+    func withdrawOrders(against kind: ClusterModel.Operation.Kind, on batch: Batch) async throws {
+        guard kind == .cancel || kind == .retry(onlyFailed: false) else { return }
+        let first: Batch? = try await own.batches(named: nil).first { kind == .cancel && $0.id == batch.improves }
+        for holder in [batch, first].compactMap(\.self) {
+            let withdrawn: [SubmissionRecord] = try JobOrder.all(in: try await changes.submissions(of: holder.id))
+                .filter {
+                    guard $0.record.isUnfinished else { return false }
+                    guard case .redo(let bytes) = $0.order.change else {
+                        return kind != .cancel && $0.order.kind == .cancel
+                    }
+                    return try kind == .cancel
+                        && (holder.id == batch.id
+                            || RedoParameters(Ocr_V1_RedoRequest(serializedBytes: bytes)).name(of: holder)
+                                == batch.id.name)
+                }.map(\.record.retired)
+            if !withdrawn.isEmpty { try await changes.announce(withdrawn, in: holder.id) }
+        }
     }
 
-    /// Whether an order is still open after its batch's watches have had some time to scan.
+    /// Waits some time until an order covers no watch any more, so that it does not catch files that arrive after its
+    /// command. Returns whether it still covers something.
     func outlastsScans(_ id: UInt64, in batch: BatchID) async throws -> Bool {
-        let end: ContinuousClock.Instant =
-            .now + (sinks.watches(of: batch).contains(where: \.isRunning) ? Self.orderScanTimeout : .zero)
-        while try await changes.submissions(of: batch)[id]?.state == .open {
-            guard .now < end else { return true }
+        let end: ContinuousClock.Instant = .now + Self.orderScanTimeout * 2
+        while let record = try await changes.submissions(of: batch)[id], record.state == .open,
+            let order = JobOrder(record)
+        {
+            guard .now < end, !watches(coveredBy: order, in: batch).isEmpty else { return !order.covers.isEmpty }
             try await Task.sleep(for: Self.orderPollInterval)
         }
         return false
+    }
+
+    /// The running watches that an order covers, each with the IDs by which it does.
+    private func watches(coveredBy order: JobOrder, in batch: BatchID) -> [WatchRecords] {
+        let all: [Watch] = sinks.watches(of: batch)
+        return all.filter(\.isRunning).map { WatchRecords($0, among: all) }
+            .filter { $0.coveredIDs.contains(where: order.covers.contains) }
     }
 
     /// Stores the record of a submission that begins, and opens the sink.
@@ -93,12 +106,14 @@ extension Admissions {
     }
 
     /// The next runs of the orders that cover some submissions which are being repeated. A cancellation stops covering them,
-    /// because the user wants their files after all.
+    /// because the user wants their files after all. The others stop covering one that had finished.
     func orders(resumedBy ids: [UInt64], in batch: BatchID) async throws -> [SubmissionRecord] {
-        JobOrder.all(in: try await changes.submissions(of: batch)).compactMap {
+        let stored: [UInt64: SubmissionRecord] = try await changes.submissions(of: batch)
+        return JobOrder.all(in: stored).compactMap {
             var (earlier, order): (SubmissionRecord, JobOrder) = $0
             guard earlier.isUnfinished, order.covers.contains(where: ids.contains) else { return nil }
-            if order.kind == .cancel { order.covers.removeAll(where: ids.contains) }
+            let isCancellation: Bool = order.kind == .cancel
+            order.covers.removeAll { ids.contains($0) && (isCancellation || stored[$0]?.state == .finished) }
             var next: SubmissionRecord = changes.nextRun(earlier.id, after: earlier, kind: .listing)
             (next.command, next.cursor) = (earlier.command, order.bytes)
             return next
@@ -109,18 +124,20 @@ extension Admissions {
 
     /// Applies the orders that cover a submission to the new and changed files of a chunk, before it is admitted.
     ///
+    /// - Parameter resumed: the jobs that the sink had been given before.
     /// - Returns: what must run after the chunk's commit.
-    func obeyOrders(_ entries: inout [Submission], of submission: UInt64, in batch: Batch) async throws
-        -> @Sendable () async throws -> Void
+    func obeyOrders(_ entries: inout [Submission], of submission: UInt64, in batch: Batch, resumed: Set<JobKey>)
+        async throws -> @Sendable () async throws -> Void
     {
         let before = JobOrder.all(in: try await changes.submissions(of: batch.id))
         // A cancellation that a sink has passed on is older than every submission of this cluster.
         let inForce: [JobOrder] = before.filter { record, order in
-            record.isUnfinished && order.kind != nil && order.covers.contains(submission)
-                && (order.kind != .cancel || record.run > 0)
+            guard record.isUnfinished else { return false }
+            guard order.kind != nil else { return !order.covers.contains(submission) && submission != BatchRepair.id }
+            return order.covers.contains(submission) && (order.kind != .cancel || record.run > 0)
         }.map(\.order)
         let keys: [JobKey] = entries.map(\.key)
-        if !inForce.isEmpty { entries = try await apply(inForce, to: entries, in: batch) }
+        if !inForce.isEmpty { entries = try await apply(inForce, to: entries, in: batch, resumed: resumed) }
         return { [self] in
             let late: [ClusterModel.Operation.Kind] = JobOrder.all(in: try await changes.submissions(of: batch.id))
                 .filter { record, order in
@@ -140,10 +157,12 @@ extension Admissions {
     }
 
     private static let unansweredOrder = OperationError(
-        "some shards did not respond, so a cancel or relabel could not be applied to new jobs",
+        "some shards did not respond, so a cancel, relabel or redo could not be applied to new jobs",
         hint: "repeat both commands", kind: .incomplete, code: "incomplete")
 
-    private func apply(_ orders: [JobOrder], to entries: [Submission], in batch: Batch) async throws -> [Submission] {
+    private func apply(_ orders: [JobOrder], to entries: [Submission], in batch: Batch, resumed: Set<JobKey>)
+        async throws -> [Submission]
+    {
         let (known, missing) = try await questions.details(of: entries.map(\.key))
         guard missing.isEmpty else { throw Self.unansweredOrder }
         return entries.map { entry in
@@ -161,7 +180,8 @@ extension Admissions {
                 return entry
             }
             let fresh = Submission(key: entry.key, specification: entry.specification, fileEpoch: epoch)
-            let ordered: Submission = orders.reduce(fresh) { $1.applied(to: $0) }
+            let ordered: Submission = orders.filter { $0.kind != nil || !resumed.contains(entry.key) }
+                .reduce(fresh) { $1.applied(to: $0) }
             return ordered == fresh ? entry : ordered
         }
     }
@@ -169,15 +189,16 @@ extension Admissions {
     // MARK: Settling
 
     /// Runs an order that this node owns until the evidence settles it.
-    func runOrder(_ start: SubmissionRecord, in id: BatchID) async throws {
+    func runOrder(_ given: SubmissionRecord, in id: BatchID) async throws {
         guard let batch = try await own.batches(named: nil).first(where: { $0.id == id }) else { return }
+        let start: SubmissionRecord = try await afterScans(given, in: id)
         var record: SubmissionRecord = start
         (record.state, record.kind) = (.interrupted, .client)
         guard let order = JobOrder(start) else { return try await changes.announce(record, in: id) }
         let isInherited: Bool = start.run == 0
         switch order.change {
         case .cancel, .relabel:
-            if order.covers.isEmpty || isInherited && order.kind == .cancel {
+            if JobOrder(given)?.covers.isEmpty == true || isInherited && order.kind == .cancel {
                 return try await changes.announce(start.retired, in: id)
             }
             if try await awaitEnd(of: order, in: id) { record = start.retired }
@@ -198,6 +219,8 @@ extension Admissions {
             guard try await awaitEnd(of: order, in: id) else { break }
             do {
                 var pass = try await SecondPass(of: batch, request, self)
+                let latest: Int = JobOrder.all(in: try await changes.submissions(of: id)).last?.order.number ?? .min
+                pass.laterOrders = order.number...max(order.number, latest)
                 try await pass.select { _ in }
                 guard pass.progress.unanswered == 0 else { throw Self.unansweredOrder }
                 if pass.progress.skipped == 0 { record.state = .finished }
@@ -208,25 +231,42 @@ extension Admissions {
         try await changes.announce(record, in: id)
     }
 
+    /// Has the watches that an order covers submit what their sources hold, and stores the order without them.
+    private func afterScans(_ start: SubmissionRecord, in batch: BatchID) async throws -> SubmissionRecord {
+        guard var order = JobOrder(start) else { return start }
+        var (begin, isScanned): (ContinuousClock.Instant, Bool) = (.now, false)
+        while case let covered = watches(coveredBy: order, in: batch), !covered.isEmpty {
+            if !isScanned, try await questions.scan(covered.map(\.watch)) { (begin, isScanned) = (.now, true) }
+            let (survey, ids): (ClusterSurvey, [UInt64]) = (try await questions.survey(), covered.flatMap(\.coveredIDs))
+            let isIdle: Bool = !survey.submissions[batch, default: []].contains {
+                $0.isUnfinished && ids.contains($0.id)
+            }
+            let isDue: Bool = .now - begin >= Self.orderScanTimeout
+            // A failing watch may recover at any time, and a cancellation must not catch all that has arrived by then.
+            if isScanned ? isIdle || isDue : isDue && order.kind == .cancel {
+                order.covers.removeAll(where: ids.contains)
+                var record: SubmissionRecord = start
+                (record.step, record.cursor) = (start.step + 1, order.bytes)
+                try await changes.announce(record, in: batch)
+                return record
+            }
+            try await Task.sleep(
+                for: WaitInterval.pause(nodeCount: survey.nodes.count, waited: .now - begin, remaining: nil))
+        }
+        return start
+    }
+
     /// Waits until what an order covers has ended and, for a second pass, has its first results.
     ///
     /// - Returns: false if some of it was interrupted.
     private func awaitEnd(of order: JobOrder, in batch: BatchID) async throws -> Bool {
         let begin: ContinuousClock.Instant = .now
-        var isScanned: Bool = false
         while true {
-            if !isScanned {
-                let watches: [Watch] = sinks.watches(of: batch).filter { order.covers.contains($0.id.bits.high) }
-                isScanned = try await questions.scan(watches)
-            }
             let survey: ClusterSurvey = try await questions.survey()
-            // One stuck file keeps a watch unfinished or failing, and a cancellation would then catch all that arrives later.
-            let sparesWatches: Bool = order.kind == .cancel && .now - begin >= Self.orderScanTimeout
             let unfinished: [SubmissionRecord] = survey.submissions[batch, default: []].filter {
-                $0.isUnfinished && order.covers.contains($0.id) && !($0.isWatch && sparesWatches)
+                $0.isUnfinished && order.covers.contains($0.id)
             }
-            let isActive: Bool = unfinished.contains { $0.isActive(ownerBoot: survey.boots[$0.owner]) }
-            if isScanned || sparesWatches, !isActive {
+            if !unfinished.contains(where: { $0.isActive(ownerBoot: survey.boots[$0.owner]) }) {
                 guard unfinished.isEmpty, order.kind == nil else { return unfinished.isEmpty }
                 let isRepairing: Bool = survey.repairs[batch].map { $0.stage != .exhausted } ?? false
                 if survey.coversAllShards, survey.counts[batch]?.pending ?? 0 == 0, !isRepairing { return true }

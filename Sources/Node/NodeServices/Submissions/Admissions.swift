@@ -157,7 +157,8 @@ package struct Admissions: ClusterUser {
         } else if submissions.isEmpty {
             answer.told.note(Admission())
         } else {
-            answer.applyLateOrders = try await obeyOrders(&submissions, of: submission, in: batch)
+            answer.applyLateOrders = try await obeyOrders(
+                &submissions, of: submission, in: batch, resumed: adopted.knownKeys)
             for index in submissions.indices { submissions[index].holdsDrain = holdsDrain }
             answer.reply = loop.enqueue { .submit($0, submissions) }
             guard submissions.contains(where: \.keepsOtherOrigin) else { return answer }

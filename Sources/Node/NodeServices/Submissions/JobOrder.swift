@@ -1,7 +1,8 @@
 // A `cancel`, `relabel` or `redo` as a record of its batch's inventory (docs/internals/completeness.md#requests).
 //
 // These commands mean every file that the batch had been given, including those that are not jobs yet. An order therefore names
-// the submissions and watches that were running when it was accepted, and stays in force until they have ended.
+// the submissions that were running when it was accepted, and stays in force until they have ended. It names a watch only
+// until that has made a scan. A `redo` selects at its end, so it marks the files that it does not cover by their epochs.
 //
 //     open ──all that it covers has finished, and a redo has selected its jobs──▶ finished
 //      │ ▲
@@ -45,7 +46,8 @@ struct JobOrder: Codable, Sendable {
     /// The cursor of its record.
     var bytes: [UInt8] { (try? JSONEncoder().encode(self)).map { Array($0) } ?? [] }
 
-    /// A job that does not exist yet, as this order leaves it. No worker may see it in any other state.
+    /// A job that does not exist yet, as this order leaves it. No worker may see it in any other state. A `redo` is applied
+    /// to the jobs that it does not cover.
     func applied(to entry: Submission) -> Submission {
         var job: JobSpecification = entry.specification
         var epoch: UInt32 = entry.fileEpoch
@@ -57,7 +59,7 @@ struct JobOrder: Codable, Sendable {
                 PathPattern(Array(pattern), brackets: .literal).matches(job.source.bytes)
             else { return entry }
             (job.language, epoch, isCancelled) = (language, NextEpoch.relabel(to: language, after: epoch), false)
-        case .redo: return entry
+        case .redo: epoch = NextEpoch.arrival(afterOrder: number, in: epoch)
         }
         let cancelled = Record(key: entry.key, specification: job, epoch: epoch, outcome: .cancelled)
         return Submission(
