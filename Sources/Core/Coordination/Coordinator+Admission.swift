@@ -250,7 +250,11 @@ extension Coordinator {
                     }
                     continue
                 }
-                if entry.keepsOtherOrigin, Self.isFromElsewhere(existing, than: entry.specification) {
+                if entry.keepsOtherOrigin,
+                    existing.specification.mayBeFromElsewhere(
+                        than: entry.specification.fingerprint, origin: entry.specification.origin,
+                        sender: entry.specification.sender, hasFailure: existing.outcome == .failed)
+                {
                     admission.known += 1
                     admission.otherOrigin += 1
                     continue
@@ -299,14 +303,6 @@ extension Coordinator {
             let then = restored.specification.fingerprint
         else { return false }
         return now.isOther(than: then) && now.modifiedNanoseconds > then.modifiedNanoseconds
-    }
-
-    /// Whether a job may be that of another machine's file with the same path.
-    private static func isFromElsewhere(_ existing: Record, than submitted: JobSpecification) -> Bool {
-        let known: JobSpecification = existing.specification
-        guard known.fingerprint != submitted.fingerprint, known.fingerprint != nil || existing.outcome == .failed
-        else { return false }
-        return known.origin != submitted.origin || known.sender != nil && known.sender != submitted.sender
     }
 
     /// The signature that a known job has after a submission: a new one replaces it, and none leaves it. An upload keeps

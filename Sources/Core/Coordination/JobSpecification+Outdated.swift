@@ -17,6 +17,16 @@ extension JobSpecification {
             && (present.modifiedNanoseconds == 0 || present.modifiedNanoseconds / 1_000_000_000 >= createdSeconds)
     }
 
+    /// Whether the job may be that of another machine's file with the same path as a submitted one.
+    ///
+    /// - Parameter hasFailure: whether the job has ended without a result. A rejected input has no version.
+    package func mayBeFromElsewhere(
+        than file: SourceFingerprint?, origin: NodeID?, sender: String?, hasFailure: Bool
+    ) -> Bool {
+        guard fingerprint != file, fingerprint != nil || hasFailure else { return false }
+        return self.origin != origin || self.sender != nil && self.sender != sender
+    }
+
     /// The machine that has uploaded the file; nil for other files and for uploads of release 0.4.0 and earlier.
     ///
     /// An upload has no URL to sign, so this takes that field, which every release stores and replicates.

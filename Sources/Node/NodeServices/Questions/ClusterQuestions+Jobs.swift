@@ -13,15 +13,43 @@ import Synchronization
 import Transport
 import Wire
 
-extension ClusterQuestions: JobQueries {
-    package func allBatches() async throws -> BatchList { BatchList(try await batches(Ocr_V1_BatchesRequest())) }
-
-    package func isSuperseded(_ line: JobLine, in batch: String) async throws -> Bool {
-        try await current([line]).isEmpty
+extension ClusterQuestions {
+    /// Judges the files of a batch, or of all (nil), whose wait has ended with `progress`.
+    func verdict(onFilesOf batch: String?, after progress: WaitProgress) async throws -> BatchVerdict {
+        let all = BatchList(try await self.batches(Ocr_V1_BatchesRequest()))
+        let batches: [BatchDetail] = batch.flatMap(all.batch(named:)).map { [$0] } ?? all.batches
+        let result = Mutex(BatchVerdict())
+        if batches.contains(where: { $0.counts.damaged ?? 0 > 0 || $0.counts.mayHaveSplitFiles }) {
+            try await list(Ocr_V1_JobsRequest(JobQuery(batch: batch, state: .damaged))) { line in
+                result.withLock { $0.add(damaged: JobLine(line).part) }
+            }
+        }
+        var files: BatchVerdict = result.withLock { $0 }
+        for (state, count) in [(JobQuery.State.failed, progress.failed), (.cancelled, progress.cancelled)]
+        where count > 0 && files.verdict.hasAllText {
+            if try await !areHarmless(JobQuery(batch: batch, state: state), count: count) {
+                files.verdict = .lacksPages
+            }
+        }
+        return files
     }
 
-    package func list(_ query: JobQuery, to send: @escaping @Sendable (JobLine) async throws -> Void) async throws {
-        try await list(Ocr_V1_JobsRequest(query)) { try await send(JobLine($0)) }
+    /// Whether all `count` jobs of a list are withdrawn or superseded. Stops at the first that is neither.
+    private func areHarmless(_ query: JobQuery, count: UInt64) async throws -> Bool {
+        let seen = Mutex<(harmless: UInt64, hasLoss: Bool)>((0, false))
+        do {
+            try await list(Ocr_V1_JobsRequest(query)) { message in
+                let line = JobLine(message)
+                if line.part.verdict != .whole, try await !current([line]).isEmpty {
+                    seen.withLock { $0.hasLoss = true }
+                    throw CancellationError()
+                }
+                seen.withLock { $0.harmless += 1 }
+            }
+        } catch  where seen.withLock({ $0.hasLoss }) {
+            return false
+        }
+        return seen.withLock { $0.harmless } >= count
     }
 
     /// The jobs that are asked for, those of one node after the other.

@@ -80,7 +80,7 @@ extension ClusterQuestions {
             }
             if progress.finished, request.wantsFiles {
                 // A message of its own: this may take long, and a poll must not report the batch as running meanwhile.
-                let files: BatchVerdict = try await .of(name, after: WaitProgress(progress), asking: self)
+                let files: BatchVerdict = try await self.verdict(onFilesOf: name, after: WaitProgress(progress))
                 // A job that `retry` has restarted meanwhile is in no list of damaged jobs.
                 guard try await haveSameCounts(batches, as: survey) else { continue }
                 var closing = Ocr_V1_WaitProgress()

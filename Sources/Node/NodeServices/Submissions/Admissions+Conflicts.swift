@@ -48,8 +48,8 @@ extension Admissions {
         var clashes: [SourceReference: PathClash] = [:]
         for file in files {
             guard let job = jobs[file.source], case let known = job.specification,
-                known.origin != origin || known.sender != nil && known.sender != sender,
-                known.fingerprint != file.fingerprint, known.fingerprint != nil || job.part.failure != nil
+                known.mayBeFromElsewhere(
+                    than: file.fingerprint, origin: origin, sender: sender, hasFailure: job.part.failure != nil)
             else { continue }
             clashes[file.source] = .newVersion
             if job.part.outcome == .cancelled, job.part.failure?.isDismissed != true { continue }
