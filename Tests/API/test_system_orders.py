@@ -14,6 +14,7 @@ from api_nodes import BINARY, ENVIRONMENT, LIMIT_SECONDS, SCAN, APITest, Node, c
 
 PREFIX = "s3://archive/scans/"
 BATCH = ("--batch", "b")
+REDO = ("redo", *BATCH, "--below", "90", "--language", "eng")
 
 
 class Bucket:
@@ -42,6 +43,7 @@ class Bucket:
 
         port = start_server(Handler, test.addCleanup)
         self.configuration = f'[s3]\nendpoint = "http://127.0.0.1:{port}"\nanonymous = true\n'
+        self.configuration += '[api]\nsources = ["s3://archive"]\n'
 
     def answer(self, target: str) -> tuple[int, bytes]:
         path, _, text = target.partition("?")
@@ -50,6 +52,8 @@ class Bucket:
             return 403, b"<Error><Code>AccessDenied</Code></Error>"
         if not path.startswith("/archive"):
             return 404, b"<Error><Code>NoSuchBucket</Code></Error>"
+        if "cold" in path:
+            return 403, b"<Error><Code>InvalidObjectState</Code></Error>"
         if "list-type" not in query:
             return 200, SCAN
         after = query.get("continuation-token") or query.get("start-after") or ""
@@ -138,15 +142,50 @@ class Orders(APITest):
     def test_redo_covers_unfinished_jobs_and_the_rest_of_a_listing(self) -> None:
         self.node.run("pause")
         self.hold_listing("--language", "heb")
-        self.node.run("redo", *BATCH, "--below", "90", "--language", "eng")
+        self.node.run(*REDO)
         self.node.run("resume")
         self.bucket.is_open.set()
         self.assertEqual(self.languages(), ["eng"] * 4)
 
+    def test_redo_spares_later_submissions_and_says_that_it_will_select_more(self) -> None:
+        self.node.run("pause")
+        self.hold_listing("--language", "heb")
+        redo = command(*REDO, "--data-dir", self.node.data, cwd=self.node.folder)
+        self.bucket.keys.append("t/1.gif")
+        self.node.run("submit", "s3://archive/t/", *BATCH)
+        self.node.run("resume")
+        self.bucket.is_open.set()
+        self.assertEqual(self.languages(), ["eng"] * 4 + ["heb"])
+        self.assertIn("has 2 unfinished jobs and is still being submitted", redo.stderr)
+        self.node.run(*REDO)
+        self.assertEqual(self.languages(), ["eng"] * 5)
+
+    def test_redo_takes_unfinished_jobs_but_no_later_ones_on_the_next_cluster_too(self) -> None:
+        submit = ("submit", PREFIX, *BATCH, *self.sink, "--language", "heb")
+        self.node.run("pause")
+        self.node.run(*submit)
+        self.node.run(*REDO)
+        self.bucket.keys.append("scans/7.gif")
+        self.node.run(*submit)
+        self.replace_node()
+        self.node.run(*submit)
+        self.assertEqual(self.languages(), ["eng"] * 4 + ["heb"])
+
+    def test_redo_covers_one_scan_of_a_watch(self) -> None:
+        self.node.run("pause")
+        self.node.run("submit", "--watch", PREFIX, *BATCH, "--interval", "1h", "--language", "heb")
+        self.bucket.keys.append("scans/7.gif")
+        self.node.run(*REDO)
+        self.bucket.keys.append("scans/8.gif")
+        self.node.run("submit", "--watch", PREFIX, *BATCH, "--interval", "1h", "--language", "heb")
+        until("the later file is a job", lambda: self.work()["total"] == 6)
+        self.node.run("resume")
+        self.assertEqual(self.languages(), ["eng"] * 5 + ["heb"])
+
     def test_a_removed_second_pass_does_not_come_back(self) -> None:
         self.hold_listing("--language", "heb")
         until("the first results exist", lambda: self.work()["done"] == 2)
-        self.node.run("redo", *BATCH, "--below", "90", "--language", "eng")
+        self.node.run(*REDO)
         self.node.run("batch", "rm", "b.redo-eng", "--yes")
         self.bucket.is_open.set()
         self.node.run("wait", *BATCH)
@@ -167,7 +206,7 @@ class Orders(APITest):
         self.node.run(*submit)
         self.node.run("wait", *BATCH)
         self.node.run("pause")
-        self.node.run("redo", *BATCH, "--below", "90", "--language", "eng")
+        self.node.run(*REDO)
         self.replace_node()
         self.node.run(*submit)
         self.assertEqual(self.languages(), ["eng"] * 4)
@@ -196,6 +235,22 @@ class Orders(APITest):
         self.assertNotEqual(self.status_of("submit", "--manifest", "list.csv", *BATCH), 0)
         self.node.run("submit", PREFIX, *BATCH)
         self.node.run("wait", *BATCH)
+
+    def test_the_api_refuses_an_empty_prefix_unless_it_is_one_source_of_several(self) -> None:
+        def post(*sources: str) -> Any:
+            return self.node.call("POST", "/v1/batches", json={"batch": "b", "sources": sources})
+
+        self.assert_problem(post("s3://archive/scnas/"), 422, "no object has this prefix")
+        self.assertEqual(self.node.json("GET", "/v1/batches")["items"], [])
+        self.assertEqual(post(PREFIX, "s3://archive/scnas/").json()["failed"], 1)
+
+    def test_an_archived_object_is_a_job_only_if_it_is_named_like_an_image(self) -> None:
+        self.bucket.keys += ["scans/cold.docx", "scans/cold"]
+        self.node.run("submit", PREFIX, *BATCH)
+        self.assertEqual(self.work()["total"], 4)
+        self.bucket.keys.append("scans/cold.gif")
+        self.node.run("submit", PREFIX, *BATCH)
+        self.assertEqual((self.status_of("wait", *BATCH), self.work()["failed"]), (1, 1))
 
     def test_a_list_that_is_cut_before_its_first_line_stays_unfinished(self) -> None:
         submit = self.begin("submit", "-", *BATCH)

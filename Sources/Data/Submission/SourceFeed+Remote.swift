@@ -74,7 +74,7 @@ extension SourceFeed {
             hasObjects[index] = true
             let prefix: SourceReference = prefixes[index]
             guard let item = Self.item(for: object, below: prefix, rules: rules, filter: filter) else { return true }
-            if case .entry = item, object.storageClass.isArchived { archivedCount += 1 }
+            if case .entry = item, item.unidentified == nil, object.storageClass.isArchived { archivedCount += 1 }
             goesOn = body(item)
             return goesOn
         }

@@ -48,7 +48,8 @@ package enum FeedItem: Hashable, Sendable {
         guard let source = unidentified, let reason = start.flatMap({ SkipReason.of(source.bytes, start: $0) }) else {
             return self
         }
-        return .skipped(source: source, reason: reason)
+        // Only the name tells what an archived object is.
+        return .skipped(source: source, reason: start == [] ? SkipReason.noImageName : reason)
     }
 
     /// The input that becomes a job, if any.

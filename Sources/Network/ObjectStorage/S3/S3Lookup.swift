@@ -64,14 +64,14 @@ extension S3Client {
             first.with(key: Array(common.utf8)), startAfter: before.count > common.utf8.count ? before : nil)
     }
 
-    /// Enough of the first bytes of each object or URL to tell its format: none of one that is missing, and nil for one that
-    /// its server refuses. Throws during an outage.
+    /// Enough of the first bytes of each object or URL to tell its format: none of one that is missing or archived, and nil
+    /// for one that its server refuses. Throws during an outage.
     package func beginnings(of sources: [SourceReference]) async throws(StoreError) -> [[UInt8]?] {
         do {
             return try await sources.concurrentMap(limit: Self.lookupConcurrency) { source in
                 do throws(StoreError) { return try await self.beginning(of: source) } catch {
                     guard error.concernsObject else { throw error }
-                    return error.kind == .missing ? [] : nil
+                    return error.kind == .missing || error.reply?.code == "InvalidObjectState" ? [] : nil
                 }
             }
         } catch {
@@ -90,7 +90,7 @@ extension S3Client {
     }
 
     /// The version of an object and its first bytes, with one request.
-    private func beginning(of object: S3Location, count: Int) async throws(StoreError) -> (
+    package func beginning(of object: S3Location, count: Int) async throws(StoreError) -> (
         version: SourceFingerprint?, bytes: [UInt8]
     ) {
         var run = RetryRun(client.options.retry)

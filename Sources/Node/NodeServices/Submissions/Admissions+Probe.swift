@@ -41,7 +41,8 @@ extension Admissions {
             }
         }
         // `run` reports what is missing by itself, and a missing file becomes a failed job, as it does in a list.
-        guard !header.recipe.hasManifest, !header.recipe.isList, !header.exactOptions, let first = named.first,
+        guard !header.recipe.hasManifest, !header.recipe.isList, !header.exactOptions || header.isWholeAPIRequest,
+            let first = named.first,
             named.count <= SourceAccess.sampleCount, !named.contains(where: { ImageFormat.hasExtension($0.bytes) })
         else { return found }
         absentCount += await BlockingQueue("source-access").run { named.count(where: SourceAccess.isMissingFolder) }
