@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import os
+import shutil
 import signal
 import stat
 import subprocess
@@ -89,6 +91,33 @@ class Search(DocumentTest):
         self.assertEqual(self.found(), (2, []))
         self.assertEqual(self.found("--from", self.sink, query="barrel"), (2, []))
 
+    def test_a_pending_rerun_does_not_hide_a_lost_segment(self) -> None:
+        (segment,) = self.deliver("a.pdf", typeset("anchor"))
+        self.deliver("b.pdf", typeset("barrel"))
+        self.ocr("pause")
+        self.addCleanup(self.ocr, "resume")
+        self.ocr("submit", self.write("b.pdf", typeset("cargo")), *self.batch)
+        # A batch that has never finished has none.
+        (self.sink / self.batch[1] / "inventory.json").unlink()
+        self.assertEqual(self.found(), (0, ["a.pdf 1 anchor"]))
+        segment.unlink()
+        self.assertEqual(self.found(), (2, []))
+        self.ocr("batch", "rm", self.batch[1], "--yes")
+
+    def test_an_owed_pdf_does_not_hide_a_lost_segment(self) -> None:
+        submit = ("submit", "--sink", str(self.sink), "--outputs", "pdf-layer", *self.batch)
+        self.ocr(*submit, self.write("a.pdf", typeset("anchor")))
+        self.addCleanup(self.ocr, "batch", "rm", self.batch[1], "--yes")
+        self.ocr("wait", *self.batch)
+        (segment,) = self.sink.glob("*/*.jsonl.zst")
+        # A broken link in the way of its folder keeps the PDF owed.
+        (self.sink / f"{self.batch[1]}/pdf{self.folder}/box").symlink_to("missing")
+        self.ocr(*submit, self.write("box/b.pdf", typeset("barrel")))
+        until("the sink has the text", lambda: len(list(self.sink.glob("*/*.jsonl.zst"))) == 2)
+        self.assertEqual(self.found(), (0, ["a.pdf 1 anchor", "b.pdf 1 barrel"]))
+        segment.unlink()
+        self.assertEqual(self.found(), (2, ["b.pdf 1 barrel"]))
+
     def test_an_undelivered_result_is_found_once_and_replaces_the_delivered_one(self) -> None:
         self.deliver("a.pdf", typeset("anchor"))
         self.ocr("pause")
@@ -136,18 +165,62 @@ class Search(DocumentTest):
         self.assertEqual(self.found("--from", "out"), (0, ["b.pdf 1 cargo"]))
         self.assertEqual(len(list((self.folder / "out/.ocr-text").iterdir())), 1)
 
-    def test_the_folder_of_an_interrupted_run_is_incomplete(self) -> None:
-        self.write("scans/a.pdf", typeset("anchor"))
+    def test_output_folders_and_sinks_are_found_at_any_depth(self) -> None:
+        self.deliver("c.pdf", typeset("cargo"))
+        self.ocr("run", self.write("a.pdf", typeset("anchor")), "--to", "all/out")
+        self.assertEqual(self.found("--from", "all/out"), (0, ["a.pdf 1 anchor"]))
+        self.ocr("run", self.write("b.pdf", typeset("barrel")), "--to", "all/out/1914/letters")
+        self.assertEqual(self.found("--from", "all/out"), (0, ["a.pdf 1 anchor", "b.pdf 1 barrel"]))
+        shutil.copytree(self.sink, self.folder / "all/sink")
+        self.assertEqual(self.found("--from", "all"), (0, ["a.pdf 1 anchor", "b.pdf 1 barrel", "c.pdf 1 cargo"]))
+        (self.folder / "all/out/1914/letters/b.pdf.txt").unlink()
+        self.assertEqual(self.found("--from", "all/out"), (2, ["a.pdf 1 anchor"]))
+
+    def test_a_repeated_search_notices_every_change_of_a_text(self) -> None:
+        self.write("scans/box/a.pdf", typeset("anchor"))
         self.ocr("run", "scans", "--to", "out")
-        self.write("scans/b.pdf", typeset("barrel"))
+        box, moved = self.folder / "out/box", self.folder / "moved"
+
+        def edit(word: str) -> None:
+            """Keeps the size and the modification time."""
+            text = box / "a.pdf.txt"
+            before = text.stat()
+            text.write_bytes(word.encode().ljust(before.st_size))
+            os.utime(text, ns=(before.st_atime_ns, before.st_mtime_ns))
+
+        self.assertEqual([self.found("--from", "out") for _ in range(2)], [(0, ["a.pdf 1 anchor"])] * 2)
+        edit("barrel")
+        self.assertEqual(self.found("--from", "out"), (0, ["a.pdf 1 barrel"]))
+        box.rename(self.folder / "out/renamed")
+        self.assertEqual(self.found("--from", "out"), (2, []))
+        (self.folder / "out/renamed").rename(moved)
+        box.symlink_to(moved)
+        self.assertEqual(self.found("--from", "out"), (0, ["a.pdf 1 barrel"]))
+        edit("cargo")
+        self.assertEqual(self.found("--from", "out"), (0, ["a.pdf 1 cargo"]))
+
+    def interrupt_run(self, source: str) -> None:
         self.ocr("pause")
         self.addCleanup(self.ocr, "resume")
-        arguments = [BINARY, "run", "scans", "--to", "out", "--data-dir", str(self.node.data)]
+        arguments = [BINARY, "run", source, "--to", "out", "--data-dir", str(self.node.data)]
         with subprocess.Popen(arguments, cwd=self.folder, env=ENVIRONMENT, stderr=subprocess.DEVNULL) as run:
             self.addCleanup(run.kill)
-            until("the run has opened the folder", (self.folder / "out/.ocr-unfinished/text").exists)
+            until("the run has a job", lambda: json.loads(self.ocr("status", "--json").stdout)["work"]["pending"])
             run.send_signal(signal.SIGINT)
-        self.assertEqual(self.found("--from", "out"), (2, ["a.pdf 1 anchor"]))
         self.ocr("resume")
+
+    def test_the_folder_of_an_interrupted_run_is_incomplete_until_its_sources_have_run(self) -> None:
+        self.write("scans/1/a.pdf", typeset("anchor"))
+        self.write("scans/2/b.pdf", typeset("barrel"))
+        self.interrupt_run("scans/2")
+        self.assertEqual(self.found("--from", "out"), (2, []))
+        for arguments in ["scans/1"], ["scans", "--exclude", "b.*"]:
+            self.ocr("run", *arguments, "--to", "out")
+            self.assertEqual(self.found("--from", "out"), (2, ["a.pdf 1 anchor"]))
         self.ocr("run", "scans", "--to", "out")
         self.assertEqual(self.found("--from", "out"), (0, ["a.pdf 1 anchor", "b.pdf 1 barrel"]))
+
+    def test_a_refused_run_leaves_its_folder_complete(self) -> None:
+        self.ocr("run", self.write("a.pdf", typeset("anchor")), "--to", "out")
+        self.ocr("run", self.write("b.pdf", typeset("barrel")), "--to", "out", "--language", "xyz", status=3)
+        self.assertEqual(self.found("--from", "out"), (0, ["a.pdf 1 anchor"]))

@@ -4,20 +4,23 @@ from __future__ import annotations
 
 import json
 import os
+import random
 import shutil
 import sys
 from dataclasses import replace
+from email.message import Message
 from pathlib import Path
 from unittest import mock
+from urllib.parse import parse_qsl, urlsplit
 
-from api_nodes import ENVIRONMENT, ROOT, scratch
+from api_nodes import ENVIRONMENT, ROOT, command, scratch
 from declared_models import adapted, install
-from documents import WORDS, archive, typeset, words_of
+from documents import WORDS, archive, pdf, stream, typeset, words_of
 from inboxes import InboxTest
 
 sys.path.insert(0, str(ROOT / "scripts"))
 
-from fleet.store import BUCKET, Apply, ObjectStore, Reply, Request, Response
+from fleet.store import BUCKET, Apply, ObjectStore, Refusal, Reply, Request, Response
 
 PDFS = ("--outputs", "pdf-layer")
 DRY_RUN = ("drain", "--cluster", "--dry-run")
@@ -59,12 +62,12 @@ class Folder(InboxTest):
 
     def test_an_edited_pdf_is_copied_before_it_is_written_again(self) -> None:
         self.submit("--sink", self.sink, *PDFS)
-        pdf = self.pdf("anchor.png")
-        edited = pdf.read_bytes() + b"% signed\n%%EOF\n"
-        pdf.write_bytes(edited)
+        path = self.pdf("anchor.png")
+        edited = path.read_bytes() + b"% signed\n%%EOF\n"
+        path.write_bytes(edited)
         self.ocr("wait")
-        self.assertNotEqual(pdf.read_bytes(), edited)
-        self.assertEqual([copy.read_bytes() for copy in pdf.parent.glob(f"{pdf.name}~*")], [edited])
+        self.assertNotEqual(path.read_bytes(), edited)
+        self.assertEqual([copy.read_bytes() for copy in path.parent.glob(f"{path.name}~*")], [edited])
 
     def test_a_pdf_without_its_scan_is_missed_until_it_is_restored_or_given_up(self) -> None:
         self.submit("--sink", self.sink, *PDFS)
@@ -77,6 +80,22 @@ class Folder(InboxTest):
         self.pdf("anchor.png").unlink()
         self.ocr("batch", "accept", "b", "--yes")
         self.assertIn("PDF", self.ocr("wait", status=1))
+
+    def test_the_lost_pdf_of_an_upload_is_made_when_its_file_is_sent_again(self) -> None:
+        self.submit("--sink", self.sink, *PDFS)
+        self.add("barrel")
+        upload = ("submit", self.inbox / "barrel.png", "--batch", "b", "--server")
+        self.assertEqual(command(*upload, self.node.url, cwd=self.folder).returncode, 0)
+        self.ocr("wait")
+        # As a crowded spool does with finished uploads.
+        self.node.kill()
+        shutil.rmtree(self.node.data / "spool")
+        self.node = self.start("first")
+        self.pdf("barrel.png").unlink()
+        self.assertIn("has lost PDFs (1)", self.ocr("wait", status=2))
+        self.assertEqual(command(*upload, self.node.url, cwd=self.folder).returncode, 0)
+        self.ocr("wait")
+        self.assertEqual(words_of(self.pdf("barrel.png")), ["barrel"])
 
     def test_a_sink_without_receipts_gains_them_for_its_whole_objects(self) -> None:
         self.add("barrel")
@@ -116,6 +135,31 @@ class Folder(InboxTest):
         self.assertIn("not written for this sink", self.ocr("wait", status=2))
         os.unlink(copy)
         self.assertEqual(self.words(), ["barrel"])
+        self.node.run("stop")
+        self.node = self.start("resuming")
+        for command_line, status in (("submit", self.inbox, "--batch", "b", "--sink", sink), 3), (("wait",), 2):
+            shutil.copy(segment, copy)
+            self.assertIn("not written for this sink", self.ocr(*command_line, status=status))
+            os.unlink(copy)
+            self.submit("--sink", sink)
+        self.assertEqual(self.words(), ["barrel"])
+
+    def test_new_files_do_not_make_up_for_lost_ones_if_the_inventory_has_too_many_to_name(self) -> None:
+        self.submit("--sink", self.sink)
+        first = [*self.sink.glob("b/*.jsonl.zst"), *self.sink.glob("b/*.journal")]
+        (self.inbox / "anchor.png").unlink()
+        self.add("barrel")
+        self.submit()
+        self.node.run("stop")
+        inventory = json.loads((self.sink / "b/inventory.json").read_text())
+        inventory["listing"]["objects"] = ""
+        (self.sink / "b/inventory.json").write_text(json.dumps(inventory))
+        for path in first:
+            path.unlink()
+        self.add("cargo")
+        self.node = self.start("next")
+        self.ocr("submit", self.inbox, "--batch", "b", "--sink", self.sink)
+        self.assertIn("has lost files that it had", self.ocr("wait", status=2))
 
 
 class Bucket(InboxTest):
@@ -150,9 +194,10 @@ class Bucket(InboxTest):
         self.ocr("wait")
         self.assertEqual(self.node.final("/v1/batches/b")["state"], "succeeded")
         self.assertEqual(self.downloads(), [])
-        for command in [("status", "--why"), ("status", "--why"), DRY_RUN]:
-            self.ocr(*command)
-        self.assertEqual(self.downloads(), [self.segment] * 2)
+        for arguments in [("status", "--why"), ("status", "--why"), DRY_RUN]:
+            self.ocr(*arguments)
+        [document] = self.store.under("r/b/pdf/")
+        self.assertEqual(self.downloads(), [self.segment, document] * 2)
         self.store.rule = lambda request: (400, "KMS.DisabledException") if request.key == self.segment else None
         self.assertIn(self.segment, self.ocr(*DRY_RUN, status=2))
         self.store.rule = None
@@ -161,6 +206,47 @@ class Bucket(InboxTest):
         self.assertIn("has lost results", self.ocr(*DRY_RUN, status=3))
         self.assertEqual(self.words(), ["anchor"])
         self.ocr("drain", "--cluster")
+
+    def test_a_pdf_without_its_key_or_in_an_archive_tier_is_not_proved(self) -> None:
+        [document] = self.store.under("r/b/pdf/")
+        refusals: dict[str, Refusal] = {}
+        self.store.rule = lambda request: refusals.get(request.key)
+        for refusal in (400, "KMS.DisabledException"), (403, "InvalidObjectState"):
+            refusals[document] = refusal
+            self.assertIn(document, self.ocr(*DRY_RUN, status=2))
+        self.store.rule = None
+        self.ocr(*DRY_RUN)
+
+    def test_the_parts_that_a_dead_machine_has_left_of_a_pdf_are_removed(self) -> None:
+        key = f"r/b/pdf{self.inbox}/large.pdf.pdf"
+        uploads: dict[str, bytes] = {"dead": b"part"}
+        respond = self.store.respond
+
+        def with_parts(method: str, target: str, headers: Message, body: bytes) -> Reply:
+            upload = dict(parse_qsl(urlsplit(target).query)).get("uploadId", "")
+            if "uploads=" in target and method == "GET":
+                found = "".join(f"<Upload><Key>{key}</Key><UploadId>{name}</UploadId></Upload>" for name in uploads)
+                return Response(200, f"<ListMultipartUploadsResult>{found} </ListMultipartUploadsResult>".encode())
+            if "uploads=" in target:
+                uploads["own"] = b""
+                return Response(200, b"<R><UploadId>own</UploadId></R>")
+            if not upload:
+                return respond(method, target, headers, body)
+            if method == "PUT":
+                uploads[upload] += body
+                return Response(200, headers={"ETag": '"part"'})
+            content = uploads.pop(upload)
+            if method == "DELETE":
+                return Response(204)
+            self.store.put(key, content)
+            return Response(200, f"<R><ETag>{self.store.objects[key].tag}</ETag></R>".encode())
+
+        self.enterContext(mock.patch.object(self.store, "respond", with_parts))
+        filler = stream("", random.Random(1).randbytes(17 << 20))
+        text = "BT /F 14 Tf 12 44 Td (The register lists the cargo today) Tj ET"
+        (self.inbox / "large.pdf").write_bytes(pdf(text, filler, catalog="/Filler 5 0 R"))
+        self.submit()
+        self.assertEqual((len(self.store.objects[key].body) >> 20, uploads), (17, {}))
 
     def test_a_copy_with_another_tag_is_read_and_kept_but_an_archived_object_is_never_proved(self) -> None:
         objects = self.store.under("r/b/pdf/") | self.store.under(self.segment)

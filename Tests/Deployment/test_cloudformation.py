@@ -345,9 +345,10 @@ class StackTests(unittest.TestCase):
         self.wait(lambda: self.size() == (0, 0) or self.aws.launch_count > 2)
         self.assertEqual((self.aws.launch_count, len(self.aws.signals), self.uploaded_logs()), (2, 1, ""))
         self.assertIn("tesseract-ocr-eng tesseract-ocr-deu tesseract-ocr-osd", first.logs())
-        # Least privilege: the run needed every action that the role allows, except the one for failed uploads.
+        # Least privilege: the run needed every action that the role allows, except those for failed uploads.
         allowed = {action for item in self.aws.statements[INSTANCE_KEY] for action in as_list(item["Action"])}
-        self.assertEqual(self.aws.used, allowed - {"s3:AbortMultipartUpload", "kms:Decrypt", "kms:GenerateDataKey"})
+        uploads = {"s3:AbortMultipartUpload", "s3:ListBucketMultipartUploads"}
+        self.assertEqual(self.aws.used, allowed - uploads - {"kms:Decrypt", "kms:GenerateDataKey"})
         rows = self.export(first)
         self.assertEqual([row["source"] for row in rows], [f"s3://scans/{key}" for key in SCANS])
         truth = (ROOT / "Samples/truth/eng_notice.webp.txt").read_text().split()

@@ -198,6 +198,11 @@ Resources:
                 Resource:
                   - !Sub ["arn:${AWS::Partition}:s3:::${Bucket}", {Bucket: !Select [2, !Split [/, !Ref Source]]}]
                   - !Sub ["arn:${AWS::Partition}:s3:::${Bucket}", {Bucket: !Select [2, !Split [/, !Ref Sink]]}]
+              # Finds the parts that a reclaimed instance has left of a large PDF, so that they can be aborted.
+              - Sid: ListUploads
+                Effect: Allow
+                Action: s3:ListBucketMultipartUploads
+                Resource: !Sub ["arn:${AWS::Partition}:s3:::${Bucket}", {Bucket: !Select [2, !Split [/, !Ref Sink]]}]
               - Sid: ReadScansAndPackage
                 Effect: Allow
                 Action: s3:GetObject

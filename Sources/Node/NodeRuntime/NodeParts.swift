@@ -97,7 +97,7 @@ struct NodeParts: Sendable {
         let batchSinks = BatchSinks(
             questions: ClusterQuestions(own: answers), stores: options.stores,
             indexes: SinkIndexes(dataDirectory: options.dataDirectory, logger: logger),
-            mayRead: { engine.fallbackEngines.mayRead($0, by: $1) })
+            resolver: engine.sources.resolver, mayRead: { engine.fallbackEngines.mayRead($0, by: $1) })
         let service = AdminService(
             admissions: Admissions(sinks: batchSinks), drainControl: drainControl, resolver: engine.sources.resolver)
 
@@ -150,7 +150,7 @@ struct NodeParts: Sendable {
             indexesResults: options.indexesResults,
             mayWork: { loop.failing == nil && !parts.ending.departure.isUnderWay }, logger)
         let pdfWriter = SinkPDFWriter(
-            sinks: service.sinks, workers: options.workers, resolver: engine.sources.resolver, logger: logger)
+            sinks: service.sinks, workers: options.workers, logger: logger)
         return indexers + [
             // After the workers, so that an open page shows how they end.
             ShutdownStep { await parts.site?.closePort() },

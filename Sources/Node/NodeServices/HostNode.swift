@@ -7,6 +7,8 @@ import NodeEngine
 import NodeSupport
 import ObjectStorage
 import Reports
+import Results
+import Wire
 import WorkerPool
 
 /// The node in which a front end runs.
@@ -46,6 +48,14 @@ package struct HostNode: Sendable {
 
     /// A batch with its generation and profile, which job keys and workers need.
     package func batch(named name: String) async throws -> Batch { try await service.own.batch(named: name) }
+
+    /// Whether a batch must have a PDF of a file in its sink, and this node cannot read one there.
+    package func lacksPDF(of source: SourceReference, in batch: Batch) async -> Bool {
+        guard let sink = batch.sink, batch.profile.outputs.contains(.pdfLayer) else { return false }
+        let name: [[UInt8]] = SinkName.pdf(of: source, job: JobKeys.key(batch: batch.id, source: source, pages: .all))
+        let storage: (any SinkStorage)? = try? Sink.storage(sink, service.stores).child(batch.id.name)
+        return (try? await storage?.canRead(Array(name.joined(separator: "/".utf8)))) != true
+    }
 
     /// What a submission through this node may ask for.
     package func installedChoices() async throws -> (languages: [String], qualities: [Profile.Quality]) {

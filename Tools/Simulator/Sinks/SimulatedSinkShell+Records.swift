@@ -137,13 +137,8 @@ extension SimulatedSinkShell {
     ) {
         records { all, _ in
             let records: [Record] = all.filter { outcomes.isEmpty || outcomes.contains($0.outcome) }
-            let behind: [Record] = index.select(records, where: SinkReconciler.isBehind)
-            var differences = SinkDifferences()
-            (differences.lost, differences.behindCount) = (
-                index.select(records, where: SinkReconciler.isLost), behind.count
-            )
-            differences.diverged = index.select(records, where: SinkReconciler.hasDiverged).first?.specification.source
-            let sources: Set<SourceReference> = adopts ? Set(behind.map(\.specification.source)) : []
+            let differences: SinkDifferences = SinkReconciler.differences(of: records, states: index.jobs(of:))
+            let sources: Set<SourceReference> = adopts ? Set(differences.behind) : []
             restore(index.sources.filter(sources.contains), from: index) { next(differences) }
         }
     }

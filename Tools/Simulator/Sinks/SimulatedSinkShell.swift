@@ -121,7 +121,8 @@ struct SimulatedSinkShell {
         case .index: preconditionFailure("`step` keeps the index")
         // All batches of a world have the same options.
         case .agrees(_, _, _, let reply): answer(reply(true))
-        case .stillLost(let records, let reply): answer(reply(indexed.select(records, where: SinkReconciler.isLost)))
+        case .stillLost(let records, let reply):
+            answer(reply(SinkReconciler.differences(of: records, states: indexed.jobs(of:)).lost))
         case .remains(let inventory, let label, let reply):
             let hashes: Set<UInt32> = inventory.listing?.hashes ?? []
             send(.read("summaries")) {
@@ -273,12 +274,5 @@ struct SimulatedSinkShell {
             guard located.state == .proved else { return delegate(check, to: peers.dropFirst(), then: next) }
             if check == .locate { next(located) } else { remote.check(check, isForPeer: true, then: next) }
         }
-    }
-}
-
-extension SimulatedIndex {
-    /// The records for which a rule of `SinkReconciler` holds.
-    func select(_ records: [Record], where isWanted: (Record, [SinkEntry]) -> Bool) -> [Record] {
-        records.filter { isWanted($0, jobs(of: $0.specification.source)) }
     }
 }

@@ -120,7 +120,9 @@ extension SinkLifecycle {
                 state, ask(SinkRequest.readHeader).excluding(state.removed), check, after: nil, isRepeated: true, ask)
         }
         guard let totals else { return check == .export ? try provedForExport(inventory, ask) : proved }
-        if let refusal = stranger(in: totals, label, header.proof, state) { return refusal }
+        if let refusal = stranger(in: totals, label, header.proof, own: state.batch.allCreations.map(\.identity)) {
+            return .refuted(refusal.description, isFinal: true)
+        }
         if let difference = try reconcile(state, label, survey, totals, check, token: token, ask) {
             return difference
         }
@@ -238,7 +240,7 @@ extension SinkLifecycle {
             let isAll: Bool = differences.lost.count < SinkDifferences.lostLimit
             return try repeatLost(lost, isAll: isAll, state, check, token: token, ask)
         }
-        return !check.repairs && (!agrees || differences.behindCount > 0) ? restoring : nil
+        return !check.repairs && (!agrees || !differences.behind.isEmpty) ? restoring : nil
     }
 
     private func repeatLost(

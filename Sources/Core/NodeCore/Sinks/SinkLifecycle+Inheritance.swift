@@ -4,7 +4,7 @@
 // Totals cannot prove it either, because new work makes up for what is lost. The objects that the inventory lists are
 // therefore counted apart from all later ones.
 
-internal import ClusterModel
+package import ClusterModel
 
 extension SinkLifecycle {
     /// What the sink has lost since `closed` was written, and no job can bring back; nil if there is no such loss.
@@ -19,7 +19,7 @@ extension SinkLifecycle {
         var lacksLines: Bool = closed.jobs <= totals.counts.jobs && totals.epochs < closed.epochs ?? 0
         // Earlier releases record neither their identity nor their objects.
         let isForeign: Bool = closed.identity.map { $0 != state.batch.identity } ?? (label.resumed == true)
-        if isForeign || closed.listing != nil, closed.hasLostObjects(listing) {
+        if isForeign || closed.listing != nil, closed.hasLostObjects(listing) || isForeign && closed.isTooLongToList {
             let remains: SinkRemains = try ask { .remains(of: closed, label, $0) }
             let isCompleted: Bool? = closed.checksum.flatMap { UInt64($0, radix: 16) }
                 .map { remains.areCompleted(to: KeyTally(count: closed.jobs, checksum: $0)) }
@@ -30,4 +30,9 @@ extension SinkLifecycle {
         if lostCount > 0 { return ("files that it had when it was last complete (\(lostCount))", lostCount) }
         return lacksLines ? ("results that had replaced earlier ones", 1) : nil
     }
+}
+
+extension SinkInventory {
+    /// Whether it has too many segments to name them. Its objects are then those that the present cluster has not written.
+    package var isTooLongToList: Bool { listing.map { $0.segments > 0 && $0.hashes.isEmpty } ?? false }
 }

@@ -26,19 +26,21 @@ extension SinkLifecycle {
         return damaged
     }
 
-    /// Refuses a segment that was copied from another sink. A cluster that uses a sink either journals its jobs there, or
-    /// records in the label that it has resumed them.
-    func stranger(in totals: SinkTotals, _ label: SinkLabel, _ proof: SinkProof, _ state: SinkBatchState) -> Finding? {
-        let known: [String?] =
-            state.batch.allCreations.map(\.identity) + [proof.opening?.identity, proof.inventory?.identity]
-        let names: [String] = totals.unjournalled.filter { !known.contains($0.key) }.flatMap(\.value)
-        let proved: Set<UInt32> = names.isEmpty ? [] : proof.inventory?.listing?.hashes ?? []
-        guard label.resumed != true, let name = names.filter({ !proved.contains(SinkListing.hash($0)) }).min() else {
-            return nil
-        }
-        return .refuted(
-            "\(location)/\(name) was not written for this sink; move it away, or delete \(SinkLabel.name) to adopt its jobs",
-            isFinal: true)
+    /// The error for a segment that was copied from another sink. A cluster that uses a sink either journals its jobs there,
+    /// or records in the label that it has resumed them. In both cases it opens the sink first.
+    ///
+    /// - Parameter own: the identities of this cluster's batch.
+    func stranger(in totals: SinkTotals, _ label: SinkLabel, _ proof: SinkProof, own: [String]) -> OperationError? {
+        let known: [String?] = own + [proof.opening?.identity, proof.inventory?.identity]
+        let unknown: [[String]] = totals.unjournalled.filter { !known.contains($0.key) }.map(\.value)
+        let proved: Set<UInt32> = unknown.isEmpty ? [] : proof.inventory?.listing?.hashes ?? []
+        let isOpenedByOthers: Bool = proof.inventory?.token.prefix { $0 != "/" } != proof.opening.map { $0.term[...] }
+        guard label.resumed != true || !proved.isEmpty && !isOpenedByOthers,
+            let name = unknown.filter({ proved.isDisjoint(with: $0.map(SinkListing.hash)) }).joined().min()
+        else { return nil }
+        return OperationError.refused(
+            "sink-taken", "\(location)/\(name) was not written for this sink",
+            hint: "move it away, or delete \(SinkLabel.name) and \(SinkInventory.name) to adopt its jobs")
     }
 
     /// The present value of `SinkInventory.outputs`. Reads no object.
@@ -70,7 +72,8 @@ extension SinkLifecycle {
             try audit.hasLostUploads || !ask({ .haveSources(audit.lost, $0) })
         {
             return try unrecoverable(
-                "\(loss), and this node cannot read all their sources", advice: "restore them", count: audit.lost.count,
+                "\(loss), and this node cannot read all their sources",
+                advice: "restore the PDFs, submit their sources again", count: audit.lost.count,
                 state, ask)
         }
         try ask { .warn("\(loss); writing them again", $0) }

@@ -46,6 +46,10 @@ package struct SinkLifecycle: Sendable {
             let isSuccessor: Bool = found?.journal != label.journal
             if !isSuccessor, listing != SinkListing() {
                 try requireSameOptions(as: draft, found, ask)
+                // Once the label says that the sink was resumed, any writer may be one of its clusters.
+                if let found, let refusal = stranger(in: try ask({ .index(found, $0) }), found, header.proof, own: []) {
+                    throw refusal
+                }
                 (label.created, label.resumed) = (found?.created ?? label.created, true)
             } else if !isSuccessor, header.proof.inventory != nil {
                 label.resumed = true

@@ -10,15 +10,28 @@ package enum SinkReconciler {
         record.outcome != .pending && !states.contains { $0.accountsFor(record) }
     }
 
-    /// Whether the sink has a later state of a job, which another cluster has written.
-    /// That counts even if its text is the same, because a change on top of the earlier epoch would lose to it.
-    package static func isBehind(_ record: Record, among states: [SinkEntry]) -> Bool {
-        states.contains { $0.supersedes(record) } && !hasDiverged(record, among: states)
+    /// Sorts some records by how they differ from the sink.
+    ///
+    /// - Parameter states: gives those of a source.
+    package static func differences(of records: [Record], states: (SourceReference) throws -> [SinkEntry]) rethrows
+        -> SinkDifferences
+    {
+        var found = SinkDifferences()
+        for record in records {
+            let (source, states) = (record.specification.source, try states(record.specification.source))
+            if isLost(record, among: states) { found.lost.append(record) }
+            if hasDiverged(record, among: states) {
+                found.diverged = found.diverged ?? source
+            } else if states.contains(where: { $0.supersedes(record) }) {
+                found.behind.append(source)
+            }
+        }
+        return found
     }
 
     /// Whether an export would give the result of another version of the file, which is not known to be the later one. The
     /// epochs of two clusters are unrelated if either has missed the other's writes.
-    package static func hasDiverged(_ record: Record, among states: [SinkEntry]) -> Bool {
+    private static func hasDiverged(_ record: Record, among states: [SinkEntry]) -> Bool {
         states.contains { state in
             let other: Record = state.record
             guard state.kind != .journalled, other.specification.pages == record.specification.pages,

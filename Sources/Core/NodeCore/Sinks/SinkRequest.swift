@@ -35,7 +35,8 @@ package enum SinkRequest: Sendable {
     /// one, in the same block of epochs. Files that are both in the listing have been compared before.
     case fork(since: SinkListing?, own: [String], SinkReply<SourceReference?>)
     /// Reads the segments that match no receipt, or all, and answers with a damaged one. If `records`, the sink gets receipts
-    /// for the intact ones, and the others are marked, so that every index leaves them out.
+    /// for the intact ones, and the others are marked, so that every index leaves them out. With `readsAll`, it fails if a
+    /// PDF cannot be read.
     case auditSegments(SinkLabel, readsAll: Bool, records: Bool, SinkReply<String?>)
     /// The same for the PDFs of the indexed files.
     case auditPDFs(records: Bool, SinkReply<PDFAudit>)
@@ -59,7 +60,7 @@ package enum SinkRequest: Sendable {
     /// line's text. Answers with their number.
     case redeliver([Record], SinkReply<Int>)
     /// Compares the cluster's records with the index; no outcomes stand for all. If `adopts`, it admits the sink's state
-    /// of each record for which `SinkReconciler.isBehind` holds.
+    /// of each record that is behind.
     case compare([Outcome], adopts: Bool, SinkReply<SinkDifferences>)
     /// Has the PDFs of these first parts written again, without recognising anything.
     case remakePDFs([Record], SinkReply<Void>)
@@ -249,12 +250,20 @@ package struct SinkDifferences: Sendable {
 
     /// Ended jobs for which the sink does not account.
     package var lost: [Record] = []
-    /// Jobs of which the sink has a later state.
-    package var behindCount: Int = 0
+    /// The sources of jobs of which another cluster has written a later state. That counts even if its text is the same,
+    /// because a change on top of the earlier epoch would lose to it.
+    package var behind: [SourceReference] = []
     /// The source of a job for which `SinkReconciler.hasDiverged` holds.
     package var diverged: SourceReference?
 
     package init() {}
+
+    /// Adds the differences of further records, up to `lostLimit` of each kind.
+    package mutating func add(_ more: SinkDifferences) {
+        lost += more.lost.prefix(Self.lostLimit - lost.count)
+        behind += more.behind.prefix(Self.lostLimit - behind.count)
+        diverged = diverged ?? more.diverged
+    }
 }
 
 /// How the PDFs of a sink compare with its index.
@@ -265,7 +274,7 @@ package struct PDFAudit: Sendable {
     package var archived: String?
     /// The first jobs of files whose PDFs are absent, damaged or out of date; about `SinkDifferences.lostLimit` at most.
     package var lost: [Record] = []
-    /// Whether some of them were uploaded. An upload is kept only until its PDF is delivered.
+    /// Whether some of them were uploaded, and no node has the file any more.
     package var hasLostUploads: Bool = false
 
     package init() {}

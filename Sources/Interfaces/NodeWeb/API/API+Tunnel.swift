@@ -109,13 +109,14 @@ extension API {
         return (try await host.batch(named: call.text("batch") ?? ""), source, fingerprint)
     }
 
-    /// "done" if the batch has recognised every page of this very file, so that nobody will need its bytes.
+    /// "done" if the batch has recognised every page of this very file and has its PDF, so that nobody will need its bytes.
     func uploadState(_ call: Call) async throws -> Response {
         let (batch, source, fingerprint) = try await upload(namedBy: call)
         let file: FileDetail? = try await admin.file(of: JobTarget(source: source.bytes), in: batch.id.selector)
-        let isDone: Bool =
+        var isDone: Bool =
             file?.result.outcome == .done && file?.result.verdict.shortfall == nil
             && file?.jobs.first?.fingerprint == fingerprint
+        if isDone, await host.lacksPDF(of: source, in: batch) { isDone = false }
         return Response(Array((isDone ? "done" : "wanted").utf8), type: "text/plain")
     }
 

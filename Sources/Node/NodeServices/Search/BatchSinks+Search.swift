@@ -12,6 +12,7 @@ import NodeSupport
 import ResultDatabases
 import Results
 import SystemSupport
+import Wire
 
 extension BatchSinks {
     private var indexFolder: String { facts.dataDirectory + "/sink-search" }
@@ -34,13 +35,20 @@ extension BatchSinks {
         }
         var parts: [SearchResults] = []
         for (found, storage) in live where batch == nil ? found.improves == nil : found.id == batch {
+            let isRunning: Bool = (survey.counts[found.id]?.pending ?? 0) + (survey.undelivered[found.id] ?? 0) > 0
             let part = try await SearchResults(of: "the sink of batch \(found.id.name)") {
                 try await TextIndex.with(of: storage.text, in: folder) { index in
-                    let loss: String? =
+                    var loss: String? =
                         question.isForSuggestions
                         ? nil : try await update(index, of: found, in: storage, survey, progress)
                     var results: SearchResults = try await index.search(
                         question.query, limit: question.limit, timeout: question.timeout, as: found.id)
+                    // An answer that is cut at its limit does not claim to be complete.
+                    if loss == nil, !question.isForSuggestions, results.hits.count < question.limit, isRunning {
+                        loss = try await lostResult(of: found, in: storage).map {
+                            "\(storage.text) has lost the text of \($0.text)"
+                        }
+                    }
                     if let loss { results.shortfall = .missedPages(loss, hint: "restore the sink, or run `node wait`") }
                     return results
                 }
@@ -70,13 +78,44 @@ extension BatchSinks {
         guard doneCount >= counts.done - undelivered, held.keys.count >= inventory?.jobs ?? 0,
             held.epochs >= inventory?.epochs ?? 0
         else { return loss }
-        guard counts.pending + undelivered == 0 else { return skipped.isEmpty ? nil : loss }
+        guard counts.pending + undelivered == 0 else {
+            // The cluster may not know all jobs of the one before it yet.
+            let isInherited: Bool = inventory?.listing != nil && inventory?.identity != batch.identity
+            return skipped.isEmpty && !(isInherited && inventory?.hasLostObjects(listing.listing) == true) ? nil : loss
+        }
         let epochs: UInt64? = (survey.epochs[batch.id] ?? ReportedSum()).value
         if held.keys.count == counts.total, UInt64(held.epochs) == epochs { return nil }
         // The totals can differ for harmless reasons, such as a fallback engine whose text was not kept.
         let finding: Finding = await check(.export, of: batch.id, after: survey)
         guard finding.state == .proved else { return finding.detail }
         return held.epochs >= keeper.memory(of: batch.id).exported?.epochs ?? 0 ? nil : loss
+    }
+
+    /// The source of a result that has left the cluster and is not in the sink. The totals of a running batch cannot show
+    /// that: the lines of reruns, of owed PDFs and of results that were delivered meanwhile make up for a loss.
+    private func lostResult(of batch: Batch, in storage: any SinkStorage) async throws -> SourceReference? {
+        func lost(_ records: [Record], _ index: SinkIndex) async throws -> [Record] {
+            try await indexes.queue.run { try SinkReconciler.differences(of: records, states: index.jobs(of:)).lost }
+        }
+        var suspects: [Record] = []
+        let earlier: SinkIndex = try await indexes.contents(of: storage, isFresh: true).index
+        try await records(of: batch, outcomes: [.done]) { records in
+            let absent: [Record] = try await lost(records, earlier)
+            for start in stride(from: 0, to: absent.count, by: Self.resultChunkCount) {
+                guard suspects.count < SinkDifferences.lostLimit else { return }
+                let chunk: ArraySlice<Record> = absent[start...].prefix(Self.resultChunkCount)
+                // A ledger has searched the results that are still whole.
+                let stubs: [String] = try await questions.answered(chunk.map(\.key), withResult: true).filter {
+                    try $0.hasResult && !ResultCodec.decode(Array($0.result), withOutputs: false).isWhole
+                }.map(\.line.job)
+                suspects += chunk.filter { stubs.contains($0.key.description) }
+            }
+        }
+        guard !suspects.isEmpty else { return nil }
+        // They may have been delivered since the listing.
+        let rest: [Record] = try await lost(suspects, indexes.contents(of: storage, isFresh: true).index)
+        guard rest.isEmpty, suspects.count >= SinkDifferences.lostLimit else { return rest.first?.specification.source }
+        throw SinkError("it grows faster than it can be checked")
     }
 }
 

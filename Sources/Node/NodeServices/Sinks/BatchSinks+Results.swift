@@ -14,7 +14,7 @@ import Wire
 
 extension BatchSinks {
     /// Jobs whose whole results are in memory at once.
-    private static let resultChunkCount: Int = 64
+    static let resultChunkCount: Int = 64
 
     /// The ways to find the segment of a job, the cheapest first.
     private enum Lookup: CaseIterable { case stub, recentIndex, freshIndex }

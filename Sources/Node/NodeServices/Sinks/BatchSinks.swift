@@ -3,6 +3,7 @@
 import ClusterModel
 import Coordination
 import FoundationEssentials
+import ImageSources
 import Ledger
 import NodeCore
 import NodeEngine
@@ -22,16 +23,18 @@ package struct BatchSinks: ClusterUser {
     let questions: ClusterQuestions
     let stores: RemoteStores
     let indexes: SinkIndexes
+    let resolver: SourceResolver
     package let keeper = SinkKeeper()
     package let models: ClusterModels
     /// Whether a fallback engine takes pages of a language.
     let mayRead: @Sendable (_ language: String, _ reader: String) -> Bool
 
     package init(
-        questions: ClusterQuestions, stores: RemoteStores, indexes: SinkIndexes,
+        questions: ClusterQuestions, stores: RemoteStores, indexes: SinkIndexes, resolver: SourceResolver,
         mayRead: @escaping @Sendable (_ language: String, _ reader: String) -> Bool
     ) {
         (self.questions, self.stores, self.indexes, self.mayRead) = (questions, stores, indexes, mayRead)
+        self.resolver = resolver
         models = ClusterModels(questions: questions, stores: stores, indexes: indexes)
     }
 

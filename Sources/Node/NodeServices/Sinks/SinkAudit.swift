@@ -13,6 +13,7 @@ struct SinkAudit: Sendable {
     /// Objects that are read at the same time. A segment is in memory as a whole.
     private static let segmentConcurrency: Int = 4
     private static let fetchConcurrency: Int = 16
+    private static let probeConcurrency: Int = 64
     /// A whole PDF has its end marker within this many bytes of its end.
     private static let trailerByteCount: Int = 1_024
     /// A changed PDF is copied through memory.
@@ -49,7 +50,20 @@ struct SinkAudit: Sendable {
             return segment.name
         }
         if let index { try await storeReceipts(of: index) }
+        if readsAll { try await requireReadablePDFs() }
         return damaged.compactMap(\.self).first
+    }
+
+    /// A lost key and the archive tiers of Intelligent-Tiering show only in a download. `pdfs` finds those that are absent,
+    /// empty or listed as archived.
+    private func requireReadablePDFs() async throws {
+        _ = try await storage.listPDFs { objects in
+            _ = try await objects.filter { !$0.isArchived && $0.byteCount > 0 }.concurrentMap(
+                limit: Self.probeConcurrency
+            ) {
+                try await storage.canRead(Array($0.name.utf8))
+            }
+        }
     }
 
     /// Finds the files of the index whose PDFs are absent, damaged or out of date. Call after `damagedSegment`, which loads
@@ -76,7 +90,6 @@ struct SinkAudit: Sendable {
             try await queue.run { try index.add(receipts.compactMap(\.self), of: nil) }
             try await storeReceipts(of: index)
         }
-        audit.hasLostUploads = audit.lost.contains(where: \.specification.isUpload)
         return audit
     }
 

@@ -129,6 +129,16 @@ struct SinkFolder: SinkStorage {
         }
     }
 
+    func canRead(_ name: [UInt8]) async throws(SinkError) -> Bool {
+        try await queue.run { [path] () throws(SinkError) in
+            guard try Self.entry(name, in: path)?.object != nil else { return false }
+            try Self.trying("\(path)/\(String(decoding: name, as: UTF8.self)) cannot be read") { () throws(Errno) in
+                try FileDescriptor.open(bytes: Array("\(path)/".utf8) + name).release()
+            }
+            return true
+        }
+    }
+
     /// The sink itself is never created: a missing mount would be filled as a folder of this machine.
     private static func requireParent(of path: String) throws(SinkError) {
         guard access(parent(of: path), F_OK) == 0 else {

@@ -59,12 +59,11 @@ package struct SinkPDFWriter: Sendable {
     let concurrency: Int
     let workers: AssemblyPool
     private let sinks: BatchSinks
-    private let resolver: SourceResolver
     private let logger: Logger
     private let waiting = Waiting()
 
-    package init(sinks: BatchSinks, workers: WorkerPoolConfiguration, resolver: SourceResolver, logger: Logger) {
-        (self.sinks, self.resolver, self.logger) = (sinks, resolver, logger)
+    package init(sinks: BatchSinks, workers: WorkerPoolConfiguration, logger: Logger) {
+        (self.sinks, self.logger) = (sinks, logger)
         (self.workers, concurrency) = (AssemblyPool(workers), max(4, workers.slots))
     }
 
@@ -230,7 +229,7 @@ package struct SinkPDFWriter: Sendable {
     {
         let held = RecordBuffer()
         for row in rows { try held.add(row) }
-        let original: ResolvedSource = try resolver.original(
+        let original: ResolvedSource = try sinks.resolver.original(
             of: key, job, recogniser: rows.first?.result?.node, cancellation: cancellation
         ).get()
         let scratch = try ScratchFolder()

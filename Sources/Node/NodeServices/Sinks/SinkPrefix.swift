@@ -121,6 +121,16 @@ struct SinkPrefix: SinkStorage {
         }
     }
 
+    func canRead(_ path: [UInt8]) async throws(SinkError) -> Bool {
+        do throws(StoreError) {
+            _ = try await s3.beginning(of: location.with(key: objectLocation("").key + path), count: 1)
+            return true
+        } catch {
+            guard error.kind == .missing else { throw SinkError(error.text) }
+            return false
+        }
+    }
+
     @discardableResult
     func write(_ name: String, _ bytes: [UInt8]) async throws(SinkError) -> SinkObject {
         do throws(StoreError) {
@@ -192,6 +202,7 @@ struct SinkPrefix: SinkStorage {
                 let bytes: [UInt8] = try await piece(offset, object.partByteCount)
                 guard bytes.count == object.partByteCount else {
                     tag = try await object.finish(bytes)
+                    if offset > 0 { await removeLeftovers(of: target) }
                     return nil
                 }
                 try await object.append(bytes)
@@ -202,6 +213,12 @@ struct SinkPrefix: SinkStorage {
             guard let error = error as? StoreError else { throw SinkError("\(error)") }
             return error
         }
+    }
+
+    /// Aborts the uploads of machines that died while they wrote the same object, whose parts would be billed for ever. A node
+    /// that is still writing tries again. The permission for this is optional.
+    private func removeLeftovers(of target: S3Location) async {
+        for upload in (try? await s3.openUploads(target)) ?? [] { try? await s3.abortUpload(target, upload: upload) }
     }
 
     func begin(_ label: [UInt8], name: String) async throws(SinkError) { try await write(name, label) }

@@ -86,17 +86,24 @@ struct SinkShell: ClusterUser {
                         ? $0.agrees(with: profile, language: language) : Self.sample($0, has: profile, language)
                 })
         case .stillLost(let records, let reply):
-            return reply(try await select(records, where: SinkReconciler.isLost))
+            return reply(try await query { try SinkReconciler.differences(of: records, states: $0.jobs(of:)).lost })
         case .remains(let inventory, let label, let reply):
-            let files: [SinkJobFiles.File] = try await storage.jobFiles(label).files(of: inventory)
+            let listing: SinkJobFiles = try await storage.jobFiles(label)
+            let own: [String?] = try await batch().allCreations.map(\.identity)
+            let files: [SinkJobFiles.File] =
+                inventory.isTooLongToList
+                ? listing.files.filter { !own.contains(SinkName.identity(in: $0.name)) } : listing.files(of: inventory)
             let earlier: SinkIndex = try await sinks.indexes.index(of: files, in: storage)
-            let batch = BatchID(name: id.name, generation: inventory.generation)
-            return reply(try await query { try $0.remains(in: earlier, of: batch) })
+            let closed = BatchID(name: id.name, generation: inventory.generation)
+            return reply(try await query { try $0.remains(in: earlier, of: closed) })
         case .fork(let listing, let own, let reply):
             return reply(try await query { try $0.fork(apartFrom: listing?.hashes ?? [], own: own) })
         case .auditSegments(let label, let readsAll, let records, let reply):
             return reply(try await audit(records: records).damagedSegment(of: label, readsAll: readsAll, index))
-        case .auditPDFs(let records, let reply): return reply(try await audit(records: records).pdfs(of: query { $0 }))
+        case .auditPDFs(let records, let reply):
+            var found: PDFAudit = try await audit(records: records).pdfs(of: query { $0 })
+            if records { found.hasLostUploads = await lacksUploads(of: found.lost) }
+            return reply(found)
         case .listPDFs(let reply): return reply(try await storage.listPDFs())
         case .listModels(let reply): return reply(try await storage.modelFiles().reduce(0) { $0 &+ $1.version })
         case .lackedModels(let models, let reply):
@@ -157,12 +164,6 @@ struct SinkShell: ClusterUser {
         return try await sinks.indexes.queue.run { try body(index) }
     }
 
-    private func select(_ records: [Record], where isWanted: @escaping @Sendable (Record, [SinkEntry]) -> Bool)
-        async throws -> [Record]
-    {
-        try await query { index in try records.filter { isWanted($0, try index.jobs(of: $0.specification.source)) } }
-    }
-
     /// Only results of epoch 0 count: a later one may be that of a second pass with other options. Blocks.
     private static func sample(_ index: SinkIndex, has profile: Profile, _ language: String) throws -> Bool {
         let digests: [String] = try index.sources(after: nil, limit: sampleCount)
@@ -175,19 +176,12 @@ struct SinkShell: ClusterUser {
         let batch: Batch = try await batch()
         var differences = SinkDifferences()
         try await sinks.records(of: batch, outcomes: outcomes) { records in
-            let different: [Record] = try await select(records) {
-                SinkReconciler.isLost($0, among: $1) || SinkReconciler.isBehind($0, among: $1)
-                    || SinkReconciler.hasDiverged($0, among: $1)
+            let found: SinkDifferences = try await query {
+                try SinkReconciler.differences(of: records, states: $0.jobs(of:))
             }
-            let behind: [Record] = try await select(different, where: SinkReconciler.isBehind)
-            let lost: [Record] = try await select(different, where: SinkReconciler.isLost)
-            differences.lost += lost.prefix(SinkDifferences.lostLimit - differences.lost.count)
-            differences.behindCount += behind.count
-            if let record = try await select(different, where: SinkReconciler.hasDiverged).first {
-                differences.diverged = record.specification.source
-            }
+            differences.add(found)
             guard adopts, let index else { return }
-            try await sinks.restore(Array(Set(behind.map(\.specification.source))), of: batch, from: index)
+            try await sinks.restore(Array(Set(found.behind)), of: batch, from: index)
         }
         return differences
     }
@@ -218,6 +212,17 @@ struct SinkShell: ClusterUser {
     }
 
     // MARK: Sources
+
+    private func lacksUploads(of records: [Record]) async -> Bool {
+        await BlockingQueue("sink-sources").run { [id, resolver = sinks.resolver] in
+            records.filter(\.specification.isUpload).contains { record in
+                var job: JobSpecification = record.specification
+                job.batch = id
+                let key: JobKey = JobKeys.key(batch: id, source: job.source, pages: .all)
+                return (try? resolver.original(of: key, job, cancellation: SourceCancellation()).get()) == nil
+            }
+        }
+    }
 
     /// Throws if a store does not answer.
     private func haveSources(of records: [Record]) async throws -> Bool {

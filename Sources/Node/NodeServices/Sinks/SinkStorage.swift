@@ -26,6 +26,9 @@ package protocol SinkStorage: Sendable {
     func objects(below folder: String, _ body: ([SinkObject]) async throws -> Void) async throws
     /// Gives the bytes of a file piece by piece. Returns nil only if the store says that there is none.
     func read(_ path: [UInt8], _ body: ([UInt8]) throws(SinkError) -> Void) async throws(SinkError) -> SinkObject?
+    /// Tests the permission, the encryption key and the storage tier of a file, without its content. Returns false only if
+    /// the store says that there is none.
+    func canRead(_ path: [UInt8]) async throws(SinkError) -> Bool
     /// Writes a file. It appears when it is whole; when this returns, no crash takes it away.
     @discardableResult
     func write(_ name: String, _ bytes: [UInt8]) async throws(SinkError) -> SinkObject
