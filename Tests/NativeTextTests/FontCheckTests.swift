@@ -25,7 +25,8 @@ import Testing
 
     @Test func `swapped digits are corrected`() {
         let canvas = Canvas(claims: ["3": "8", "8": "3"])
-        #expect(checked("born 1848 or 1837, aged 3", canvas, .model("born or aged")).text == "born 1848 or 1837, aged 3")
+        #expect(
+            checked("born 1848 or 1837, aged 3", canvas, .model("born or aged")).text == "born 1848 or 1837, aged 3")
     }
 
     @Test func `accented letters of a wrong code page are corrected`() {

@@ -51,7 +51,8 @@ import Testing
 
     @Test func `a much better layer replaces the reading, except for a label on a redaction`() {
         let merge = LayerMerge(
-            reading: page(line("ay:20 rnoq:30 saa:10 withheld")), layer: [line("harbour trustees season secret", .ocrLayer)],
+            reading: page(line("ay:20 rnoq:30 saa:10 withheld")),
+            layer: [line("harbour trustees season secret", .ocrLayer)],
             prefersLayer: false, model: .model(Self.sentence + " withheld")
         ) { _, _ in true }
         #expect(merge.additions.map(\.text) == ["harbour trustees season"])

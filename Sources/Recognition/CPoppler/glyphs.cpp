@@ -4,6 +4,7 @@
 #include <PDFDocEncoding.h>
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <map>
 
@@ -14,6 +15,8 @@ namespace {
 
 // Of one page.
 constexpr size_t glyph_limit = 500'000, shape_limit = 20'000;
+// In pixels and in ems. A glyph beyond it is on no page.
+constexpr double length_limit = 1e7;
 // Characters of one glyph or /ActualText.
 constexpr size_t text_limit = 256;
 // Shares of an em: the usual height of a font's taller glyphs, the usual advance, and the error of an estimate.
@@ -75,6 +78,10 @@ public:
                       {text, text + std::min<size_t>(length, text_limit)});
         glyph.shape = known->second;
         state->transform(x - origin_x, y - origin_y, &glyph.x, &glyph.y);
+        const auto is_credible = [](double length) { return std::abs(length) < length_limit; };
+        const std::array lengths = {glyph.x,    glyph.y,    glyph.along_x, glyph.along_y,
+                                    glyph.up_x, glyph.up_y, glyph.spacing};
+        if (!std::all_of(lengths.begin(), lengths.end(), is_credible)) return;
         drawing.glyphs.push_back(glyph);
         drawing.keys.push_back(pdf::key_of(code, x, y));
     }
@@ -129,7 +136,7 @@ private:
         const double advance = (dx * unit_x + dy * unit_y) / (unit_x * unit_x + unit_y * unit_y);
         const double spacing = state->getCharSpace() + (is_space ? state->getWordSpace() : 0);
         shape.advance = shape.is_vertical ? 1 : (advance - spacing) / state->getFontSize();
-        if (!std::isfinite(shape.advance)) shape.advance = 0;
+        if (!(std::abs(shape.advance) < length_limit)) shape.advance = 0;
         drawing.shapes.push_back(shape);
     }
 
@@ -153,8 +160,10 @@ double quantile(std::vector<std::pair<double, size_t>> weighted, double share) {
     return weighted.back().first;
 }
 
-// A Type 3 font may use any unit, origin and direction, so its metrics are estimated from the glyphs that are used most.
-pdf::FontMetrics metrics_of(PDFDoc &document, const Font &font, const std::vector<pdf_shape> &shapes, const std::vector<size_t> &uses) {
+// A Type 3 font may use any unit, origin and direction, so its metrics are estimated from the glyphs that are used
+// most.
+pdf::FontMetrics metrics_of(PDFDoc &document, const Font &font, const std::vector<pdf_shape> &shapes,
+                            const std::vector<size_t> &uses) {
     if (font.font->getType() != fontType3) return {};
     // Strokes count as at least one pixel wide.
     constexpr double scale = 100, origin = 5e5;
@@ -163,10 +172,12 @@ pdf::FontMetrics metrics_of(PDFDoc &document, const Font &font, const std::vecto
     for (const auto &[code, index] : font.shapes) {
         pdf::PageDrawing parts;
         GlyphDevice device(parts);
-        pdf::run_glyph(document, device, static_cast<Gfx8BitFont &>(*font.font), code, scale, sign * scale, origin, origin);
+        pdf::run_glyph(document, device, static_cast<Gfx8BitFont &>(*font.font), code, scale, sign * scale, origin,
+                       origin);
         std::vector<double> heights;
         for (const pdf_mark &mark : parts.marks) heights.insert(heights.end(), {mark.box.top, mark.box.bottom});
-        for (const pdf_glyph &part : parts.glyphs) heights.insert(heights.end(), {part.y, part.y + usual_height * part.up_y});
+        for (const pdf_glyph &part : parts.glyphs)
+            heights.insert(heights.end(), {part.y, part.y + usual_height * part.up_y});
         if (heights.empty()) continue;
         const auto [low, high] = std::minmax_element(heights.begin(), heights.end());
         const auto shape = static_cast<size_t>(index);

@@ -46,10 +46,12 @@ ShapeDevice::ShapeDevice(PDFDoc &document)
     getSplash()->clear(white, 0xFF);
 }
 
-std::vector<uint8_t> ShapeDevice::draw(const std::shared_ptr<GfxFont> &font, CharCode code, FontMetrics metrics, pdf_shape &shape) {
+std::vector<uint8_t> ShapeDevice::draw(const std::shared_ptr<GfxFont> &font, CharCode code, FontMetrics metrics,
+                                       pdf_shape &shape) {
     if (font->getType() == fontType3) {
         const double scale = static_cast<double>(PDF_SHAPE_EM) / metrics.em;
-        run_glyph(document, *this, static_cast<Gfx8BitFont &>(*font), code, std::abs(scale), -scale, origin_x, origin_y + scale * metrics.baseline);
+        run_glyph(document, *this, static_cast<Gfx8BitFont &>(*font), code, std::abs(scale), -scale, origin_x,
+                  origin_y + scale * metrics.baseline);
         state.setFont(nullptr, 0);
         return take_ink(shape);
     }

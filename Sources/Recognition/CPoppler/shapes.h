@@ -24,7 +24,8 @@ public:
     explicit ShapeDevice(PDFDoc &document);
 
     // Returns the ink of a glyph row by row, and sets the bounds of `shape`.
-    std::vector<uint8_t> draw(const std::shared_ptr<GfxFont> &font, CharCode code, FontMetrics metrics, pdf_shape &shape);
+    std::vector<uint8_t> draw(const std::shared_ptr<GfxFont> &font, CharCode code, FontMetrics metrics,
+                              pdf_shape &shape);
 
     // The procedure of a glyph is run like a form, without poppler's cache of Type 3 glyphs.
     void type3D0(GfxState * /*state*/, double /*x*/, double /*y*/) override {}

@@ -35,7 +35,9 @@ extension String {
     }
 
     /// Whether it has digits, and no letters.
-    var isNumeral: Bool { unicodeScalars.contains(where: \.isASCIIDigit) && !unicodeScalars.contains(where: \.isLetter) }
+    var isNumeral: Bool {
+        unicodeScalars.contains(where: \.isASCIIDigit) && !unicodeScalars.contains(where: \.isLetter)
+    }
 }
 
 extension Array {

@@ -150,10 +150,12 @@ struct FontCheck {
                 && !votes[shape].contains(where: \.agrees)
         }
         let chosen = questioned.flatMap { shape in
-            occurrences[shape].prefix(Rules.choiceCount).sorted { words[$0].count > words[$1].count }.prefix(Rules.retryCount)
+            occurrences[shape].prefix(Rules.choiceCount).sorted { words[$0].count > words[$1].count }.prefix(
+                Rules.retryCount)
         }
         // A single character is read reliably only between its neighbours.
-        return Set(chosen.flatMap { words[$0].count > 1 ? [$0] : [$0 - 1, $0, $0 + 1] }).filter(words.indices.contains).sorted()
+        return Set(chosen.flatMap { words[$0].count > 1 ? [$0] : [$0 - 1, $0, $0 + 1] }).filter(words.indices.contains)
+            .sorted()
     }
 
     // MARK: Evidence
@@ -181,7 +183,9 @@ struct FontCheck {
         let isCredible = !foreignFonts.contains(font) || own.count > Rules.wordLength && model.hasWord(text.core)
         let contradicts = !agrees && isCredible && confidence >= Rules.confident && text.core.count >= Rules.wordLength
         let tally = tallies[font] ?? (0, 0, 0)
-        tallies[font] = (tally.agreeing + (agrees ? 1 : 0), tally.contradicting + (contradicts ? 1 : 0), tally.total + 1)
+        tallies[font] = (
+            tally.agreeing + (agrees ? 1 : 0), tally.contradicting + (contradicts ? 1 : 0), tally.total + 1
+        )
     }
 
     /// The characters of a reading that stand for each glyph of its word.
@@ -202,8 +206,12 @@ struct FontCheck {
         var parts = [[Unicode.Scalar]](repeating: [], count: own.count)
         for index in read.indices {
             // A surplus character belongs to the neighbour that was misread, or else to the wider one: a ligature.
-            let neighbours = [owners[...index].last { $0 != nil }, owners[index...].first { $0 != nil }].compactMap { $0 ?? nil }
-            let owner = neighbours.first { !isMatched[$0] } ?? neighbours.max { shapes[own[$0]].advance < shapes[own[$1]].advance }
+            let neighbours = [owners[...index].last { $0 != nil }, owners[index...].first { $0 != nil }].compactMap {
+                $0 ?? nil
+            }
+            let owner =
+                neighbours.first { !isMatched[$0] }
+                ?? neighbours.max { shapes[own[$0]].advance < shapes[own[$1]].advance }
             if let owner { parts[owner].append(read[index]) }
         }
         return parts

@@ -49,7 +49,8 @@ package struct LayerMerge {
     ///   - layer: in the pixels of the reading.
     ///   - prefersLayer: takes the layer for the better reading without comparing the two.
     ///   - isShown: whether the scan has strokes that fit a word of a line.
-    package init(reading: Page, layer: [Line], prefersLayer: Bool, model: ModelKnowledge, isShown: (Word, Line) -> Bool) {
+    package init(reading: Page, layer: [Line], prefersLayer: Bool, model: ModelKnowledge, isShown: (Word, Line) -> Bool)
+    {
         page = reading
         let (read, own) = (reading.words, layer.flatMap(\.words))
         let sheet = PageBox(left: 0, top: 0, right: Double(reading.width), bottom: Double(reading.height))
@@ -58,7 +59,9 @@ package struct LayerMerge {
         let isLayerBetter = prefersLayer || Self.isBetter(own, than: read, model)
         self.isLayerBetter = isLayerBetter
         let keys = Set(own.map(\.text.foldedLetters))
-        let confident = read.filter { $0.confidence >= Rules.confident }.map(\.text.foldedLetters).filter { $0.count > 1 }
+        let confident = read.filter { $0.confidence >= Rules.confident }.map(\.text.foldedLetters).filter {
+            $0.count > 1
+        }
         let isReliable =
             confident.count >= Rules.reliableCount
             && Double(confident.count(where: keys.contains)) >= Rules.reliableShare * Double(confident.count)
@@ -96,7 +99,9 @@ package struct LayerMerge {
                     changes[partners[number][0]] = word
                 case .taken:
                     for index in partners[number] { changes.updateValue(nil, forKey: index) }
-                    if !isLayerBetter, !isTurned { (word.confidence, counts.added) = (Rules.unconfirmed, counts.added + 1) }
+                    if !isLayerBetter, !isTurned {
+                        (word.confidence, counts.added) = (Rules.unconfirmed, counts.added + 1)
+                    }
                     return word
                 }
                 return nil
@@ -155,12 +160,15 @@ package struct LayerMerge {
             return isSame || !isAlone && other.firstRange(of: own) != nil ? .agreed : .differing
         }
         guard isShown() else { return .concealed }
-        let isCredible = model.knows(word.text) ? isReliable || own.count >= Rules.wordLength : isReliable && own.count > 1
+        let isCredible =
+            model.knows(word.text) ? isReliable || own.count >= Rules.wordLength : isReliable && own.count > 1
         return isCredible ? .taken : .unread
     }
 
     /// Only a confident reading of something else, such as the label of a redaction, outweighs a better layer.
-    private static func choiceForBetterLayer(_ word: Word, _ near: [Word], isUpright: Bool, _ model: ModelKnowledge, isShown: () -> Bool)
+    private static func choiceForBetterLayer(
+        _ word: Word, _ near: [Word], isUpright: Bool, _ model: ModelKnowledge, isShown: () -> Bool
+    )
         -> Choice
     {
         let own = word.text.foldedLetters
@@ -168,7 +176,9 @@ package struct LayerMerge {
         // A model reads something into a script that it lacks, so there only a word of its dictionary counts.
         let isForeign = model.cannotRead(word.text.unicodeScalars)
         let isOverwritten = near.contains {
-            let isWord = $0.text.unicodeScalars.count(where: \.isLetter) >= Rules.wordLength && (!isForeign || model.knows($0.text))
+            let isWord =
+                $0.text.unicodeScalars.count(where: \.isLetter) >= Rules.wordLength
+                && (!isForeign || model.knows($0.text))
             let isOtherNumber = $0.text.isNumeral && word.text.isNumeral && isUpright
             return $0.confidence >= Rules.confident && (isWord || isOtherNumber)
                 && Alignment.similarity(own, $0.text.foldedLetters) < Rules.similarShare

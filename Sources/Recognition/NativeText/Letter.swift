@@ -68,8 +68,11 @@ private enum Rules {
     static let accents: [Unicode.Scalar: Unicode.Scalar] = Dictionary(
         uniqueKeysWithValues: zip(
             "`´ˆ˜¯˘˙¨˚˝ˇ¸˛ˋˊˉ".unicodeScalars,
-            [0x300, 0x301, 0x302, 0x303, 0x304, 0x306, 0x307, 0x308, 0x30A, 0x30B, 0x30C, 0x327, 0x328, 0x300, 0x301, 0x304]
-                .compactMap { Unicode.Scalar($0) }))
+            [
+                0x300, 0x301, 0x302, 0x303, 0x304, 0x306, 0x307, 0x308, 0x30A, 0x30B, 0x30C, 0x327, 0x328, 0x300, 0x301,
+                0x304,
+            ]
+            .compactMap { Unicode.Scalar($0) }))
 }
 
 extension PageDrawing {
@@ -82,7 +85,9 @@ extension PageDrawing {
         for index in glyphs.indices {
             let shape = shapes[Int(glyphs[index].shape)]
             guard visibility[index] == wanted || shape.isBlank else {
-                if let last = letters.last, last.glyph == index - 1, visibility[index] == .clipped, last.shape != glyphs[index].shape {
+                if let last = letters.last, last.glyph == index - 1, visibility[index] == .clipped,
+                    last.shape != glyphs[index].shape
+                {
                     letters[letters.count - 1].clippedSuccessor = Int(glyphs[index].shape)
                 }
                 continue
@@ -91,7 +96,8 @@ extension PageDrawing {
             else { continue }
             if shape.isBlank {
                 // Some bitmap fonts advance by a blank glyph that begins where its letter does.
-                let isSpace = shape.text.contains(where: \.properties.isWhitespace) && letters.last?.origin != letter.origin
+                let isSpace =
+                    shape.text.contains(where: \.properties.isWhitespace) && letters.last?.origin != letter.origin
                 if isSpace, space == nil { space = letter }
                 continue
             }
@@ -108,9 +114,12 @@ extension PageDrawing {
         let solid = shapes.filter { !$0.ink.isEmpty && !$0.isVertical && $0.bounds.height > Rules.letterHeight }
         let wrongFonts = Dictionary(grouping: solid, by: \.font).filter { _, own in
             let bearing = own.map { $0.advance - $0.bounds.right }.median
-            return bearing < Rules.bearings.lowerBound || bearing > Rules.bearings.upperBound && own.count > Rules.stackCount
+            return bearing < Rules.bearings.lowerBound
+                || bearing > Rules.bearings.upperBound && own.count > Rules.stackCount
         }
-        return shapes.map { wrongFonts[$0.font] == nil || $0.ink.isEmpty ? $0.advance : $0.bounds.right + Rules.bearing }
+        return shapes.map {
+            wrongFonts[$0.font] == nil || $0.ink.isEmpty ? $0.advance : $0.bounds.right + Rules.bearing
+        }
     }
 
     /// The East Asian glyphs of a horizontal font that are set one below the other.
@@ -141,7 +150,8 @@ extension PageDrawing {
         return Letter(
             glyph: index, shape: Int(glyph.shape), origin: origin, direction: direction,
             up: height > 0 ? normal : -normal, size: abs(height), width: width,
-            advance: advances[Int(glyph.shape)] * width, spacing: (glyph.spacing * width * 100).rounded() / 100, isVertical: isVertical)
+            advance: advances[Int(glyph.shape)] * width, spacing: (glyph.spacing * width * 100).rounded() / 100,
+            isVertical: isVertical)
     }
 
     /// Whether no earlier letter has the same text in the same spot. If so, it is noted as the next of `letters`.
@@ -154,7 +164,9 @@ extension PageDrawing {
         let (low, high) = (cell(letter.origin - reach), cell(letter.origin + reach))
         for x in low.x...high.x {
             for y in low.y...high.y {
-                for index in originals[SIMD3(x, y, low.z)] ?? [] where isCopy(letter, of: letters[index]) { return false }
+                for index in originals[SIMD3(x, y, low.z)] ?? [] where isCopy(letter, of: letters[index]) {
+                    return false
+                }
             }
         }
         originals[cell(letter.origin), default: []].append(letters.count)
@@ -197,7 +209,8 @@ extension PageDrawing {
 
     private func isAccent(_ letter: Letter) -> Bool {
         let text = shapes[letter.shape].text
-        return text.first.map { $0.isCombining || text.count == 1 && $0.value >= 0x60 && Rules.accents[$0] != nil } == true
+        return text.first.map { $0.isCombining || text.count == 1 && $0.value >= 0x60 && Rules.accents[$0] != nil }
+            == true
     }
 
     /// An accent is drawn before or after the letter on which it stands.

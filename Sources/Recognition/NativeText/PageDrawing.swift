@@ -91,7 +91,9 @@ package struct PageDrawing {
     package var rules: [PageBox] {
         marks.flatMap { mark -> [PageBox] in
             let box = PageBox(mark.box)
-            guard mark.kind == PDF_MARK_RECTANGLE, max(box.width, box.height) > Self.ruleWidth * point else { return [] }
+            guard mark.kind == PDF_MARK_RECTANGLE, max(box.width, box.height) > Self.ruleWidth * point else {
+                return []
+            }
             guard min(box.width, box.height) > Self.ruleWidth * point else { return [box] }
             guard mark.colour != Self.paper else { return [] }
             return [box.top, box.bottom].map { PageBox(left: box.left, top: $0, right: box.right, bottom: $0 + 1) }

@@ -50,7 +50,9 @@ extension Page {
             let first = line.words.firstIndex { $0.confidence >= Rules.plausible && length($0) > 0 }
             let last = line.words.lastIndex { $0.confidence >= Rules.plausible && length($0) > 0 }
             let kept = if isText, let first, let last { first..<last + 1 } else { 0..<0 }
-            removedCount += line.words.indices.count { !kept.contains($0) && length(line.words[$0]) >= Rules.wordLength }
+            removedCount += line.words.indices.count {
+                !kept.contains($0) && length(line.words[$0]) >= Rules.wordLength
+            }
             line.words = Array(line.words[kept])
         }
         tidy()
@@ -114,8 +116,11 @@ extension Line {
         guard phrase.isLevel, max(height, phrase.height) <= Rules.heightRatio * min(height, phrase.height),
             box.grown(Rules.lineReach * height, 0).intersection(phrase.box).area > 0
         else { return false }
-        let isOnBaseline = [phrase.start, phrase.end].allSatisfy { abs($0.y - baseline(at: $0.x)) <= Rules.baselineSlack * height }
-        return isOnBaseline && !words.contains { word in phrase.words.contains { $0.box.share(in: word.box) > Rules.repeatedArea / 2 } }
+        let isOnBaseline = [phrase.start, phrase.end].allSatisfy {
+            abs($0.y - baseline(at: $0.x)) <= Rules.baselineSlack * height
+        }
+        return isOnBaseline
+            && !words.contains { word in phrase.words.contains { $0.box.share(in: word.box) > Rules.repeatedArea / 2 } }
     }
 
     /// The line in another picture of its page.
@@ -126,7 +131,9 @@ extension Line {
         (line.height, line.ascent, line.descent) = (scale * height, scale * ascent, scale * descent)
         let turns = abs(map.a) >= abs(map.b) ? (map.a > 0 ? 0 : 2) : (map.b > 0 ? 1 : 3)
         line.quarterTurns = (quarterTurns + turns) % 4
-        for index in words.indices { (line.words[index].box, line.words[index].details) = (words[index].box.mapped(map), []) }
+        for index in words.indices {
+            (line.words[index].box, line.words[index].details) = (words[index].box.mapped(map), [])
+        }
         return line
     }
 }

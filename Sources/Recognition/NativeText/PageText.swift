@@ -99,7 +99,8 @@ package struct PageText {
             word = Word(text: "", box: box, confidence: reading?.confidence ?? 0, source: .tesseract)
             return (word, reading.map { [Array($0.text.unicodeScalars)] } ?? [])
         }
-        if source == .nativeText, case let changes = run.compactMap({ check?.corrections[$0.shape] }), !changes.isEmpty {
+        if source == .nativeText, case let changes = run.compactMap({ check?.corrections[$0.shape] }), !changes.isEmpty
+        {
             word = Word(text: "", box: box, source: .tesseract)
             // A search finds the word in the PDF although a sign around it is wrong.
             word.isInPDF = !changes.joined().contains(where: \.isAlphanumeric)
@@ -107,7 +108,8 @@ package struct PageText {
         guard lacksCharacter(run) else { return (word, run.map(drawing.text).filter { !$0.isEmpty }) }
         word.confidence = Self.unmappedConfidence
         let letters = run.map { letter in
-            letter.actualText == nil && drawing.shapes[letter.shape].isUnmapped ? ["\u{FFFD}"] : drawing.text(of: letter)
+            letter.actualText == nil && drawing.shapes[letter.shape].isUnmapped
+                ? ["\u{FFFD}"] : drawing.text(of: letter)
         }
         return (word, letters.joined().allSatisfy { $0 == "\u{FFFD}" } ? [] : letters.filter { !$0.isEmpty })
     }
@@ -130,10 +132,14 @@ package struct PageText {
             }
             visual += units.letters.map { ($0, index) }
         }
-        let share = Double(scalars.count(where: BidiOrder.isRightToLeft)) / Double(max(scalars.count(where: \.isLetter), 1))
-        let order = BidiOrder.logical(visual.map { $0.scalars[0] }, isRightToLeft: share > (isPageRightToLeft ? 0.25 : 0.75))
+        let share =
+            Double(scalars.count(where: BidiOrder.isRightToLeft)) / Double(max(scalars.count(where: \.isLetter), 1))
+        let order = BidiOrder.logical(
+            visual.map { $0.scalars[0] }, isRightToLeft: share > (isPageRightToLeft ? 0.25 : 0.75))
         return order.map { visual[$0] }.split { $0.word == nil }.compactMap { letters in
-            guard let index = (letters.first { $0.scalars[0].isAlphanumeric } ?? letters.first)?.word else { return nil }
+            guard let index = (letters.first { $0.scalars[0].isAlphanumeric } ?? letters.first)?.word else {
+                return nil
+            }
             var word = words[index].word
             let text = BidiOrder.withBracketsRepaired(letters.flatMap(\.scalars))
             (word.text, word.isRightToLeft) = (String(scalars: text), text.contains(where: BidiOrder.isRightToLeft))

@@ -60,9 +60,12 @@ extension PageDrawing {
             let angle = (100 * (first.direction.x + 3 * first.direction.y + 9 * first.up.y)).rounded()
             return (angle, (first.origin * first.up).sum(), (first.origin * first.direction).sum())
         }
-        let byHeight = given.indices.sorted { (keys[$0].angle, keys[$0].height, $0) < (keys[$1].angle, keys[$1].height, $1) }
+        let byHeight = given.indices.sorted {
+            (keys[$0].angle, keys[$0].height, $0) < (keys[$1].angle, keys[$1].height, $1)
+        }
         let baselines = byHeight.runs {
-            keys[$0].angle == keys[$1].angle && keys[$1].height - keys[$0].height < Rules.baselineSlack * given[$0][0].size
+            keys[$0].angle == keys[$1].angle
+                && keys[$1].height - keys[$0].height < Rules.baselineSlack * given[$0][0].size
         }
         for baseline in baselines where baseline.count > 1 {
             var host: Int?
@@ -80,7 +83,9 @@ extension PageDrawing {
     /// The letters of two parts in the order of their positions; nil if the parts are apart, or print over each other.
     private func interleaved(_ left: [Letter], _ right: [Letter]) -> [Letter]? {
         let (last, first) = (left[left.count - 1], right[0])
-        let isRightToLeft = (left + right.prefix(1)).contains { shapes[$0.shape].text.contains(where: BidiOrder.isRightToLeft) }
+        let isRightToLeft = (left + right.prefix(1)).contains {
+            shapes[$0.shape].text.contains(where: BidiOrder.isRightToLeft)
+        }
         let (gap, rise) = last.offset(to: first)
         guard gap < (isRightToLeft ? Rules.phraseGap : Rules.wordGap) * last.width,
             abs(rise) < Rules.baselineSlack * last.size, left.count + right.count <= Rules.joinedLimit
@@ -120,7 +125,9 @@ extension PageDrawing {
             for index in run where letters[index + 1].spacing == first.spacing { tracking[index] = spacing }
         }
         func isLetter(_ index: Int) -> Bool { shapes[letters[index].shape].text.allSatisfy(\.isLetter) }
-        let wide = gaps.indices.filter { gaps[$0] - tracking[$0] > Rules.wordGap / 2 && isLetter($0) && isLetter($0 + 1) }
+        let wide = gaps.indices.filter {
+            gaps[$0] - tracking[$0] > Rules.wordGap / 2 && isLetter($0) && isLetter($0 + 1)
+        }
         for run in wide.runs(continuing: { $1 == $0 + 1 }) {
             let own = run.filter { !letters[$0 + 1].followsSpace }.map { gaps[$0] }
             guard own.count > Rules.evenCount, own.median <= Rules.widestTracking else { continue }

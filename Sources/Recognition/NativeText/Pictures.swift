@@ -46,7 +46,10 @@ extension PageDrawing {
             let hasOutlines = cluster.reduce(0) { $0 + Int($1.point_count) } >= Rules.wordPointCount
             let density = cluster.reduce(hasOutlines ? 1 : 0) { max($0, $1.density) }
             if density > 0, min(box.width, box.height) >= Rules.leastSide * point {
-                found.append(Picture(box: box.grown(Rules.margin * point, Rules.margin * point).intersection(sheet), density: density, hasOutlines: hasOutlines))
+                found.append(
+                    Picture(
+                        box: box.grown(Rules.margin * point, Rules.margin * point).intersection(sheet),
+                        density: density, hasOutlines: hasOutlines))
             }
         }
         var pictures: [Picture] = []
@@ -55,7 +58,9 @@ extension PageDrawing {
                 found.count > Rules.pictureLimit || $0.box.intersection(picture.box).area > 0
             }) {
                 let other = pictures.remove(at: index)
-                picture = Picture(box: picture.box.union(other.box), density: max(picture.density, other.density), hasOutlines: picture.hasOutlines || other.hasOutlines)
+                picture = Picture(
+                    box: picture.box.union(other.box), density: max(picture.density, other.density),
+                    hasOutlines: picture.hasOutlines || other.hasOutlines)
             }
             pictures.append(picture)
         }

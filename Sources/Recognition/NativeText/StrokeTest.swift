@@ -49,7 +49,8 @@ package struct StrokeTest {
         let count = word.text.unicodeScalars.count(where: \.isAlphanumeric)
         // A sign may lie above or below those lines.
         guard count > 0 else { return true }
-        return Rules.strokesPerLetter.contains(found.strokeCount / Double(count)) && found.coveredShare >= Rules.coveredShare
+        return Rules.strokesPerLetter.contains(found.strokeCount / Double(count))
+            && found.coveredShare >= Rules.coveredShare
             && found.edgeStrokeCount < Rules.hatchedShare * found.strokeCount
     }
 
@@ -82,15 +83,20 @@ package struct StrokeTest {
         }
         let (rows, edges) = (Rules.crossings.map(levels), [0, 0.99].map(levels))
         let all = (rows + edges).joined()
-        guard let darkest = all.min(), let lightest = all.max(), lightest - darkest >= Rules.contrast else { return nil }
+        guard let darkest = all.min(), let lightest = all.max(), lightest - darkest >= Rules.contrast else {
+            return nil
+        }
         let middle = (darkest + lightest) / 2
-        func steps(_ row: [Int]) -> [Int] { row.indices.dropFirst().filter { (row[$0] > middle) != (row[$0 - 1] > middle) } }
+        func steps(_ row: [Int]) -> [Int] {
+            row.indices.dropFirst().filter { (row[$0] > middle) != (row[$0 - 1] > middle) }
+        }
         let partCount = max(word.text.count / Rules.partLength, 1)
         let parts = Set(rows.flatMap(steps).map { $0 * partCount / rows[0].count })
         return Measures(
             strokeCount: Double(rows.map { steps($0).count }.max() ?? 0) / 2,
             edgeStrokeCount: Double(edges.map { steps($0).count }.min() ?? 0) / 2,
             coveredShare: Double(parts.count) / Double(partCount),
-            isOnDarkGround: Double(edges.joined().count { $0 <= middle }) > Rules.edgeShare * Double(edges.joined().count))
+            isOnDarkGround: Double(edges.joined().count { $0 <= middle }) > Rules.edgeShare
+                * Double(edges.joined().count))
     }
 }

@@ -61,7 +61,8 @@ extension PageDrawing {
             // A rendering shows nothing of a missing font, and cannot leave out a stencil.
             let canBeRendered = !shapes[Int(glyph.shape)].ink.isEmpty && glyph.paint != PDF_PAINT_STENCIL
             guard canBeRendered else {
-                let isWhiteOnPaper = glyph.paint == PDF_PAINT_DIRECT && !Self.differ(glyph.colour, Self.paper) && near.isEmpty
+                let isWhiteOnPaper =
+                    glyph.paint == PDF_PAINT_DIRECT && !Self.differ(glyph.colour, Self.paper) && near.isEmpty
                 return verdict != .uncertain ? verdict : isWhiteOnPaper ? .concealed : .shown
             }
             let meetsBlock = blockGrid.indices(near: box).contains {
@@ -141,7 +142,9 @@ extension PageDrawing {
         for index in uncertain where index > 0 && index + 1 < glyphs.count && visibility[index] == .concealed {
             let shape = shapes[Int(glyphs[index].shape)]
             let isNarrowLetter = shape.bounds.width < Rules.narrowLetter && shape.text.allSatisfy(\.isLetter)
-            if isNarrowLetter, visibility[index - 1] == .shown, visibility[index + 1] == .shown { visibility[index] = .shown }
+            if isNarrowLetter, visibility[index - 1] == .shown, visibility[index + 1] == .shown {
+                visibility[index] = .shown
+            }
         }
     }
 

@@ -19,14 +19,17 @@ struct DrawablePage {
     ///
     /// - Parameter omitted: for each glyph of the page's last drawing, whether it is left out.
     /// - Throws: `outOfMemory`, `undecodable`.
-    func grey(_ region: pdf_region, resolution: Double, omitting omitted: [Bool]? = nil) throws(Failure) -> OpaquePointer {
+    func grey(_ region: pdf_region, resolution: Double, omitting omitted: [Bool]? = nil) throws(Failure)
+        -> OpaquePointer
+    {
         guard ocr_can_allocate(PDFDocument.neededByteCount(width: Int(region.width), height: Int(region.height))),
             let image = ocr_image_grey(region.width, region.height, Int32(resolution.rounded()))
         else {
             throw Failure(.outOfMemory, "no memory for \(region.width) × \(region.height) pixels of the page")
         }
         var rowByteCount = 0
-        let words = UnsafeMutableRawPointer(ocr_image_grey_rows(image, &rowByteCount)).assumingMemoryBound(to: UInt32.self)
+        let words = UnsafeMutableRawPointer(ocr_image_grey_rows(image, &rowByteCount)).assumingMemoryBound(
+            to: UInt32.self)
         guard with(region, omitting: omitted, { pdf_render_grey(document.handle, index, $0, words, rowByteCount / 4) })
         else {
             ocr_image_free(image)
@@ -43,7 +46,8 @@ struct DrawablePage {
         let count = Int(region.width) * Int(region.height)
         let pixels = [UInt32](unsafeUninitializedCapacity: count) { buffer, filled in
             let start = buffer.baseAddress
-            filled = with(region, omitting: omitted) { pdf_render_colour(document.handle, index, $0, start) } ? count : 0
+            filled =
+                with(region, omitting: omitted) { pdf_render_colour(document.handle, index, $0, start) } ? count : 0
         }
         guard !pixels.isEmpty else { throw Self.notRendered }
         return pixels

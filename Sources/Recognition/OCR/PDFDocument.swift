@@ -185,7 +185,9 @@ final class PDFDocument {
             return scan
         }
         // Without the text on top, a coarse background needs only the resolution of a coarse scan.
-        if drawn != nil, pageInfo.dpi < Self.coarseResolution { pageInfo.dpi = max(2 * pageInfo.dpi, Self.coarseResolution) }
+        if drawn != nil, pageInfo.dpi < Self.coarseResolution {
+            pageInfo.dpi = max(2 * pageInfo.dpi, Self.coarseResolution)
+        }
         let rendering = try rendering(ofPage: number, pageInfo, limits: limits)
         let source: DrawablePage = drawn?.source ?? drawable(page: number, pageInfo, limits: limits)
         let image: OpaquePointer = try source.grey(

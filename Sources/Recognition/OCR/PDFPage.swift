@@ -24,7 +24,8 @@ struct PDFPage {
     var text: PageText
     /// For each glyph, whether it is in `text.shown` and can be left out of a rendering.
     let shownGlyphs: [Bool]
-    /// Whether an OCR layer has glyphs that are painted, although an image hides them.
+    /// Whether it has an OCR layer, and whether that has glyphs which are painted although an image hides them.
+    let hasLayer: Bool
     let hasPaintedLayer: Bool
     /// What poppler said first.
     let complaint: String?
@@ -35,7 +36,8 @@ struct PDFPage {
     init?(_ number: Int, of document: PDFDocument, limits: RecognitionLimits) throws(Failure) {
         guard document.contents.map({ pdf_contents_may_have_text($0, Int32(number - 1)) }) ?? true else { return nil }
         rendering = try document.standardRendering(ofPage: number, limits: limits)
-        source = document.drawable(page: number, document.pageInfo(atPage: number, followsContents: false), limits: limits)
+        source = document.drawable(
+            page: number, document.pageInfo(atPage: number, followsContents: false), limits: limits)
         var drawn = pdf_drawing()
         guard pdf_page_drawing(source.document.handle, source.index, rendering.unitResolution, &drawn) else {
             throw DrawablePage.notRendered
@@ -56,6 +58,7 @@ struct PDFPage {
         drawing.showOverflow(in: &visibility)
         text = PageText(drawing, visibility: visibility)
         shownGlyphs = drawing.omissions(of: .shown, visibility)
+        hasLayer = visibility.contains(.layer)
         hasPaintedLayer = drawing.omissions(of: .layer, visibility).contains(true)
     }
 
@@ -78,7 +81,8 @@ struct PDFPage {
     ///
     /// - Parameter toPicture: is set to the map from the page to those pixels.
     /// - Throws: `undecodable`, `outOfMemory`.
-    func render(_ picture: Picture, toPicture: inout PageMap, limits: RecognitionLimits) throws(Failure) -> DecodedPage {
+    func render(_ picture: Picture, toPicture: inout PageMap, limits: RecognitionLimits) throws(Failure) -> DecodedPage
+    {
         let greatest = rendering.resolution * max((Self.finePictureArea / picture.box.area).squareRoot(), 1)
         let own = max(picture.density * rendering.resolution, Self.pictureResolutions.lowerBound)
         let resolution = min(own, Self.pictureResolutions.upperBound, greatest)

@@ -20,20 +20,29 @@ struct PDFRemarks {
     /// Notes what the annotations of a page, counted from 1, hold besides its words.
     mutating func compareAnnotations(ofPage number: Int, in document: PDFDocument, with page: Page) {
         let pageInfo = document.pageInfo(atPage: number, followsContents: false)
-        if pageInfo.choice_count > 0 { others.append("form choices that the text may not show: \(pageInfo.choice_count)") }
+        if pageInfo.choice_count > 0 {
+            others.append("form choices that the text may not show: \(pageInfo.choice_count)")
+        }
         guard let contents = document.contents else { return }
-        if !pageInfo.is_complete { others.append("too complex or damaged to extract all its text, so some may be misread") }
+        if !pageInfo.is_complete {
+            others.append("too complex or damaged to extract all its text, so some may be misread")
+        }
         let values = String(cString: pdf_contents_field_values(contents)).split(whereSeparator: \.isWhitespace)
         guard !values.isEmpty else { return }
         var drawn = Dictionary(page.words.map { ($0.text, 1) }, uniquingKeysWith: +)
-        let lines = page.lines.map { $0.words.map(\.text).joined() }
+        let spaced = page.lines.map { " \($0.text) " }
         let missingCount = values.map(String.init).count { value in
-            // A comb field divides its value into single characters.
-            guard let count = drawn[value] else { return !lines.contains { $0.contains(value.map(String.init).joined()) && drawn[String(value.prefix(1))] != nil } }
+            guard let count = drawn[value] else {
+                // A comb field divides its value into single characters.
+                let comb = " " + value.map(String.init).joined(separator: " ") + " "
+                return !spaced.contains { $0.contains(comb) }
+            }
             drawn[value] = count - 1
             return count <= 0
         }
-        if missingCount > 0 { others.append("words of form values that are drawn differently or not at all: \(missingCount)") }
+        if missingCount > 0 {
+            others.append("words of form values that are drawn differently or not at all: \(missingCount)")
+        }
     }
 
     /// Adds the remarks to the notes of a page, and a warning to the page if it lacks much.

@@ -126,7 +126,8 @@ extension PDFDocument {
     /// A page, counted from 1, as a document of its own, without some of its text and the icons of its comments.
     ///
     /// - Throws: `undecodable`, `outOfMemory`.
-    func excerpt(ofPage number: Int, without kinds: TextKinds, limits: RecognitionLimits) throws(Failure) -> PDFDocument {
+    func excerpt(ofPage number: Int, without kinds: TextKinds, limits: RecognitionLimits) throws(Failure) -> PDFDocument
+    {
         var bytes: [UInt8] = []
         let output = ByteSink { bytes += $0 }
         defer { withExtendedLifetime(output) {} }
@@ -134,7 +135,8 @@ extension PDFDocument {
         let copy = UnsafeMutableRawBufferPointer.allocate(byteCount: bytes.count, alignment: 1)
         copy.copyBytes(from: bytes)
         do throws(Failure) {
-            let document = try PDFDocument(UnsafeRawBufferPointer(copy), resolution: nil, limits: limits, isExamined: false)
+            let document = try PDFDocument(
+                UnsafeRawBufferPointer(copy), resolution: nil, limits: limits, isExamined: false)
             document.ownsBytes = true
             return document
         } catch {

@@ -15,7 +15,8 @@ extension PageLayer {
     /// - Throws: `undecodable`, `outOfMemory`, `tooManyPixels`.
     mutating func addOwnText(ofPage number: Int, of document: PDFDocument, limits: RecognitionLimits) throws(Failure) {
         guard let drawn = try PDFPage(number, of: document, limits: limits) else { return }
-        var page: Page = drawn.sheet(number: number, lines: drawn.text.shown + (replacesHiddenText ? [] : drawn.text.layer))
+        var page: Page = drawn.sheet(
+            number: number, lines: drawn.text.shown + (replacesHiddenText ? [] : drawn.text.layer))
         page.replaceWords { word in
             var copy: Word = word
             copy.isInPDF = false
