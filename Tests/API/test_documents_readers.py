@@ -185,7 +185,7 @@ class ReaderTest(unittest.TestCase):
         for kind in "alto", "hocr":
             self.assertIn("twenty-nine.", node.call("GET", job, params={"format": kind}).text)
         layered = node.call("GET", job, params={"format": "pdf"}).content
-        self.assertEqual(sorted(tool("pdftotext", "-", "-", given=layered).decode().split()), sorted(row["text"].split()))
+        self.assertCountEqual(tool("pdftotext", "-", "-", given=layered).decode().split(), row["text"].split())
         self.read(configuration, DOUBTFUL)
         of_job, of_test = map(image_of, self.requests)
         self.assertEqual(max(jpeg_size(of_job)), 256)
