@@ -222,10 +222,13 @@ let package = Package(
         library("Sources/Recognition/PageLayout", uses: "PageModel", settings: hot + optimised),
         .target(
             name: "CPoppler", path: "Sources/Recognition/CPoppler",
-            linkerSettings: [
-                .linkedLibrary("poppler-cpp"), .linkedLibrary("qpdf"), .linkedLibrary("lcms2"), .linkedLibrary("z"),
-                .linkedLibrary("fribidi"),
-            ]),
+            cxxSettings: [
+                .unsafeFlags(["-std=gnu++20", "-isystem", "/usr/include/poppler"]),
+                .unsafeFlags(["-O1"], .when(configuration: .debug)),
+            ], linkerSettings: ["poppler", "qpdf", "lcms2", "z"].map { .linkedLibrary($0) }),
+        library(
+            "Sources/Recognition/NativeText", uses: "CFriBidi CPoppler PageModel SystemSupport",
+            settings: hot + optimised),
         .target(name: "CArchive", path: "Sources/Recognition/CArchive", linkerSettings: [.linkedLibrary("archive")]),
         .systemLibrary(name: "CFriBidi", path: "Sources/Recognition/CFriBidi"),
         .target(name: "CWorkerSandbox", path: "Sources/Recognition/CWorkerSandbox"),
@@ -233,8 +236,8 @@ let package = Package(
             "Sources/Recognition/OCR",
             uses:
                 """
-                CArchive CCompression CFriBidi CImages CLayout CLineModel CPageText CPoppler CTesseract ClusterModel
-                Crypto PageFormats PageLayout PageModel SystemSupport
+                CArchive CCompression CImages CLayout CLineModel CPageText CPoppler CTesseract ClusterModel
+                Crypto NativeText PageFormats PageLayout PageModel SystemSupport
                 """, settings: hot),
         library(
             "Sources/Recognition/WorkerPool", uses: "CWorkerSandbox ClusterModel SystemPackage SystemSupport"),
@@ -424,6 +427,7 @@ let package = Package(
             "Tests/LedgerTests",
             uses: "CSQLite ClusterModel Ledger LedgerWorkload MemoryLedger SQLite SearchWords ledger-crasher"),
         tests("Tests/MembershipTests", uses: "ClusterModel Membership"),
+        tests("Tests/NativeTextTests", uses: "CPoppler NativeText PageModel"),
         tests(
             "Tests/NodeTests",
             uses:
@@ -444,7 +448,7 @@ let package = Package(
         tests("Tests/ObjectStorageCredentialsTests", uses: "CloudMetadata ClusterModel MetadataFixture ObjectStorage"),
         tests("Tests/ObjectStorageTests", uses: "ClusterModel Crypto MetadataFixture NIOHTTP1 ObjectStorage"),
         tests("Tests/PageFormatsTests", uses: "ClusterModel PageFormats PageModel"),
-        tests("Tests/PageLayoutTests", uses: "ClusterModel PageLayout"),
+        tests("Tests/PageLayoutTests", uses: "ClusterModel PageLayout PageModel"),
         tests("Tests/ReadersTests", uses: "ClusterModel MetadataFixture ObjectStorage PageFormats PageModel Readers"),
         tests(
             "Tests/ResultsTests",

@@ -6,7 +6,7 @@
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 
-build=(libtesseract-dev libleptonica-dev libsqlite3-dev libtiff-dev libjpeg-dev libwebp-dev libpoppler-cpp-dev
+build=(libtesseract-dev libleptonica-dev libsqlite3-dev libtiff-dev libjpeg-dev libwebp-dev libpoppler-private-dev
     zlib1g-dev libzstd-dev libqpdf-dev libarchive-dev liblcms2-dev libfribidi-dev
     libutf8proc-dev libtomlplusplus-dev tesseract-ocr-eng tesseract-ocr-deu tesseract-ocr-fra
     tesseract-ocr-osd fonts-dejavu-core)
@@ -33,6 +33,7 @@ test | test-system)
     ;;
 bench) wanted=("${build[@]}" chromium img2pdf ocrmypdf parallel poppler-utils tesseract-ocr postgresql python3
     python3-tesserocr tesseract-ocr-dan zstd) ;;
+score) wanted=(poppler-utils python3 qpdf tesseract-ocr tesseract-ocr-{ces,dan,deu,eng,fra,frk,por,spa}) ;;
 package) wanted=("${build[@]}" "${portable[@]}" dpkg-dev python3 zstd) ;;
 test-package)
     wanted=(djvulibre-bin dpkg-dev fonts-urw-base35 iproute2 libavif-bin libheif-examples libjxl-tools lintian mmdebstrap openssl
@@ -44,7 +45,7 @@ samples)
         python3-pil)
     ;;
 *)
-    echo "usage: scripts/install-packages.sh build|check|test|test-system|bench|bench-membership|package|test-package|samples" >&2
+    echo "usage: scripts/install-packages.sh build|check|test|test-system|bench|bench-membership|score|package|test-package|samples" >&2
     exit 64
     ;;
 esac
@@ -165,7 +166,7 @@ give_up() {
 
 if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
     # Elsewhere the libraries may well be there under other names: only what the compiler would miss is an error.
-    if command -v pkg-config >/dev/null && pkg-config --exists tesseract lept sqlite3 libtiff-4 libjpeg libwebp poppler-cpp \
+    if command -v pkg-config >/dev/null && pkg-config --exists tesseract lept sqlite3 libtiff-4 libjpeg libwebp poppler \
         zlib libzstd libqpdf libarchive lcms2 fribidi libutf8proc tomlplusplus; then
         echo "install-packages: not Debian or Ubuntu; all libraries were found" >&2
         finish
@@ -173,7 +174,7 @@ if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
     cat >&2 <<END
 install-packages: this script knows apt-get only. Install what this system calls:
   ${wanted[*]} pkg-config
-  (headers of tesseract, leptonica, sqlite3, libtiff, libjpeg, libwebp, poppler-cpp, zlib, zstd, qpdf, libarchive, lcms2, fribidi, utf8proc and toml++; language models of tesseract)
+  (headers of tesseract, leptonica, sqlite3, libtiff, libjpeg, libwebp, poppler (with its core's headers), zlib, zstd, qpdf, libarchive, lcms2, fribidi, utf8proc and toml++; language models of tesseract)
 END
     give_up
 fi

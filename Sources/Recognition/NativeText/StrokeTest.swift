@@ -1,0 +1,96 @@
+// Whether a scan shows writing where its OCR layer has a word, rather than a bar, hatching or blank paper.
+
+import PageModel
+
+/// Looks for the strokes of letters in the grey levels of a scan.
+package struct StrokeTest {
+    private enum Rules {
+        /// Of 255: the least difference between ink and paper.
+        static let contrast: Int = 24
+        /// The same at the edge of a stroke, and the rows of a whole scan in which such edges are counted.
+        static let edgeContrast: Int = 64
+        static let sampleRowCount: Double = 150
+        /// The strokes that the best line through a word crosses for each of its letters.
+        static let strokesPerLetter: ClosedRange<Double> = 0.6...4.5
+        /// The heights of those lines, as shares of the word's box from its top.
+        static let crossings: [Double] = [0.25, 0.35, 0.5, 0.65, 0.78]
+        /// A word is cut into parts of about so many letters, most of which must have strokes.
+        static let partLength: Int = 2
+        static let coveredShare: Double = 0.7
+        /// Of the pixels along the top and the bottom of a box, the most that are ink. More is a bar with a label.
+        static let edgeShare: Double = 0.8
+        /// Of the strokes, the share that crosses both those edges if they are hatching.
+        static let hatchedShare: Double = 0.7
+    }
+
+    private struct Measures {
+        /// On the line through the word that has most, and on the upper or lower edge that has fewer.
+        let strokeCount: Double
+        let edgeStrokeCount: Double
+        let coveredShare: Double
+        let isOnDarkGround: Bool
+    }
+
+    private let grey: (_ x: Int, _ y: Int) -> Int
+    private let sheet: PageBox
+    /// Whether most words stand on a dark ground.
+    private var isNegative: Bool = false
+
+    /// - Parameter grey: the level of a pixel within `sheet`, from 0 for black.
+    package init(layer: [Line], on sheet: PageBox, grey: @escaping (_ x: Int, _ y: Int) -> Int) {
+        (self.grey, self.sheet) = (grey, sheet)
+        let dark = layer.count { line in line.words.first.flatMap { measure($0, line) }?.isOnDarkGround == true }
+        isNegative = 2 * dark > layer.count
+    }
+
+    /// Whether the strokes in the box of a word fit its length.
+    package func shows(_ word: Word, in line: Line) -> Bool {
+        guard let found = measure(word, line), found.isOnDarkGround == isNegative else { return false }
+        let count = word.text.unicodeScalars.count(where: \.isAlphanumeric)
+        // A sign may lie above or below those lines.
+        guard count > 0 else { return true }
+        return Rules.strokesPerLetter.contains(found.strokeCount / Double(count)) && found.coveredShare >= Rules.coveredShare
+            && found.edgeStrokeCount < Rules.hatchedShare * found.strokeCount
+    }
+
+    /// Whether most strokes of the scan lie outside some lines, so that they cannot be all of its text.
+    package func hasMoreText(than lines: [Line]) -> Bool {
+        var (inside, outside) = (0, 0)
+        for y in stride(from: sheet.top, to: sheet.bottom, by: max(sheet.height / Rules.sampleRowCount, 1)) {
+            let boxes = lines.map { $0.box.grown($0.height, $0.height / 2) }.filter { $0.top <= y && y <= $0.bottom }
+            var last = grey(Int(sheet.left), Int(y))
+            for x in stride(from: sheet.left, to: sheet.right, by: 2) {
+                let level = grey(Int(x), Int(y))
+                defer { last = level }
+                guard last - level >= Rules.edgeContrast else { continue }
+                if boxes.contains(where: { $0.left <= x && x <= $0.right }) { inside += 1 } else { outside += 1 }
+            }
+        }
+        return outside > inside
+    }
+
+    /// Nil where the box is even.
+    private func measure(_ word: Word, _ line: Line) -> Measures? {
+        let box = word.box.intersection(sheet)
+        guard box.area > 0 else { return nil }
+        let isLevel = line.quarterTurns % 2 == 0 && !line.isVerticalScript
+        func levels(at share: Double) -> [Int] {
+            let depth = line.quarterTurns == 0 || line.quarterTurns == 3 ? share : 1 - share
+            return isLevel
+                ? (Int(box.left)..<Int(box.right)).map { grey($0, Int(box.top + depth * box.height)) }
+                : (Int(box.top)..<Int(box.bottom)).map { grey(Int(box.left + depth * box.width), $0) }
+        }
+        let (rows, edges) = (Rules.crossings.map(levels), [0, 0.99].map(levels))
+        let all = (rows + edges).joined()
+        guard let darkest = all.min(), let lightest = all.max(), lightest - darkest >= Rules.contrast else { return nil }
+        let middle = (darkest + lightest) / 2
+        func steps(_ row: [Int]) -> [Int] { row.indices.dropFirst().filter { (row[$0] > middle) != (row[$0 - 1] > middle) } }
+        let partCount = max(word.text.count / Rules.partLength, 1)
+        let parts = Set(rows.flatMap(steps).map { $0 * partCount / rows[0].count })
+        return Measures(
+            strokeCount: Double(rows.map { steps($0).count }.max() ?? 0) / 2,
+            edgeStrokeCount: Double(edges.map { steps($0).count }.min() ?? 0) / 2,
+            coveredShare: Double(parts.count) / Double(partCount),
+            isOnDarkGround: Double(edges.joined().count { $0 <= middle }) > Rules.edgeShare * Double(edges.joined().count))
+    }
+}
