@@ -130,7 +130,7 @@ struct BrowserTests {
         #expect(browser.complaints.isEmpty, "\(browser.complaints)")
     }
 
-    @Test func `names are text on every page, and a phrase is marked in a text without word positions`() throws {
+    @Test func `names are text on every page, and a phrase is marked although its scan is gone`() throws {
         let (node, browser, site) = try Self.start()
         let name = "<img src=x onerror=\"window.isHurt=true\">'&amp;"
         let file = node.directory + "/" + name + "\u{202E}\n.png"
@@ -157,11 +157,8 @@ struct BrowserTests {
         }
         _ = try browser.value("document.querySelector('.hits a').click()")
         try browser.wait("the page", "document.querySelector('.sheet') !== null")
-        try browser.wait("the hit", "document.querySelector('.sheet .hit') !== null")
-        let marked = try #require(
-            try browser.value("[...document.querySelectorAll('pre mark')].map((mark) => mark.textContent).join(' ')")
-                as? String)
-        #expect(marked.split(whereSeparator: \.isWhitespace).joined(separator: " ").lowercased() == phrase.lowercased())
+        try browser.wait("both words", "document.querySelectorAll('.sheet .hit').length >= 2")
+        #expect(try browser.value("document.querySelector('span.here').textContent") as? String == String(words[start]))
         #expect(browser.complaints.isEmpty, "\(browser.complaints)")
     }
 

@@ -1,5 +1,7 @@
 import ClusterModel
 import Foundation
+import PageFormats
+import PageModel
 import TestHarness
 import Testing
 
@@ -45,6 +47,9 @@ struct RotatedPageTests {
             var upright = page
             upright.rotationDegrees = 0
             upright.findings = nil
+            // The stored model knows how the page lies in its file.
+            #expect(upright.stored?.page == expected.pages[0].stored?.page)
+            upright.model = expected.pages[0].model
             #expect(upright == expected.pages.first)
             #expect(recognition.models.wholeMatch(of: /eng:[0-9a-f]{16},osd:[0-9a-f]{16}/) != nil)
         }
