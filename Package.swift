@@ -1,4 +1,5 @@
 // swift-tools-version: 6.2
+import FoundationEssentials
 import PackageDescription
 
 /// Settings of every Swift target: Swift 6 language mode comes with the tools version. Warnings stay warnings, so that a
@@ -18,6 +19,14 @@ let hot = strict + [.unsafeFlags(["-Xfrontend", "-O"], .when(configuration: .rel
 
 /// Leptonica 1.83 renamed its library from `lept`. Earlier versions install it under both names.
 let leptonica: LinkerSetting = .linkedLibrary("leptonica")
+
+/// Poppler's headers need C++20 from version 24.05 on, which those of the qpdf beside earlier versions do not allow.
+let popplerFlags: [String] = {
+    let folder = "/usr/include/poppler"
+    let settings = (try? String(contentsOfFile: "\(folder)/poppler-config.h", encoding: .utf8)) ?? ""
+    let version = settings.split(separator: "define POPPLER_VERSION \"").dropFirst().first ?? ""
+    return ["-isystem", folder] + (version >= "24.05" ? ["-std=gnu++20"] : [])
+}()
 
 /// What browsers load from a node; Sources/Interfaces/Dashboard/Serving/StaticFile.swift gives them out.
 let webFiles = [
@@ -223,7 +232,7 @@ let package = Package(
         .target(
             name: "CPoppler", path: "Sources/Recognition/CPoppler",
             cxxSettings: [
-                .unsafeFlags(["-std=gnu++20", "-isystem", "/usr/include/poppler"]),
+                .unsafeFlags(popplerFlags),
                 .unsafeFlags(["-O1"], .when(configuration: .debug)),
             ], linkerSettings: ["poppler", "qpdf", "lcms2", "z"].map { .linkedLibrary($0) }),
         library(

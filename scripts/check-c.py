@@ -20,7 +20,7 @@ SETTINGS = ROOT / "scripts/lint"
 CLANG_FORMAT, CLANG_TIDY = "clang-format-19", "clang-tidy-19"
 SUFFIXES = {".c", ".cc", ".cpp", ".cxx", ".h", ".hh", ".hpp"}
 # The length of exempt.txt. Lower it with each line that you remove there; never raise it.
-EXEMPT_COUNT = 218
+EXEMPT_COUNT = 214
 
 
 def sources() -> list[Path]:
@@ -46,7 +46,7 @@ def compiler_flags(file: Path) -> list[str]:
     folders = [*targets, ROOT / "Sources/Recognition/CFastEngine"]
     language = ["-x", "c", "-std=gnu17"] if is_c(file) else ["-x", "c++", "-std=gnu++17"]
     if file.parent.name == "CPoppler":
-        language[2:] = ["-std=gnu++20", "-isystem", "/usr/include/poppler"]
+        language += ["-isystem", "/usr/include/poppler"]
     if file.suffix.startswith(".h"):
         language[1] += "-header"
     return [*language, "-Wall", "-Wextra", *(f"-I{folder}" for folder in folders)]

@@ -8,6 +8,8 @@ cd "$(dirname "$0")/.."
 
 # Only the compiler that wrote the file can read it, and these variables make SwiftPM use another.
 [ -z "${CC:-}${CXX:-}" ] || exit 0
+# From 24.05 on, Poppler's headers need another language standard than these would have (Package.swift).
+! grep -qsE 'define POPPLER_VERSION "(24\.(0[5-9]|1)|2[5-9]|[3-9][0-9])' /usr/include/poppler/poppler-config.h || exit 0
 
 folder=$PWD/.build/standard-headers
 mkdir -p "$folder"

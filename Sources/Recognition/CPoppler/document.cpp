@@ -25,7 +25,8 @@ void note(ErrorCategory /*category*/, Goffset position, const char *text) {
     if (has("trying as J")) return first_message.clear();
     const bool loses_text = has("Missing language pack") || has("Couldn't find a font");
     // OpenJPEG's own messages end a line. They may be mere warnings, so poppler's count before them.
-    const bool follows_codec = first_message.ends_with("<0a>");
+    const bool follows_codec =
+        first_message.size() >= 4 && first_message.compare(first_message.size() - 4, 4, "<0a>") == 0;
     if (first_message.empty() || loses_text || follows_codec) first_message = message.substr(0, message_byte_limit);
 }
 

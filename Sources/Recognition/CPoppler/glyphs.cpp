@@ -7,6 +7,7 @@
 #include <array>
 #include <cmath>
 #include <map>
+#include <utility>
 
 #include "marks.h"
 #include "shapes.h"
@@ -28,7 +29,7 @@ constexpr size_t alphabet_count = 8;
 std::vector<uint32_t> characters_of(const std::string &bytes) {
     std::vector<uint32_t> text;
     const auto byte = [&](size_t index) { return static_cast<uint32_t>(static_cast<uint8_t>(bytes[index])); };
-    const bool is_wide = bytes.starts_with("\xFE\xFF");
+    const bool is_wide = bytes.compare(0, 2, "\xFE\xFF") == 0;
     const size_t step = is_wide ? 2 : 1;
     for (size_t index = is_wide ? 2 : 0; index + step <= bytes.size(); index += step) {
         const uint32_t unit = is_wide ? byte(index) << 8 | byte(index + 1) : pdfDocEncoding[byte(index)];

@@ -35,8 +35,11 @@ struct BoxArgument {
     operator const PDFRectangle *() const { return &box; }
 };
 
+template <typename Value, typename = void> constexpr bool has_null = false;
+template <typename Value> constexpr bool has_null<Value, std::void_t<decltype(Value::null())>> = true;
+
 template <typename Value = Object> Value null_object() {
-    if constexpr (requires { Value::null(); }) {
+    if constexpr (has_null<Value>) {
         return Value::null();
     } else {
         return Value(objNull);
@@ -53,16 +56,15 @@ template <typename Document = PDFDoc> std::unique_ptr<Document> make_document(st
 
 // Draws on white paper, in rows from the top that are padded to four bytes.
 template <typename Base = SplashOutputDev> class PaperDevice : public Base {
-    static constexpr bool has_reverse_video = std::is_constructible_v<Base, SplashColorMode, int, bool, SplashColorPtr>;
-    static inline SplashColor white = {0xFF, 0xFF, 0xFF, 0xFF};
-
 public:
     explicit PaperDevice(SplashColorMode mode)
-        requires has_reverse_video
-        : Base(mode, 4, false, white) {}
-    explicit PaperDevice(SplashColorMode mode)
-        requires(!has_reverse_video)
-        : Base(mode, 4, white) {}
+        : PaperDevice(mode, std::is_constructible<Base, SplashColorMode, int, bool, SplashColorPtr>()) {}
+
+private:
+    static inline SplashColor white = {0xFF, 0xFF, 0xFF, 0xFF};
+
+    PaperDevice(SplashColorMode mode, std::true_type /*has_reverse_video*/) : Base(mode, 4, false, white) {}
+    PaperDevice(SplashColorMode mode, std::false_type /*has_reverse_video*/) : Base(mode, 4, white) {}
 };
 
 } // namespace pdf
