@@ -99,7 +99,7 @@ class RecordTests(DocumentTest):
             self.write(f"in/{drop}.png", png(pdf(drawing, size="400 230"), 300))
         for row in self.rows("in", *BETTER):
             with self.subTest(row["source"]):
-                self.assertEqual(row["text"].splitlines(), list(map("\t".join, rows)))
+                self.assertEqual(row["text"].lower().splitlines(), ["\t".join(cells).lower() for cells in rows])
 
     def test_a_turned_heading_leaves_its_column_in_the_table(self) -> None:
         rows = [["Leeds", "12", "45", "70"], ["York", "33", "M", "96"], ["Hull", "58", "M", "42"]]

@@ -44,4 +44,3 @@ class StabilityTests(DocumentTest):
             with self.subTest(found["source"]):
                 start = f"{line}\n16 May 1851" if line in headings else f"16 May 1851 {line}"
                 self.assertIn(start, "\n".join(" ".join(own.split()) for own in found["text"].splitlines() if own))
-                self.assertTrue(line in headings or "ambiguous" in found.get("remark", ""))

@@ -34,6 +34,13 @@ import Testing
         #expect(page.arranged().lineTexts == ["Minutes"] + left + right + ["17"])
     }
 
+    @Test mutating func `columns that nearly touch stay apart at their rule`() {
+        page.draw(left, 2, 5)
+        page.draw(right, 22.4, 5)
+        page.grid(xs: [22.2], ys: [4, 14])
+        #expect(page.arranged().lineTexts == left + right)
+    }
+
     @Test mutating func `columns run on through gaps that happen to be level`() {
         for (column, x) in [(left, 2.0), (right, 24)] {
             page.draw(Array(column[..<4]), x, 5)

@@ -30,9 +30,23 @@ import Testing
 
     @Test(arguments: [false, true])
     mutating func `cells of several lines stay in their rows`(isRuled: Bool) {
-        let rows = (1...4).map { ["\($0) May", "Adam Miller/of this parish", $0 == 2 ? "Anna/Stone/Leeds" : "Anna"] }
+        let rows = (1...4).map {
+            ["\($0) May", "Adam Miller/of this parish", $0.isMultiple(of: 2) ? "Anna/Stone/Leeds" : "Anna"]
+        }
         page.draw(rows: rows, at: [2, 10, 22], 5, pitch: 4)
         if isRuled { page.grid(xs: [1, 9, 21, 30], ys: [3.5, 7.9, 11.9, 15.9, 19.9]) }
+        #expect(page.arranged(.structured).tables == [rows])
+    }
+
+    @Test(arguments: [0, 0.6, 1.2])
+    mutating func `a cell of two lines stays whole, however its neighbours are aligned`(drop: Double) {
+        let rows = (1...4).map { ["\($0) May", "Adam Miller/of this parish", "Anna"] }
+        for (index, row) in rows.enumerated() {
+            let y = 5 + 3 * Double(index)
+            page.draw(["Adam Miller", "of this parish"], 10, y)
+            page.draw(row[0], 2, y + drop)
+            page.draw(row[2], 22, y + drop)
+        }
         #expect(page.arranged(.structured).tables == [rows])
     }
 

@@ -112,6 +112,7 @@ class Finder {
     std::vector<Table> tables;
 
     void search(const Rows &rows, int depth) {
+        size_t taken = 0;
         for (size_t first = 0, last = 0; first < rows.size(); first = last + 1) {
             last = first;
             if (!is_split(rows[first])) continue;
@@ -124,11 +125,35 @@ class Finder {
                 singles = is_split(rows[next]) || is_ruled ? 0 : singles + 1;
                 if (singles == 0) last = next;
             }
+            include_wrapped_lines(rows, taken, first, last);
+            taken = last + 1;
             examine(Rows(rows.begin() + static_cast<long>(first), rows.begin() + static_cast<long>(last) + 1), depth + 1);
         }
     }
 
   private:
+    // Extends a candidate by the further lines of its first and last cells, which are closer than its rows.
+    void include_wrapped_lines(const Rows &rows, size_t taken, size_t &first, size_t &last) const {
+        const auto pitch = [&](size_t lower) { return rows[lower].middle - rows[lower - 1].middle; };
+        std::vector<double> pitches, wrapped;
+        for (size_t index = first + 1; index <= last; index++) {
+            pitches.push_back(pitch(index));
+            if (index < last && !is_split(rows[index])) wrapped.push_back(std::min(pitch(index), pitch(index + 1)));
+        }
+        if (pitches.size() < least_marked_rows) return;
+        const bool are_common = wrapped.size() >= least_marked_rows && 4 * wrapped.size() >= pitches.size();
+        const double reach = are_common ? record_spacing * quantile(wrapped, 0.75) : quantile(pitches, 0.25) / record_spacing;
+        const auto continues = [&](const Row &row, const Row &inner) {
+            const auto is_aligned = [&](const Phrase &phrase) { return std::fabs(row.phrases[0].left - phrase.left) < size; };
+            return row.phrases.size() == 1 && std::fabs(row.middle - inner.middle) < reach
+                && (count_of(inner.phrases, is_aligned) > 0 || std::fabs(row.middle - inner.middle) < size);
+        };
+        for (int count = 0; count < single_row_limit; count++) {
+            if (first > taken && continues(rows[first - 1], rows[first])) first--;
+            if (last + 1 < rows.size() && continues(rows[last + 1], rows[last])) last++;
+        }
+    }
+
     // The column rules that run through both rows.
     size_t rules_through(const Row &upper, const Row &lower) const {
         return count_of(column_rules, [&](const Rule &rule) { return rule.begin < upper.middle + size && rule.end > lower.middle - size; });

@@ -224,7 +224,7 @@ bool add_stacked_numbers(PageText &text, ocr_survey &survey, StripReader &reader
     std::vector<Rectangle> columns;
     text.each_line([&](const Line &line, const Block &) {
         const bool is_noise = !line.words.empty() && !line.is_level() && sureness(line.words).confidence() < sure;
-        if (is_noise && line.box.width() < survey.ink.size && columns.size() < inverted_line_limit) columns.push_back(line.box);
+        if (is_noise && line.box.width() < 2 * survey.ink.size && columns.size() < inverted_line_limit) columns.push_back(line.box);
     });
     bool has_changed = false;
     for (const Rectangle &column : columns) {

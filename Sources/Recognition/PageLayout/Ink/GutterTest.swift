@@ -1,6 +1,6 @@
 // Keeps the gutters that run between the columns of a page, and drops those between the columns of a table.
 
-enum GutterTest {
+struct GutterTest {
     private enum Limits {
         /// Of the height at which a gutter has text on both sides, so much must show columns.
         static let evidentShare: Double = 0.4
@@ -15,10 +15,15 @@ enum GutterTest {
         var rows: Range<Int> { left.rows.clamped(to: right.rows) }
     }
 
+    private let gutters: [Gutter]
+    /// Those of each gutter.
+    private let pairs: [[Pair]]
+
     /// - Parameter zones: into which the gutters divide the page.
-    static func accepted(of gutters: [Gutter], between zones: [Zone], in masks: InkMasks) -> [Gutter] {
+    init(_ gutters: [Gutter], between zones: [Zone], in masks: InkMasks) {
+        self.gutters = gutters
         let shapes: [TextShape] = zones.map { TextShape($0, in: masks) }
-        let pairs: [[Pair]] = gutters.map { gutter in
+        pairs = gutters.map { gutter in
             func touching(_ edge: KeyPath<Range<Int>, Int>) -> [TextShape] {
                 zip(zones, shapes).filter { zone, _ in
                     gutter.rows.contains(zone.top) && zone[zone.top][keyPath: edge] == gutter[zone.top]
@@ -28,6 +33,18 @@ enum GutterTest {
                 touching(\.lowerBound).filter { $0.rows.overlaps(left.rows) }.map { Pair(left: left, right: $0) }
             }
         }
+    }
+
+    /// All but those without a rule between two narrow strips, which may be the surnames and the trades of one column.
+    func withoutChannels(in masks: InkMasks) -> [Gutter] {
+        zip(gutters, pairs).filter { gutter, pairs in
+            let isRuled: Bool = 2 * gutter.rows.count { masks.vertical[gutter[$0], $0] } > gutter.rows.count
+            return isRuled || !pairs.allSatisfy { $0.left.isNarrow && $0.right.isNarrow }
+        }.map(\.0)
+    }
+
+    /// The gutters between columns of the page.
+    var accepted: [Gutter] {
         // Two like columns of a register are told by the short cells of a third.
         let tableRows: [Range<Int>] = pairs.joined()
             .filter { $0.left.hasCells(beside: $0.right) || $0.right.hasCells(beside: $0.left) }.map(\.rows)

@@ -42,7 +42,13 @@ package struct PageRegions: Sendable {
         let search = GutterSearch(masks)
         var trial = Divider(search, choose: search.best)
         _ = trial.divide(trial.page)
-        let gutters: [Gutter] = GutterTest.accepted(of: trial.gutters, between: trial.zones, in: masks)
+        var test = GutterTest(trial.gutters, between: trial.zones, in: masks)
+        if case let fewer = test.withoutChannels(in: masks), fewer.count < trial.gutters.count {
+            trial = Divider(search) { zone in Self.longest(of: fewer, in: zone) }
+            _ = trial.divide(trial.page)
+            test = GutterTest(trial.gutters, between: trial.zones, in: masks)
+        }
+        let gutters: [Gutter] = test.accepted
         guard !gutters.isEmpty else { return nil }
         var divider = Divider(search) { zone in Self.longest(of: gutters, in: zone) }
         division = divider.divide(divider.page)

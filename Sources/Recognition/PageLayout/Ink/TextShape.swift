@@ -112,9 +112,12 @@ struct TextShape {
         Double(lines.count(where: test)) / Double(max(lines.count, 1))
     }
 
+    /// Whether it is too narrow for any column of a page.
+    var isNarrow: Bool { body.count < Limits.narrowestList }
+
     /// Whether it has one column of wide entries: prose, verse or names.
     var isColumn: Bool {
-        lines.count >= Limits.leastLines && body.count >= Limits.narrowestList && brokenShare < Limits.brokenShare
+        lines.count >= Limits.leastLines && !isNarrow && brokenShare < Limits.brokenShare
     }
 
     /// Of the lines, those with a gap that a neighbour has too. The wide spaces of justified text do not line up.

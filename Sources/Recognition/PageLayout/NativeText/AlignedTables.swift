@@ -30,7 +30,8 @@ struct AlignedTables: LayoutStage {
         page.replacingText(in: context.frame) { phrases in
             let tiers: [Tier] = tiers(of: phrases)
             var (regions, done): ([Region], Int) = ([], 0)
-            for (range, table) in tables(in: tiers[...]) {
+            // Two tables may claim the same wrapped line.
+            for (range, table) in tables(in: tiers[...]) where range.lowerBound >= done {
                 if done < range.lowerBound { regions.append(Region(tiers[done..<range.lowerBound].flatMap(\.phrases))) }
                 regions.append(table)
                 done = range.upperBound
@@ -72,9 +73,29 @@ struct AlignedTables: LayoutStage {
                 tier.cells.count == 1 && edges.contains { tier.box.left < $0 && $0 < tier.box.right }
             }
             guard parts.count == 1 else { return parts.flatMap(tables) }
-            let rows: [[[Phrase]]] = rows(of: tiers[range], edges: edges)
-            return isTable(rows) ? [(range, Region(rows: rows))] : []
+            let whole: Range<Int> = addingWrappedLines(to: range, of: tiers, edges: edges)
+            let rows: [[[Phrase]]] = rows(of: tiers[whole], edges: edges)
+            return isTable(rows) ? [(whole, Region(rows: rows))] : []
         }
+    }
+
+    /// With the lines by which its first and last cells are higher than their neighbours.
+    private func addingWrappedLines(to range: Range<Int>, of tiers: ArraySlice<Tier>, edges: [Double]) -> Range<Int> {
+        func isInLaterColumn(_ index: Int) -> Bool {
+            tiers.indices.contains(index) && tiers[index].cells.count == 1
+                && tiers[index].box.left > edges.first ?? .infinity
+        }
+        var (first, last): (Int, Int) = (range.lowerBound, range.upperBound - 1)
+        while isInLaterColumn(first - 1), wraps(tiers[first - 1], into: tiers[first]) { first -= 1 }
+        while isInLaterColumn(last + 1), wraps(tiers[last], into: tiers[last + 1]) { last += 1 }
+        return first..<last + 1
+    }
+
+    /// Whether the drawing goes on directly below its last phrase.
+    private func wraps(_ upper: Tier, into lower: Tier) -> Bool {
+        let (above, below): (Phrase, Phrase) = (upper.phrases[upper.phrases.count - 1], lower.phrases[0])
+        return above.box.intersection(below.box).width > 0
+            && (0..<below.size).contains(below.box.top - above.box.bottom)
     }
 
     private func follows(_ upper: Tier, _ lower: Tier) -> Bool {
@@ -102,13 +123,15 @@ struct AlignedTables: LayoutStage {
 
     private func rows(of tiers: ArraySlice<Tier>, edges: [Double]) -> [[[Phrase]]] {
         var rows: [[[Phrase]]] = []
-        var lastColumn: Int = 0
-        for tier in tiers {
+        for (index, tier) in zip(tiers.indices, tiers) {
             let columns: [Int] = tier.phrases.map { phrase in edges.partitionPoint { $0 > phrase.box.left } }
-            let continuesCell: Bool = lastColumn > 0 && columns.allSatisfy { $0 == lastColumn }
+            // In the first column, a line by itself may as well be a subheading.
+            let isRest: Bool = columns.allSatisfy { $0 == columns[0] && $0 > 0 }
+            let followsLoneLine: Bool = rows.last?.count { !$0.isEmpty } == 1 && tier.phrases[0].beginsInLowerCase
+            let continuesCell: Bool =
+                !rows.isEmpty && wraps(tiers[index - 1], into: tier) && (isRest || followsLoneLine)
             if !continuesCell { rows.append(Array(repeating: [], count: edges.count + 1)) }
             for (phrase, column) in zip(tier.phrases, columns) { rows[rows.count - 1][column].append(phrase) }
-            lastColumn = columns[columns.count - 1]
         }
         return rows
     }

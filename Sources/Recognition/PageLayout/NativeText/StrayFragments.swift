@@ -5,7 +5,7 @@ import PageModel
 
 struct StrayFragments: LayoutStage {
     private enum Limits {
-        /// Ems. A space is narrower, and the narrowest gutter wider.
+        /// Ems. A space is narrower, and a gutter without a rule wider.
         static let widestGap: Double = 0.6
         /// The larger size over the smaller. A superscript differs by less, a drop capital or a watermark by more.
         static let sizeRatio: Double = 2
@@ -14,16 +14,18 @@ struct StrayFragments: LayoutStage {
     func apply(to page: Page, _ context: LayoutContext) -> Page {
         page.replacingText(in: context.frame) { phrases in
             let leaders: [Int?] = zip(phrases, Phrase.leftNeighbours(in: phrases)).map { phrase, neighbour in
-                neighbour.flatMap { touches(phrases[$0], phrase) ? $0 : nil }
+                neighbour.flatMap { touches(phrases[$0], phrase, context.rules) ? $0 : nil }
             }
             let widest: ([Int]) -> Int = { row in row.max { phrases[$0].box.width < phrases[$1].box.width } ?? row[0] }
             return [Region(phrases.following(leaders, anchor: widest))]
         }
     }
 
-    private func touches(_ left: Phrase, _ right: Phrase) -> Bool {
+    private func touches(_ left: Phrase, _ right: Phrase, _ rules: DrawnRules) -> Bool {
         let (smaller, larger): (Double, Double) = (min(left.size, right.size), max(left.size, right.size))
         guard larger < Limits.sizeRatio * smaller else { return false }
-        return right.box.left - left.box.right < Limits.widestGap * smaller && !left.isOverprinted(by: right)
+        guard right.box.left - left.box.right < Limits.widestGap * smaller else { return false }
+        let isAcrossGutter: Bool = rules.divide(left.box.right, from: right.box.left, at: right.box.middle.y)
+        return !isAcrossGutter && !left.isOverprinted(by: right)
     }
 }
