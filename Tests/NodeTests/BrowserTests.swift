@@ -130,7 +130,7 @@ struct BrowserTests {
         #expect(browser.complaints.isEmpty, "\(browser.complaints)")
     }
 
-    @Test func `names are text on every page, and a phrase is marked in a text without word positions`() throws {
+    @Test func `names are text on every page, and a phrase is marked although its scan is gone`() throws {
         let (node, browser, site) = try Self.start()
         let name = "<img src=x onerror=\"window.isHurt=true\">'&amp;"
         let file = node.directory + "/" + name + "\u{202E}\n.png"
@@ -157,10 +157,8 @@ struct BrowserTests {
         }
         _ = try browser.value("document.querySelector('.hits a').click()")
         try browser.wait("the page", "document.querySelector('.sheet') !== null")
-        // Without its scan, the words cannot be located.
-        try browser.wait("the reason", "document.querySelector('.locator').innerText.includes('cannot be located')")
-        let marked = try #require(try browser.value("document.querySelector('pre mark').textContent") as? String)
-        #expect(marked.split(whereSeparator: \.isWhitespace).joined(separator: " ").lowercased() == phrase.lowercased())
+        try browser.wait("both words", "document.querySelectorAll('.sheet .hit').length >= 2")
+        #expect(try browser.value("document.querySelector('span.here').textContent") as? String == String(words[start]))
         #expect(browser.complaints.isEmpty, "\(browser.complaints)")
     }
 

@@ -94,7 +94,7 @@ package final class TextIndex: @unchecked Sendable {
             CREATE TABLE IF NOT EXISTS texts(id INTEGER PRIMARY KEY, line BLOB NOT NULL);
             CREATE TRIGGER IF NOT EXISTS forget AFTER DELETE ON lines BEGIN
               DELETE FROM texts WHERE id = old.id; DELETE FROM documents WHERE id = old.id; END;
-            -- What `holdings` has found since the last change.
+            -- What `holdings` has found since the last change, and the version that the index is known to match.
             CREATE TABLE IF NOT EXISTS totals(batch TEXT PRIMARY KEY, jobs, checksum, lacking, epochs, done);
             """)
         openFile = file
@@ -141,6 +141,20 @@ package final class TextIndex: @unchecked Sendable {
         return problems
     }
 
+    /// Whether `confirm` was called with this version, and the index has not changed since.
+    package func matches(version: UInt64) async throws -> Bool {
+        try await queue.run {
+            try self.file().connection.integer("SELECT count(*) FROM totals WHERE batch = '/\(version)'") == 1
+        }
+    }
+
+    /// Records that the index has all texts of a folder, as it was at some version.
+    package func confirm(version: UInt64) async throws {
+        try await queue.run {
+            try self.file().connection.execute("DELETE FROM totals; INSERT INTO totals(batch) VALUES ('/\(version)')")
+        }
+    }
+
     /// Drops the objects that are gone, and returns the indexes of the new ones.
     private func retain(_ names: [String], _ maySupersede: Bool) throws -> [Int] {
         var known: [String: Int64] = [:]
@@ -170,7 +184,7 @@ package final class TextIndex: @unchecked Sendable {
         var rows: [Row] = []
         switch contents {
         case .document(let record):
-            let line: [UInt8] = SegmentRecord(record: record, epoch: 0, digest: nil).line
+            let line: [UInt8] = SegmentRecord(record: record.withoutLayout, epoch: 0, digest: nil).line
             rows.append(Row(record: record, rank: [0], packedLine: SegmentMerge.pack(line)))
         case .segment(let bytes):
             let reader = try SegmentReader()
@@ -179,10 +193,8 @@ package final class TextIndex: @unchecked Sendable {
                 guard let rank = key.rank else { throw ExportError("the line of job \(key.job) is damaged") }
                 guard key.readingsEpoch == nil else { return }
                 var read = try SegmentRecord(line: line)
-                let hasOutputs: Bool = read.record.result?.outputs.isEmpty == false
-                read.record.result?.outputs = []
-                rows.append(
-                    Row(record: read.record, rank: rank, packedLine: SegmentMerge.pack(hasOutputs ? read.line : line)))
+                read.record = read.record.withoutLayout
+                rows.append(Row(record: read.record, rank: rank, packedLine: SegmentMerge.pack(read.line)))
             }
             try reader.finish()
         }
@@ -302,5 +314,15 @@ package final class TextIndex: @unchecked Sendable {
             throw .corrupt("a line of the search index \(path) is damaged")
         }
         return line
+    }
+}
+
+extension ExportRecord {
+    /// Without its outputs and page models, which no search needs.
+    fileprivate var withoutLayout: ExportRecord {
+        var record: ExportRecord = self
+        record.result?.outputs = []
+        for index in 0..<(result?.pages.count ?? 0) { record.result?.pages[index].model = [] }
+        return record
     }
 }

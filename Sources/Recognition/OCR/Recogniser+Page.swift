@@ -55,16 +55,14 @@ extension Recogniser {
         -> ReadPage
     {
         let (decoder, number) = try file.source(ofPage: job.number)
+        if let document = decoder.document {
+            return try read(page: number, of: document, job, keepsPicture: keepsPicture, used: used)
+        }
         var page: DecodedPage = try decoder.decode(page: number)
         var layer = PageLayer(isArchival: job.profile.isArchival)
-        if let document = decoder.document {
-            layer.replacesHiddenText = document.textKinds(ofPage: number).contains(.hidden)
-        } else {
-            layer.setSize(width: page.width, height: page.height, resolution: job.profile.dpi ?? page.resolution)
-            layer.isRepaired = page.damage != nil
-        }
-        var scanned: ScannedPage = try scan(&page, job, keepsPicture: keepsPicture, used: used)
-        for remark in number == 1 ? decoder.document?.unreadParts ?? [] : [] { scanned.notes.add(remark: remark) }
+        layer.setSize(width: page.width, height: page.height, resolution: job.profile.dpi ?? page.resolution)
+        layer.isRepaired = page.damage != nil
+        let scanned: ScannedPage = try scan(&page, job, keepsPicture: keepsPicture, used: used)
         return scanned.read(layer: layer)
     }
 
@@ -82,8 +80,10 @@ extension Recogniser {
             &page, language: job.language, in: job.directory, profile: job.profile, deadline: job.deadline)
         let engine: Engine = try self.engine(for: prepared.language, in: job.directory)
         used(engine)
-        let original: OriginalPage? = keepsPicture ? OriginalPage(page) : nil
+        var original: OriginalPage? = keepsPicture ? OriginalPage(page) : nil
         let read: RecognisedPage = try read(&page, with: engine, job, keepsPixels: keepsPixels)
+        // A fallback engine's boxes must fit the page as the passes have rotated it.
+        if keepsPicture, page.image != nil { original = OriginalPage(page) }
         var notes = PageNotes(damage: page.damage, enhancement: read.enhancement.isNone ? nil : read.enhancement)
         notes.remark = read.remark
         if job.profile.quality == .best, !read.page.words.isEmpty || read.page.warnings.contains(.unreadInk),

@@ -14,7 +14,7 @@ import Wire
 
 extension BatchSinks {
     /// Jobs whose whole results are in memory at once.
-    private static let resultChunkCount: Int = 64
+    static let resultChunkCount: Int = 64
 
     /// The ways to find the segment of a job, the cheapest first.
     private enum Lookup: CaseIterable { case stub, recentIndex, freshIndex }
@@ -175,7 +175,9 @@ extension JobResult {
     /// Fills in a stub's texts and outputs from its sink line, if `lines` has it.
     fileprivate mutating func complete(from lines: [Bits128: JobResult]) {
         guard let digest = wholeDigest, let line = lines[digest], line.pages.count == pages.count else { return }
-        for index in pages.indices { pages[index].text = line.pages[index].text }
+        for index in pages.indices {
+            (pages[index].text, pages[index].model) = (line.pages[index].text, line.pages[index].model)
+        }
         (outputs, wholeDigest) = (line.outputs, nil)
     }
 }
