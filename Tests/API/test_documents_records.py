@@ -17,8 +17,8 @@ from documents import DocumentTest, pdf, png, stream, tool
 
 BETTER = ("--quality", "better")
 SEEDS = range(1, 7 if os.environ.get("OCR_LONG") else 2)
-PROSE = textwrap.wrap(3 * "The harbour trustees met on Tuesday to consider the state of the northern pier. Their surveyor "
-                      "reported that the winter storms had loosened the timber piles. ", 60)
+PROSE = textwrap.wrap(3 * "The harbour trustees met on Tuesday to consider the state of the northern pier. "
+                      "Their surveyor reported that the winter storms had loosened the timber piles. ", 60)
 
 
 def layered(drawing: str) -> bytes:

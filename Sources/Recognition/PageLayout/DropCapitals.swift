@@ -7,6 +7,8 @@ struct DropCapitals: LayoutStage {
     private enum Limits {
         /// Times the height of the usual word in its line. A capital among short letters is one and a half times as high.
         static let leastHeight: Double = 2
+        /// Drop capitals on a page. Each costs a search through all lines.
+        static let count: Int = 100
     }
 
     /// Where a line is, as indices of regions, paragraphs and lines.
@@ -14,7 +16,7 @@ struct DropCapitals: LayoutStage {
 
     func apply(to given: Page, _ context: LayoutContext) -> Page {
         var page: Page = given
-        for line in given.lines where beginsWithDropCapital(line, context.frame) {
+        for line in given.lines.filter({ beginsWithDropCapital($0, context.frame) }).prefix(Limits.count) {
             guard let own = position(in: page, where: { $0 == line }) else { continue }
             let next: Position? = position(in: page) { standsBeside($0, capitalOf: line, context.frame) }
             let target: Position = next.map { $0 < own ? $0 : own } ?? own

@@ -24,12 +24,13 @@ struct Phrase {
         let baseline: Double = (start.y + end.y) / 2
         self.line = line
         box = PageBox(
-            left: min(start.x, end.x), top: baseline - Limits.ascent * max(line.height, 1), right: max(start.x, end.x),
+            left: min(start.x, end.x), top: baseline - Limits.ascent * Double.maximum(line.height, 1),
+            right: max(start.x, end.x),
             bottom: baseline)
     }
 
     /// One em, in pixels.
-    var size: Double { max(line.height, 1) }
+    var size: Double { Double.maximum(line.height, 1) }
 
     /// Whether the two stand at the same height, as also a word and its superscript do.
     func sharesRow(with other: Phrase) -> Bool {

@@ -169,5 +169,4 @@ struct TextShape {
         let aligned: Int = beside.count { other.partner(of: $0) != nil }
         return beside.count < Limits.leastLines ? 1 : Double(aligned) / Double(beside.count)
     }
-
 }

@@ -39,22 +39,16 @@ struct BlockOrder: LayoutStage {
         for (position, block) in blocks.enumerated().dropFirst() where stripOf[block] < stripOf[blocks[position - 1]] {
             let last: Int = position - 1
             // The blocks that were drawn down one side of this one, up to the last.
-            let column: ArraySlice<Int> = blocks[start...last].suffix(while: {
+            let column: [Int] = blocks[start...last].reversed().prefix {
                 boxes[$0].intersection(boxes[block]).width <= 0
-            })
+            }
             start = position
             let isFollowed: Bool = position + 1 < blocks.count && stripOf[blocks[position + 1]] <= stripOf[blocks[last]]
-            guard let top = column.first, stripOf[top] <= stripOf[block] + 1, areTall[block] || isFollowed else {
+            guard let top = column.last, stripOf[top] <= stripOf[block] + 1, areTall[block] || isFollowed else {
                 continue
             }
             for strip in stripOf[block]..<stripOf[blocks[last]] { continues[strip + 1] = true }
         }
         return strips.indices.runs { continues[$1] }.map { $0.flatMap { strips[$0] } }
-    }
-}
-
-extension [Int].SubSequence {
-    fileprivate func suffix(while test: (Int) -> Bool) -> ArraySlice<Int> {
-        self[(lastIndex { !test($0) }.map { $0 + 1 } ?? startIndex)...]
     }
 }
