@@ -170,7 +170,7 @@ class Tables(DocumentTest):
             batch = ["--batch", f"review-{quality}"]
             self.ocr("submit", self.scan, "--quality", quality, *batch)
             for said in self.ocr("wait", *batch).stderr, self.ocr("export", *batch).stderr:
-                self.assertIn(f"ambiguous layout, unrecognised areas or low confidence (try {advice}", said)
+                self.assertIn(f"unrecognised areas or low confidence (try {advice}", said)
             self.assertIn(f"(large unrecognised areas; try {advice})", self.ocr("jobs", "--below", "60", *batch).stdout)
             [job] = self.node.json("GET", "/api/review", params={"batch": batch[1], "below": 60})["jobs"]
             self.assertEqual((job["unread_ink_pages"], job["advice"]), ([1], advice))

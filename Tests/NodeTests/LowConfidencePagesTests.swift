@@ -16,7 +16,7 @@ struct LowConfidencePagesTests {
         #expect(
             node.command("submit", Self.samples + "/eng_letter.png", "--batch", "good", "-l", "eng").exitCode == 0)
         let note =
-            "1 page to review for ambiguous layout, unrecognised areas or low confidence "
+            "1 page to review for unrecognised areas or low confidence "
             + "(try --quality better, --rotate-pages or another --language): node jobs"
         let wait = node.command("wait")
         #expect(wait.exitCode == 0 && wait.errors.hasSuffix(note + " --below 60\n"), "\(wait.errors)")

@@ -21,7 +21,7 @@ package enum LowConfidencePages {
         let limit = Int(Limits.lowConfidenceThreshold)
         let pages = "\(HumanText.count(count)) page\(count == 1 ? "" : "s")"
         let note: String =
-            "\(isComplete ? "" : "at least ")\(pages) to review for ambiguous layout, unrecognised areas or low confidence "
+            "\(isComplete ? "" : "at least ")\(pages) to review for unrecognised areas or low confidence "
             + "(\(advice(after: quality)))"
         guard isListed else { return note }
         return note + ": node jobs" + (batch.map { " --batch \(ShellWord.quoted($0))" } ?? "") + " --below \(limit)"

@@ -26,6 +26,7 @@ package struct DamageTally: Sendable {
     private var wordless = Group()
     private var partlyRead = Group()
     private var ambiguous = Group()
+    private var unreliable: Group = Group()
     private var remarks = Group()
     private var extractedCount: Int = 0
     private var keptCount: Int = 0
@@ -38,10 +39,12 @@ package struct DamageTally: Sendable {
             if page.notes.textOrigin == .extracted { extractedCount += 1 }
             if page.notes.textOrigin == .kept { keptCount += 1 }
             if let remark = page.notes.remark { remarks.add("\(record.source.text): \(remark)") }
-            guard page.notes.damage != nil || page.notes.hasUnreadInk || page.notes.hasAmbiguousLayout else { continue }
+            guard page.notes.damage != nil || page.notes.needsReview else { continue }
             let name = "\(record.source.text) page \((record.page ?? 1) + index)"
             if page.notes.hasUnreadInk { if page.isBlank { wordless.add(name) } else { partlyRead.add(name) } }
-            if page.notes.hasAmbiguousLayout, !page.notes.hasUnreadInk { ambiguous.add(name) }
+            if page.notes.needsReview, !page.notes.hasUnreadInk {
+                if page.notes.hasAmbiguousLayout { ambiguous.add(name) } else { unreliable.add(name) }
+            }
             guard let damage = page.notes.damage else { continue }
             if page.notes.isUnread {
                 unread.add("\(name): \(damage.trimmingPrefix(PageNotes.unreadMark))")
@@ -74,13 +77,14 @@ package struct DamageTally: Sendable {
     private var unreadInkCount: Int { wordless.count + partlyRead.count }
 
     /// Pages that are to be reviewed whatever their confidence.
-    package var reviewCount: Int { unreadInkCount + ambiguous.count }
+    package var reviewCount: Int { unreadInkCount + ambiguous.count + unreliable.count }
 
     /// Lines that name those pages for review, with the option to try.
     package func reviewNotes(advice option: String) -> [String] {
         partlyRead.lines("with large unrecognised areas → try \(option)", prefix: "to review: ")
             + wordless.lines(
                 "with content but no recognised text (a picture? handwriting?) → try \(option)", prefix: "to review: ")
+            + unreliable.lines("with many uncertain words → try \(option)", prefix: "to review: ")
             + ambiguous.lines("with an ambiguous layout → if it is a table, try --psm 6", prefix: "to review: ")
     }
 

@@ -214,6 +214,6 @@ package struct PagePoint: Hashable, Sendable {
 package enum PageWarning: String, Hashable, Sendable {
     /// Much that resembles letters gave no words.
     case unreadInk = "unread-ink"
-    /// The reading order is a guess.
-    case ambiguousLayout = "ambiguous-layout"
+    /// So many words have a low confidence that the page probably has many errors, whatever its mean.
+    case unreliableWords = "unreliable-words"
 }

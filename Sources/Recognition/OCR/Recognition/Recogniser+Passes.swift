@@ -101,6 +101,7 @@ extension Recogniser {
         var words: Page = try best.reading.model()
         if findsLayout { words = words.arranged(by: best.survey) }
         best.survey.restoreCurl(of: &words)
+        if words.hasUnreliableWords { words.warnings.append(.unreliableWords) }
         let enhancement = PageEnhancement(
             scale: best.pass.scale ?? 1, readings: best.count, droppedLines: Int(best.reading.page.dropped_line_count))
         return (
