@@ -32,9 +32,9 @@ import Testing
     }
 
     @Test func `everything else is left to a rendering`() {
-        #expect(verdicts(change: { $0.colour = 0xFF_FFFF }) == [.uncertain])
-        #expect(verdicts(under: { $0.fill(0, 0, 400, 200, colour: 0x23_1F20) }) == [.uncertain])
-        #expect(verdicts(under: { $0.fill(0, 0, 400, 200, kind: PDF_MARK_IMAGE) }) == [.uncertain])
+        #expect(verdicts(change: { $0.colour = 0xFF_FFFF }) == [.uncertainGround])
+        #expect(verdicts(under: { $0.fill(0, 0, 400, 200, colour: 0x23_1F20) }) == [.uncertainGround])
+        #expect(verdicts(under: { $0.fill(0, 0, 400, 200, kind: PDF_MARK_IMAGE) }) == [.uncertainGround])
         #expect(verdicts(over: { $0.fill(0, 0, 400, 200, isSolid: false) }) == [.uncertain])
         #expect(verdicts(change: { $0.paint = PDF_PAINT_BLENDED }) == [.uncertain])
     }
@@ -45,8 +45,18 @@ import Testing
         var visibility = canvas.drawing.visibility()
         let ground = [UInt32](repeating: 0xFFFF_FF00, count: 200 * 200)
         let whole = ground.indices.map { $0 % 200 < 120 ? 0 : ground[$0] }
-        canvas.drawing.resolve(&visibility, whole: whole, ground: ground, width: 200, toPixels: .identity)
+        canvas.drawing.resolve(&visibility, ground: ground, whole: whole, width: 200, toPixels: .identity)
         #expect(visibility == [.shown, .concealed])
+    }
+
+    @Test func `a glyph is shown on a picture of itself, but not on a bar of its colour`() {
+        var canvas = Canvas()
+        canvas.fill(0, 0, 400, 200, kind: PDF_MARK_IMAGE)
+        canvas.write("a___b")
+        var visibility = canvas.drawing.visibility()
+        let ground = (0..<400 * 200).map { $0 % 400 > 150 || $0 % 4 == 0 ? 0 : UInt32(0xFFFF_FF00) }
+        canvas.drawing.resolve(&visibility, ground: ground, whole: [], width: 400, toPixels: .identity)
+        #expect(visibility == [.shown, .layer])
     }
 
     @Test func `images and outlined words are pictures, but rules and bullets are not`() {

@@ -199,7 +199,9 @@ extension PageDrawing {
             let drawn = span.flatMap { shapes[$0.shape].text }
             let isPlain = drawn.allSatisfy { $0.isASCII && $0 != "?" } && !span.contains { shapes[$0.shape].isUnmapped }
             let isLigature = span.count == 1 && stated.count > 1 && stated.starts(with: drawn)
-            guard words.count == 1, !stated.allSatisfy(\.isBlank), !isPlain || isLigature,
+            // Right-to-left text draws the mirror image of a sign.
+            let isSign = span.count == 1 && stated.count == 1 && (drawn + stated).allSatisfy(\.properties.isBidiMirrored)
+            guard words.count == 1, !stated.allSatisfy(\.isBlank), !isPlain || isLigature || isSign,
                 !span.dropFirst().contains(where: \.followsSpace)
             else { continue }
             let first = span.firstIndex { !isAccent($0) } ?? span.startIndex

@@ -9,7 +9,9 @@ import PageModel
 /// Whether a glyph is seen.
 package enum Visibility: Sendable {
     case shown
-    /// Only a rendering can tell.
+    /// Only a rendering can tell whether it differs from its ground.
+    case uncertainGround
+    /// Only two can tell whether it is seen through what is drawn over it, or through its own mask.
     case uncertain
     /// Not painted, or painted where it cannot be seen on an image. OCR layers are written in these ways.
     case layer
@@ -17,6 +19,8 @@ package enum Visibility: Sendable {
     case concealed
     /// Outside its clip or the page.
     case clipped
+
+    package var isUncertain: Bool { self == .uncertain || self == .uncertainGround }
 }
 
 private enum Rules {
@@ -37,6 +41,9 @@ private enum Rules {
     static let lightestBlack: Int = 55
     /// The share of a glyph's ink that a rendering must show.
     static let shownShare: Double = 0.4
+    /// In ems: the room around a glyph that counts as its ground; and the share of that ground which must differ from it.
+    static let cellMargin: Double = 0.12
+    static let groundShare: Double = 0.5
     /// In square ems. A glyph with more ink is a block, with which some programs redact.
     static let blockArea: Double = 0.55
     /// Among more marks than this, a rendering is quicker than comparing each.
@@ -61,14 +68,13 @@ extension PageDrawing {
             // A rendering shows nothing of a missing font, and cannot leave out a stencil.
             let canBeRendered = !shapes[Int(glyph.shape)].ink.isEmpty && glyph.paint != PDF_PAINT_STENCIL
             guard canBeRendered else {
-                let isWhiteOnPaper =
-                    glyph.paint == PDF_PAINT_DIRECT && !Self.differ(glyph.colour, Self.paper) && near.isEmpty
-                return verdict != .uncertain ? verdict : isWhiteOnPaper ? .concealed : .shown
+                let isWhiteOnPaper = verdict == .uncertainGround && near.isEmpty
+                return isWhiteOnPaper ? .concealed : verdict.isUncertain ? .shown : verdict
             }
             let meetsBlock = blockGrid.indices(near: box).contains {
                 $0 != index && box.share(in: self.box(of: glyphs[$0])) > Rules.coveredShare / 2
             }
-            return verdict == .shown && meetsBlock ? .uncertain : verdict
+            return (verdict == .shown || verdict == .uncertainGround) && meetsBlock ? .uncertain : verdict
         }
     }
 
@@ -83,60 +89,74 @@ extension PageDrawing {
 
     private func visibility(of glyph: pdf_glyph, in box: PageBox, among near: [Int]) -> Visibility {
         guard hasAllMarks, near.count <= Rules.markLimit else { return .uncertain }
-        var isCertain = glyph.paint == PDF_PAINT_DIRECT
+        var (isDirect, standsOut) = (glyph.paint == PDF_PAINT_DIRECT, true)
+        var verdict: Visibility { !isDirect ? .uncertain : standsOut ? .shown : .uncertainGround }
         for index in near.reversed() {
             let (mark, share) = (marks[index], box.share(in: PageBox(marks[index].box)))
             guard share > Rules.touchedShare else { continue }
             let fillsBox = mark.is_solid && share >= Rules.coveredShare
             if index >= glyph.mark_count {
                 if fillsBox { return mark.kind == PDF_MARK_IMAGE ? .layer : .concealed }
-                isCertain = false
+                isDirect = false
                 continue
             }
             let hasOneColour = mark.kind == PDF_MARK_RECTANGLE || mark.kind == PDF_MARK_OUTLINE
-            isCertain = isCertain && hasOneColour && Self.differ(glyph.colour, mark.colour)
-            if fillsBox { return isCertain ? .shown : .uncertain }
+            standsOut = standsOut && hasOneColour && Self.differ(glyph.colour, mark.colour)
+            if fillsBox { return verdict }
         }
-        return isCertain && Self.differ(glyph.colour, Self.paper) ? .shown : .uncertain
+        standsOut = standsOut && Self.differ(glyph.colour, Self.paper)
+        return verdict
     }
 
-    /// For each glyph, whether it has a visibility and is painted in a way that a rendering can leave out.
-    package func omissions(of wanted: Visibility, _ visibility: [Visibility]) -> [Bool] {
-        zip(glyphs, visibility).map { $1 == wanted && $0.paint != PDF_PAINT_STENCIL && $0.paint != PDF_PAINT_NONE }
+    /// For each glyph, whether it is chosen and painted in a way that a rendering can leave out.
+    package func omissions(_ visibility: [Visibility], where isChosen: (Visibility) -> Bool) -> [Bool] {
+        zip(glyphs, visibility).map { isChosen($1) && $0.paint != PDF_PAINT_STENCIL && $0.paint != PDF_PAINT_NONE }
     }
 
     /// The box around the glyphs that need a rendering; nil if none does.
     package func uncertainArea(_ visibility: [Visibility]) -> PageBox? {
-        let boxes = glyphs.indices.lazy.filter { visibility[$0] == .uncertain }.map { box(of: glyphs[$0]) }
+        let boxes = glyphs.indices.lazy.filter { visibility[$0].isUncertain }.map { cell(of: glyphs[$0]) }
         return boxes.first.map { boxes.reduce($0) { $0.union($1) }.intersection(sheet) }
     }
 
-    /// Decides the uncertain glyphs by the pixels that they change.
+    /// The box of a glyph with the room around it, most of which is ground even where the same letter is under it.
+    private func cell(of glyph: pdf_glyph) -> PageBox {
+        shapes[Int(glyph.shape)].bounds.grown(Rules.cellMargin, Rules.cellMargin).mapped(glyph.map)
+    }
+
+    /// Decides the uncertain glyphs by renderings in rows of pixels 0xRRGGBB00.
     ///
     /// - Parameters:
-    ///   - whole: a rendering in rows of pixels 0xRRGGBB00.
-    ///   - ground: the same without the uncertain glyphs.
+    ///   - ground: without the uncertain glyphs.
+    ///   - whole: with them. It may be empty if no glyph is `uncertain`.
     ///   - toPixels: from the page to those renderings.
     package func resolve(
-        _ visibility: inout [Visibility], whole: [UInt32], ground: [UInt32], width: Int, toPixels: PageMap
+        _ visibility: inout [Visibility], ground: [UInt32], whole: [UInt32], width: Int, toPixels: PageMap
     ) {
-        let frame = PageBox(left: 0, top: 0, right: Double(width), bottom: Double(whole.count / width))
+        let frame = PageBox(left: 0, top: 0, right: Double(width), bottom: Double(ground.count / width))
+        func count(in box: PageBox, where test: (Int) -> Bool) -> Double {
+            let pixels = box.mapped(toPixels).intersection(frame)
+            guard pixels.area > 0 else { return 0 }
+            return (Int(pixels.top)..<Int(pixels.bottom.rounded(.up))).reduce(0) { sum, row in
+                sum + Double((row * width + Int(pixels.left)..<row * width + Int(pixels.right.rounded(.up))).count(where: test))
+            }
+        }
+        func isShown(_ glyph: pdf_glyph, isOnlyGroundUncertain: Bool) -> Bool {
+            if isOnlyGroundUncertain {
+                let contrasting = count(in: cell(of: glyph)) { Self.differ(glyph.colour, ground[$0] >> 8) }
+                return contrasting >= Rules.groundShare * cell(of: glyph).mapped(toPixels).area
+            }
+            let inkCount = shapes[Int(glyph.shape)].inkArea * glyph.emArea * toPixels.a * toPixels.d
+            let changed = count(in: box(of: glyph)) { Self.differ(whole[$0] >> 8, ground[$0] >> 8) }
+            return changed >= Rules.shownShare * inkCount * box(of: glyph).share(in: PageBox(glyph.clip))
+        }
         let images = marks.lazy.filter { $0.kind == PDF_MARK_IMAGE }.map { PageBox($0.box) }
         let imageGrid = BoxGrid(images.enumerated().map { ($0, $1) }, on: sheet)
-        let uncertain = glyphs.indices.filter { visibility[$0] == .uncertain }
+        let uncertain = glyphs.indices.filter { visibility[$0].isUncertain }
         for index in uncertain {
-            let (glyph, box) = (glyphs[index], box(of: glyphs[index]))
-            let pixels = box.mapped(toPixels).intersection(frame)
-            let inkCount = shapes[Int(glyph.shape)].inkArea * glyph.emArea * toPixels.a * toPixels.d
-            var changedCount = 0
-            if pixels.area > 0 {
-                for row in Int(pixels.top)..<Int(pixels.bottom.rounded(.up)) {
-                    let span = row * width + Int(pixels.left)..<row * width + Int(pixels.right.rounded(.up))
-                    changedCount += span.count { Self.differ(whole[$0] >> 8, ground[$0] >> 8) }
-                }
-            }
-            let isShown = Double(changedCount) >= Rules.shownShare * inkCount * box.share(in: PageBox(glyph.clip))
-            visibility[index] = isShown ? .shown : imageGrid.indices(near: box).isEmpty ? .concealed : .layer
+            let isOnImage = !imageGrid.indices(near: box(of: glyphs[index])).isEmpty
+            let isSeen = isShown(glyphs[index], isOnlyGroundUncertain: visibility[index] == .uncertainGround)
+            visibility[index] = isSeen ? .shown : isOnImage ? .layer : .concealed
         }
         // The frame of a stamp may cross one narrow letter of a word.
         for index in uncertain where index > 0 && index + 1 < glyphs.count && visibility[index] == .concealed {

@@ -51,15 +51,16 @@ struct PDFPage {
             var region = rendering.region(area, scale: scale)
             region.has_hard_edges = true
             drawing.resolve(
-                &visibility, whole: try source.colours(region),
-                ground: try source.colours(region, omitting: drawing.omissions(of: .uncertain, visibility)),
-                width: Int(region.width), toPixels: Self.map(to: region, scale: scale))
+                &visibility,
+                ground: try source.colours(region, omitting: drawing.omissions(visibility, where: \.isUncertain)),
+                whole: try visibility.contains(.uncertain) ? source.colours(region) : [], width: Int(region.width),
+                toPixels: Self.map(to: region, scale: scale))
         }
         drawing.showOverflow(in: &visibility)
         text = PageText(drawing, visibility: visibility)
-        shownGlyphs = drawing.omissions(of: .shown, visibility)
+        shownGlyphs = drawing.omissions(visibility) { $0 == .shown }
         hasLayer = visibility.contains(.layer)
-        hasPaintedLayer = drawing.omissions(of: .layer, visibility).contains(true)
+        hasPaintedLayer = drawing.omissions(visibility) { $0 == .layer }.contains(true)
     }
 
     /// How its pixels lie on the page.
