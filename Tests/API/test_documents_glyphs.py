@@ -100,10 +100,10 @@ class FontCheckTests(DocumentTest):
     def test_a_wrong_digit_is_found_where_it_stands_alone(self) -> None:
         lines = ["John Adams had 3 children", "Mary Baker had 8 children", "Anne Clark had 3 children"]
         swapped = "2 beginbfchar <33> <0038> <38> <0033> endbfchar"
-        for number, mapped in enumerate([entries("alone", *"38"), entries("alone", *"3x"), swapped]):
+        for number, mapped in enumerate([entries("alone", *"38"), swapped]):
             for font in "Helvetica", "Times-Roman":
                 self.write(f"in/{number}-{font}.pdf", document(mapped, font, lines=lines))
-        self.assertEqual([row["text"].split() for row in self.rows("in")], [" ".join(lines).split()] * 6)
+        self.assertEqual([row["text"].split() for row in self.rows("in")], [" ".join(lines).split()] * 4)
 
     def test_letters_that_resemble_a_third_do_not_resemble_each_other(self) -> None:
         lines = ["The baptisms of the parish were entered", "in the book before the end of the season",

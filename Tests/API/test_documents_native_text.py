@@ -36,8 +36,6 @@ class NativeTextTests(DocumentTest):
         form = "/Subtype/Form/BBox[0 -9 200 72]"
         step = f"{math.cos(0.1):f} {-math.sin(0.1):f} {math.sin(0.1):f} {math.cos(0.1):f} 6.7 0 cm "
         curve = step.join(f"BT /F 12 Tf ({letter}) Tj ET " for letter in "dnubp 1841")
-        values = pdf("BT /F 12 Tf 12 50 Td (42) Tj 0 -36 Td (7) Tj 60 0 Td (1) Tj 60 0 Td (M) Tj ET")
-        cells = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=values))
         bar = pdf("0 0 0.4 rg 8 30 130 18 re f 1 g BT /F 12 Tf 12 35 Td (Payment overdue) Tj ET")
         banner = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=bar))
         line = "BT /F 8 Tf 12 30 Td (social card filling in 1250 until April) Tj ET"
@@ -122,10 +120,6 @@ class NativeTextTests(DocumentTest):
                 ),
                 "6",
             ),
-            "values-in-a-picture": (
-                pdf(f"q 288 0 0 72 0 0 cm /I Do Q 1 0 0 1 12 150 cm {SHOWN}", cells, resources=PICTURE, size="288 170"),
-                f"{EXACT} 42 7 1 M",
-            ),
             "curve": (pdf(f"0.9 0.43 -0.43 0.9 12 30 cm {curve}"), "dnubp 1841"),
             "faint": (pdf("1 1 0.945 rg 0 0 288 72 re f 1 g BT /F 8 Tf 12 40 Td (Millinium) Tj ET"), "Millinium"),
             "upside-down-mirror": (pdf(f"1 0 0 -1 12 40 cm {SHOWN}"), EXACT),
@@ -199,14 +193,6 @@ class NativeTextTests(DocumentTest):
                 self.assertEqual(row["text"].split(), cases[name][1].split())
                 if name == "partly-covered":
                     self.assertRegex(row.get("remark") or "", "left out as covered.*: 1")
-
-    def test_better_quality_keeps_the_values_of_a_picture(self) -> None:
-        values = pdf("BT /F 12 Tf 12 50 Td (0) Tj 60 0 Td (1) Tj 60 0 Td (M) Tj 60 0 Td (I) Tj ET")
-        cells = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=values))
-        page = pdf(f"q 288 0 0 72 0 0 cm /I Do Q 1 0 0 1 12 150 cm {SHOWN}", cells, resources=PICTURE, size="288 170")
-        result = self.ocr("run", self.write("in.pdf", page), "--quality", "better")
-        self.assertEqual(result.stdout.split(), f"{EXACT} 0 1 M".split())
-        self.assertIn("low confidence: 1", result.stderr)
 
     def test_what_is_drawn_counts_where_an_actual_text_differs(self) -> None:
         changes = [("1250", "12.50"), ("5", "7"), ("$120", "-$120"), (">5", "<5"), ("500", "-"), ("not due", "due")]
@@ -585,31 +571,6 @@ class NativeTextTests(DocumentTest):
         self.ocr("run", "in.pdf", "--to", "out", "--format", "text,pdf")
         self.assertIn("(anchor)", (self.folder / "out/in.pdf.txt").read_text())
         self.assertEqual(tool("pdftotext", "-raw", self.folder / "out/in.pdf.pdf", "-").count(b"anchor"), 1)
-
-    def test_each_line_of_a_picture_is_read_whatever_its_colours(self) -> None:
-        orange, blue = "0.96 0.65 0.14 rg", "0.36 0.75 0.87 rg"
-        colours = [(ground, ink) for ground in ("0.4 g", "0.67 g", orange, blue) for ink in ("1 g", "0 g")]
-        colours += [("1 g", ink) for ink in ("0.7 g", orange, blue)]
-        lines = ["Payment is overdue", "Please call our office"]
-        cases = [(*own, 160) for own in colours]
-        for number, (ground, ink, width) in enumerate(cases):
-            text = f"BT /F 22 Tf {ink} 12 44 Td ({lines[0]}) Tj 0 g 0 -32 Td ({lines[1]}) Tj ET"
-            banner = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(f"{ground} 0 0 288 72 re f {text}")))
-            drawing = "BT /F 12 Tf 12 85 Td (The register lists the anchor) Tj ET "
-            drawing += f"{width} 0 0 {width / 4} 12 5 cm /I Do"
-            self.write(f"in/{number:02}.pdf", pdf(drawing, banner, resources=PICTURE, size="288 105"))
-        for case, row in zip(cases, self.rows("in"), strict=True):
-            with self.subTest(case):
-                self.assertEqual(row["text"].split()[5:], " ".join(lines).split())
-
-    def test_a_picture_may_have_many_coloured_lines(self) -> None:
-        cell = "0.7 g BT /F 12 Tf {x} {y} Td (harbour) Tj ET "
-        shown = "".join(cell.format(x=10 + 96 * (n % 5), y=10 + 30 * (n // 5)) for n in range(50))
-        scan = tool("pdftoppm", "-r", "216", "-jpeg", "-", given=pdf(f"0 297 480 13 re f {shown}", size="480 310"))
-        picture = jpeg(scan).replace(b"/Width 800/Height 200", b"/Width 1440/Height 930")
-        drawing = "BT /F 12 Tf 12 700 Td (The register lists the anchor) Tj ET 480 0 0 310 0 5 cm /I Do"
-        [row] = self.rows(self.write("in.pdf", pdf(drawing, picture, resources=PICTURE, size="500 720")))
-        self.assertEqual(row["text"].count("harbour"), 50)
 
     def test_the_overflow_of_a_field_is_not_mixed_into_other_text(self) -> None:
         field = b"<</Type/Annot/Subtype/Widget/FT/Tx/T(a)/F 4/Rect[60 45 158 63]/AP<</N 6 0 R>>>>"

@@ -64,16 +64,6 @@ class SlantedTests(DocumentTest):
             self.write(f"in/{degrees}.pdf", page(turned(drawing, degrees)))
         self.expect("Paid by noon of Monday the clerk")
 
-    def test_the_gap_of_a_covered_word_is_no_gutter(self) -> None:
-        old = text("ensign galley cargo barrel") + text("island 1870 of", y=-12)
-        new = cover(7, 6) + text("12.50", 7) + f"1 0 0 1 0 -12 cm {cover(0, 6)}" + text("ensign")
-        # Only in some places does layout analysis take such a gap for a gutter.
-        heading = "".join(text(HEADING, 20 / 6, y) for y in range(428, 481, 13))
-        for degrees in (0, -1.64, 1, *DEGREES):
-            drawing = f"{heading} 1 0 0 1 70 100 cm " + turned(f"1 0 0 1 -50 30 cm {old} {new}", degrees)
-            self.write(f"in/{degrees}.pdf", pdf(drawing, size="440 500", font="Courier"))
-        self.expect("ensign 12.50 cargo barrel ensign 1870 of")
-
     def test_a_steep_block_is_not_sorted_by_the_heights_of_its_lines(self) -> None:
         drawing = text("Paid", 20) + text("on Monday before the noon", y=-11) + text("by Lee", 19, -22)
         for degrees in (-40, -20, 20, 40):

@@ -113,24 +113,3 @@ ocr_image *ocr_image_prepared(const ocr_image *image, float scale) {
 }
 
 ocr_image *ocr_image_shared(ocr_image *image) { return (ocr_image *)pixClone((PIX *)image); }
-
-ocr_image *ocr_image_contrasted(const ocr_image *image) {
-    // The ground is the median of a square that is larger than most letters, taken on a reduced copy.
-    enum { REDUCTION = 8, WINDOW = 9, GAIN = 2 };
-    PIX *page = (PIX *)image;
-    const int width = pixGetWidth(page), height = pixGetHeight(page);
-    PIX *small = pixScaleBySamplingToSize(page, width / REDUCTION + 1, height / REDUCTION + 1);
-    PIX *padded = pixAddContinuedBorder(small, WINDOW, WINDOW, WINDOW, WINDOW);
-    PIX *median = pixMedianFilter(padded, WINDOW, WINDOW);
-    PIX *coarse = pixRemoveBorder(median, WINDOW);
-    PIX *ground = pixScaleBySamplingToSize(coarse, width, height);
-    PIX *result = pixAbsDifference(page, ground);
-    if (result != NULL) {
-        pixMultConstantGray(result, GAIN);
-        pixInvert(result, result);
-        pixCopyResolution(result, page);
-    }
-    PIX *steps[] = {small, padded, median, coarse, ground};
-    for (size_t index = 0; index < sizeof steps / sizeof *steps; index++) pixDestroy(&steps[index]);
-    return (ocr_image *)result;
-}

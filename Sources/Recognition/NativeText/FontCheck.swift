@@ -127,7 +127,7 @@ struct FontCheck {
             chosen.append(occurrences[shape][best])
             for letter in words[occurrences[shape][best]] { isOpen[letter.shape] = false }
         }
-        return chosen.sorted()
+        return withNeighbours(chosen)
     }
 
     /// A sign is read only where it may be a ligature, before a small letter.
@@ -145,7 +145,9 @@ struct FontCheck {
         let wrongFonts = wrongFonts()
         let questioned = shapes.indices.filter { shape in
             let font = shapes[shape].font
-            let isContradicted = votes[shape].contains(where: \.isEvidence) || tallies[font]?.contradicting ?? 0 > 0
+            let isContradicted =
+                votes[shape].contains { $0.isEvidence || $0.text.contains(where: \.isASCIIDigit) }
+                || tallies[font]?.contradicting ?? 0 > 0
             return !wrongFonts.contains(font) && (shapes[shape].isUnmapped || isContradicted)
                 && !votes[shape].contains(where: \.agrees)
         }
@@ -153,8 +155,12 @@ struct FontCheck {
             occurrences[shape].prefix(Rules.choiceCount).sorted { words[$0].count > words[$1].count }.prefix(
                 Rules.retryCount)
         }
-        // A single character is read reliably only between its neighbours.
-        return Set(chosen.flatMap { words[$0].count > 1 ? [$0] : [$0 - 1, $0, $0 + 1] }).filter(words.indices.contains)
+        return withNeighbours(chosen)
+    }
+
+    /// In the order of the page. A single character is read reliably only between other words.
+    private func withNeighbours(_ chosen: [Int]) -> [Int] {
+        Set(chosen.flatMap { words[$0].count > 1 ? [$0] : [$0 - 1, $0, $0 + 1] }).filter(words.indices.contains)
             .sorted()
     }
 

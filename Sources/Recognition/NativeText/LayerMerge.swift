@@ -19,7 +19,9 @@ package struct LayerMerge {
     }
 
     private enum Rules {
-        /// Confidences: of a reading that is taken for right, and of one that stands for a word at all.
+        /// Confidences: of a reading that stays although no dictionary has it, of one that is taken for right, and of one
+        /// that stands for a word at all.
+        static let certain: Float = 95
         static let confident: Float = 90
         static let plausible: Float = 60
         /// The confidence of a word of the layer that no reading confirms.
@@ -51,42 +53,20 @@ package struct LayerMerge {
     ///   - isShown: whether the scan has strokes that fit a word of a line.
     package init(reading: Page, layer: [Line], prefersLayer: Bool, model: ModelKnowledge, isShown: (Word, Line) -> Bool)
     {
-        page = reading
-        let (read, own) = (reading.words, layer.flatMap(\.words))
-        let sheet = PageBox(left: 0, top: 0, right: Double(reading.width), bottom: Double(reading.height))
-        let grid = BoxGrid(read.enumerated().map { ($0, $1.box) }, on: sheet)
-        let partners = own.map { word in grid.indices(near: word.box).filter { Self.meet(read[$0].box, word.box) } }
-        let isLayerBetter = prefersLayer || Self.isBetter(own, than: read, model)
-        self.isLayerBetter = isLayerBetter
-        let keys = Set(own.map(\.text.foldedLetters))
-        let confident = read.filter { $0.confidence >= Rules.confident }.map(\.text.foldedLetters).filter {
-            $0.count > 1
-        }
-        let isReliable =
-            confident.count >= Rules.reliableCount
-            && Double(confident.count(where: keys.contains)) >= Rules.reliableShare * Double(confident.count)
-        var claims = [Int](repeating: 0, count: read.count)
-        for index in partners.joined() { claims[index] += 1 }
-        // A layer may lie beside the words of its scan.
-        var strays = Set(read.indices.filter { claims[$0] == 0 }.map { read[$0].text.foldedLetters })
-        strays.remove([])
+        let pairs = WordPairs(reading, layer: layer.flatMap(\.words))
+        let isLayerBetter = prefersLayer || Self.isBetter(pairs.layer, than: pairs.read, model)
+        (page, self.isLayerBetter) = (reading, isLayerBetter)
         var changes: [Int: Word?] = [:]
-        var number = 0
+        var number = -1
         for var line in layer {
             // Recognition misreads a line that it meets from the side or upside down, and may be confident about it.
             let (whole, isTurned) = (line, line.quarterTurns != 0)
             line.words = whole.words.compactMap { given in
-                defer { number += 1 }
-                let near = partners[number].map { read[$0] }
-                let isAlone = partners[number].count == 1 && claims[partners[number][0]] == 1
-                let choice: Choice =
-                    if isLayerBetter || isTurned {
-                        Self.choiceForBetterLayer(given, near, isUpright: !isTurned, model) { isShown(given, whole) }
-                    } else if near.isEmpty, strays.contains(given.text.foldedLetters) {
-                        .agreed
-                    } else {
-                        Self.choice(given, near, isAlone: isAlone, isReliable, model) { isShown(given, whole) }
-                    }
+                number += 1
+                let choice =
+                    isLayerBetter || isTurned
+                    ? Self.choiceForBetterLayer(number, pairs, isUpright: !isTurned, model) { isShown(given, whole) }
+                    : Self.choice(number, pairs, model) { isShown(given, whole) }
                 var word = given
                 switch choice {
                 case .agreed: break
@@ -94,26 +74,74 @@ package struct LayerMerge {
                 case .unread: counts.unread += 1
                 case .concealed: counts.concealed += 1
                 case .respelled:
-                    (word, counts.corrected) = (near[0], counts.corrected + 1)
+                    (word, counts.corrected) = (pairs.readings(of: number)[0], counts.corrected + 1)
                     (word.text, word.source) = (given.text, .ocrLayer)
-                    changes[partners[number][0]] = word
+                    changes[pairs.partners[number][0]] = word
+                case .taken where isLayerBetter && !isTurned: return word
                 case .taken:
-                    for index in partners[number] { changes.updateValue(nil, forKey: index) }
-                    if !isLayerBetter, !isTurned {
-                        (word.confidence, counts.added) = (Rules.unconfirmed, counts.added + 1)
-                    }
+                    for index in pairs.partners[number] { changes.updateValue(nil, forKey: index) }
+                    if !isTurned { (word.confidence, counts.added) = (Rules.unconfirmed, counts.added + 1) }
                     return word
                 }
                 return nil
             }
             if !line.words.isEmpty { additions.append(line) }
         }
-        number = 0
+        var taken = Dictionary(additions.flatMap(\.words).map { ($0.text.foldedLetters, 1) }, uniquingKeysWith: +)
+        number = -1
         page.replaceWords { word in
-            defer { number += 1 }
-            let isNoise = isLayerBetter && claims[number] > 0 && word.confidence < Rules.confident
-            return changes[number] ?? (isNoise ? nil : word)
+            number += 1
+            guard isLayerBetter, changes[number] == nil else { return changes[number] ?? word }
+            taken[word.text.foldedLetters, default: 0] -= 1
+            let isRepeated = taken[word.text.foldedLetters, default: 0] >= 0
+            let isWord = word.confidence >= Rules.plausible && model.knows(word.text)
+            return !isRepeated && (pairs.claims[number] == 0 || isWord) ? word : nil
         }
+    }
+
+    /// The words of both readings, and which of them lie in one spot.
+    private struct WordPairs {
+        let read: [Word]
+        let layer: [Word]
+        /// For each word of the layer, the indices of its readings; and for each reading, the number of such words.
+        let partners: [[Int]]
+        let claims: [Int]
+        /// The letters of the plausible readings, of those that lie on no word of the layer, and of its words.
+        let plausibleKeys: Set<[Unicode.Scalar]>
+        let strayKeys: Set<[Unicode.Scalar]>
+        let layerKeys: Set<[Unicode.Scalar]>
+        /// Whether the layer has nearly all confident readings.
+        let isReliable: Bool
+
+        init(_ reading: Page, layer: [Word]) {
+            let read = reading.words
+            let sheet = PageBox(left: 0, top: 0, right: Double(reading.width), bottom: Double(reading.height))
+            let grid = BoxGrid(read.enumerated().map { ($0, $1.box) }, on: sheet)
+            partners = layer.map { word in
+                grid.indices(near: word.box).filter {
+                    read[$0].box.intersection(word.box).area > Rules.sharedArea * min(read[$0].box.area, word.box.area)
+                }
+            }
+            var claims = [Int](repeating: 0, count: read.count)
+            for index in partners.joined() { claims[index] += 1 }
+            (self.read, self.layer, self.claims) = (read, layer, claims)
+            func keys(where test: (Int) -> Bool) -> [[Unicode.Scalar]] {
+                read.indices.filter(test).map { read[$0].text.foldedLetters }.filter { $0.count > 1 }
+            }
+            plausibleKeys = Set(keys { read[$0].confidence >= Rules.plausible })
+            strayKeys = Set(keys { claims[$0] == 0 })
+            let own = Set(layer.map(\.text.foldedLetters).filter { $0.count > 1 })
+            let confident = keys { read[$0].confidence >= Rules.confident }
+            layerKeys = own
+            isReliable =
+                confident.count >= Rules.reliableCount
+                && Double(confident.count(where: own.contains)) >= Rules.reliableShare * Double(confident.count)
+        }
+
+        func readings(of index: Int) -> [Word] { partners[index].map { read[$0] } }
+
+        /// Whether a word of the layer has one reading, which stands for no other word.
+        func isOneToOne(_ index: Int) -> Bool { partners[index].count == 1 && claims[partners[index][0]] == 1 }
     }
 
     /// What becomes of a word of the layer.
@@ -123,10 +151,6 @@ package struct LayerMerge {
         case respelled
         /// It replaces whatever was read there.
         case taken
-    }
-
-    private static func meet(_ one: PageBox, _ other: PageBox) -> Bool {
-        one.intersection(other).area > Rules.sharedArea * min(one.area, other.area)
     }
 
     private static func isBetter(_ layer: [Word], than read: [Word], _ model: ModelKnowledge) -> Bool {
@@ -141,46 +165,49 @@ package struct LayerMerge {
         return own >= min(Rules.reliableCount, 2 * other + 1) && Double(own) >= Rules.betterRatio * Double(other)
     }
 
-    private static func choice(
-        _ word: Word, _ near: [Word], isAlone: Bool, _ isReliable: Bool, _ model: ModelKnowledge, isShown: () -> Bool
-    ) -> Choice {
-        guard !near.contains(where: { $0.text == word.text }) else { return .agreed }
+    private static func choice(_ index: Int, _ pairs: WordPairs, _ model: ModelKnowledge, isShown: () -> Bool) -> Choice
+    {
+        let (word, near, isOneToOne) = (pairs.layer[index], pairs.readings(of: index), pairs.isOneToOne(index))
         let (own, other) = (word.text.foldedLetters, near.flatMap(\.text.foldedLetters))
+        // A layer may lie beside the words of its scan.
+        let isReadElsewhere = near.isEmpty && pairs.strayKeys.contains(own)
+        guard !near.contains(where: { $0.text == word.text }), !isReadElsewhere else { return .agreed }
         let confidence = near.map(\.confidence).max() ?? 0
-        if isAlone, Alignment.similarity(own, other) >= Rules.similarShare, !own.isEmpty {
+        // A reading that the layer has elsewhere is a word of this text, however uncertain.
+        let isVouchedFor = near.contains { pairs.layerKeys.contains($0.text.foldedLetters) }
+        let makesMoreSense =
+            own != other && model.knows(word.text) && !near.contains { model.knows($0.text) }
+            && confidence < Rules.certain
+        if isOneToOne, !own.isEmpty, Alignment.similarity(own, other) >= Rules.similarShare {
             let hasOtherLetters = word.text.unicodeScalars.contains { $0.isLetter && !model.hasCharacter($0) }
-            let restoresLetters = hasOtherLetters && other.count >= own.count && (isReliable || own == other)
-            let makesMoreSense = own != other && model.knows(word.text) && !model.knows(near[0].text)
-            let isLikelier = isReliable && confidence < Rules.plausible
-            let isBetter = restoresLetters || confidence < Rules.confident && makesMoreSense || isLikelier
-            if isBetter, own == other || isShown() { return .respelled }
+            let restoresLetters = hasOtherLetters && other.count >= own.count && (pairs.isReliable || own == other)
+            let isLikelier = pairs.isReliable && confidence < Rules.plausible && !isVouchedFor
+            if restoresLetters || makesMoreSense || isLikelier, own == other || isShown() { return .respelled }
         }
-        if confidence >= Rules.plausible || isAlone && own == other {
-            let isSame = own == other && !(isAlone && word.text.isNumeral && word.text.core != near[0].text.core)
-            return isSame || !isAlone && other.firstRange(of: own) != nil ? .agreed : .differing
-        }
+        let isOtherNumber = isOneToOne && word.text.isNumeral && word.text.core != near[0].text.core
+        let isDividedOtherwise = !isOneToOne && other.firstRange(of: own) != nil
+        if !near.isEmpty, own == other && !isOtherNumber || isDividedOtherwise { return .agreed }
+        let isLongWord = own.count >= Rules.wordLength && !word.text.isNumeral
+        guard confidence < Rules.plausible, !isVouchedFor else { return .differing }
         guard isShown() else { return .concealed }
-        let isCredible =
-            model.knows(word.text) ? isReliable || own.count >= Rules.wordLength : isReliable && own.count > 1
+        let isCredible = pairs.isReliable && own.count > 1 || model.knows(word.text) && (pairs.isReliable || isLongWord)
         return isCredible ? .taken : .unread
     }
 
-    /// Only a confident reading of something else, such as the label of a redaction, outweighs a better layer.
+    /// Only the reading of another known word, such as the label of a redaction, outweighs a better layer.
     private static func choiceForBetterLayer(
-        _ word: Word, _ near: [Word], isUpright: Bool, _ model: ModelKnowledge, isShown: () -> Bool
-    )
-        -> Choice
-    {
+        _ index: Int, _ pairs: WordPairs, isUpright: Bool, _ model: ModelKnowledge, isShown: () -> Bool
+    ) -> Choice {
+        let (word, near) = (pairs.layer[index], pairs.readings(of: index))
         let own = word.text.foldedLetters
-        guard !near.contains(where: { $0.text.foldedLetters == own }) else { return .taken }
-        // A model reads something into a script that it lacks, so there only a word of its dictionary counts.
-        let isForeign = model.cannotRead(word.text.unicodeScalars)
+        // A word that the page shows anywhere is no secret.
+        guard !pairs.plausibleKeys.contains(own), !near.contains(where: { $0.text.foldedLetters == own }) else {
+            return .taken
+        }
         let isOverwritten = near.contains {
-            let isWord =
-                $0.text.unicodeScalars.count(where: \.isLetter) >= Rules.wordLength
-                && (!isForeign || model.knows($0.text))
-            let isOtherNumber = $0.text.isNumeral && word.text.isNumeral && isUpright
-            return $0.confidence >= Rules.confident && (isWord || isOtherNumber)
+            let isEvidence =
+                $0.text.isNumeral ? word.text.isNumeral && isUpright : $0.text.core.count >= Rules.wordLength
+            return isEvidence && $0.confidence >= Rules.plausible && model.knows($0.text)
                 && Alignment.similarity(own, $0.text.foldedLetters) < Rules.similarShare
         }
         return isOverwritten ? .differing : isShown() ? .taken : .concealed

@@ -200,7 +200,8 @@ extension PageDrawing {
             let isPlain = drawn.allSatisfy { $0.isASCII && $0 != "?" } && !span.contains { shapes[$0.shape].isUnmapped }
             let isLigature = span.count == 1 && stated.count > 1 && stated.starts(with: drawn)
             // Right-to-left text draws the mirror image of a sign.
-            let isSign = span.count == 1 && stated.count == 1 && (drawn + stated).allSatisfy(\.properties.isBidiMirrored)
+            let isSign =
+                span.count == 1 && stated.count == 1 && (drawn + stated).allSatisfy(\.properties.isBidiMirrored)
             guard words.count == 1, !stated.allSatisfy(\.isBlank), !isPlain || isLigature || isSign,
                 !span.dropFirst().contains(where: \.followsSpace)
             else { continue }

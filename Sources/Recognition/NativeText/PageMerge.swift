@@ -76,7 +76,9 @@ extension Page {
             let isAlike = common >= Rules.repeatedLetters * Double(read.count) || word.confidence < Rules.confident
             let isShifted = read.count >= Rules.wordLength && near.contains { $0.text == word.text }
             let slack = Rules.baselineSlack * word.box.height
-            let hasSameEnds = under.contains { max(abs($0.box.left - word.box.left), abs($0.box.right - word.box.right)) < slack }
+            let hasSameEnds = under.contains {
+                max(abs($0.box.left - word.box.left), abs($0.box.right - word.box.right)) < slack
+            }
             return isCovered && (isAlike || hasSameEnds) || isShifted ? change(word) : word
         }
     }

@@ -23,7 +23,7 @@ private enum Rules {
     static let wordPointCount: Int = 24
     /// A picture is at least so high and wide.
     static let leastSide: Double = 5
-    /// Around a picture. Recognition drops letters that touch the edge.
+    /// Around outlines. Recognition drops letters that touch the edge.
     static let margin: Double = 4
     /// Beyond this number, all pictures of a page are read as one.
     static let pictureLimit: Int = 8
@@ -45,10 +45,11 @@ extension PageDrawing {
             let box = cluster.reduce(PageBox(cluster[0].box)) { $0.union(PageBox($1.box)) }
             let hasOutlines = cluster.reduce(0) { $0 + Int($1.point_count) } >= Rules.wordPointCount
             let density = cluster.reduce(hasOutlines ? 1 : 0) { max($0, $1.density) }
+            let margin = hasOutlines ? Rules.margin * point : 0
             if density > 0, min(box.width, box.height) >= Rules.leastSide * point {
                 found.append(
                     Picture(
-                        box: box.grown(Rules.margin * point, Rules.margin * point).intersection(sheet),
+                        box: box.grown(margin, margin).intersection(sheet),
                         density: density, hasOutlines: hasOutlines))
             }
         }

@@ -138,7 +138,10 @@ extension PageDrawing {
             let pixels = box.mapped(toPixels).intersection(frame)
             guard pixels.area > 0 else { return 0 }
             return (Int(pixels.top)..<Int(pixels.bottom.rounded(.up))).reduce(0) { sum, row in
-                sum + Double((row * width + Int(pixels.left)..<row * width + Int(pixels.right.rounded(.up))).count(where: test))
+                sum
+                    + Double(
+                        (row * width + Int(pixels.left)..<row * width + Int(pixels.right.rounded(.up))).count(
+                            where: test))
             }
         }
         func isShown(_ glyph: pdf_glyph, isOnlyGroundUncertain: Bool) -> Bool {

@@ -150,8 +150,6 @@ int ocr_image_letter_height(const ocr_image *image);
 bool ocr_image_is_two_valued(const ocr_image *image);
 // A copy of `image` in grey, scaled; null if out of memory.
 ocr_image *ocr_image_prepared(const ocr_image *image, float scale);
-// A copy of a grey image in which whatever differs from its surroundings is dark on white; null if out of memory.
-ocr_image *ocr_image_contrasted(const ocr_image *image);
 // The same pixels once more, to be freed on their own.
 ocr_image *ocr_image_shared(ocr_image *image);
 

@@ -106,16 +106,6 @@ struct DecodedPage: ~Copyable {
         try resize(by: scale, limits: limits)
     }
 
-    /// Makes letters of any shade on any ground dark on white. The page must be grey.
-    ///
-    /// - Throws: `outOfMemory`.
-    mutating func removeGround() throws(Failure) {
-        try replace { old in
-            defer { ocr_image_free(old) }
-            return ocr_image_contrasted(old)
-        }
-    }
-
     /// Doubles its size for recognition, unless it would become too large. Boxes are still given in its own pixels.
     ///
     /// - Throws: `outOfMemory`.

@@ -95,7 +95,6 @@ struct PDFPage {
         let image = try source.grey(region, resolution: min(resolution, rendering.resolution), omitting: shownGlyphs)
         var page = try DecodedPage(image: image, orientation: .upright)
         if resolution < Self.coarseResolution { try page.enlarge(limits: limits) }
-        try page.removeGround()
         return page
     }
 

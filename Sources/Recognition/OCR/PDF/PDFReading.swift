@@ -53,18 +53,23 @@ extension PDFReading {
     ///
     /// - Returns: the lines of the layer that are to be added, and all visible ones, in those pixels.
     mutating func merge(
-        _ read: inout Page, of pixels: borrowing DecodedPage, layer: [Line], map: (PagePoint) -> PageMap, _ engine: Engine
+        _ read: inout Page, of pixels: borrowing DecodedPage, layer: [Line], map: (PagePoint) -> PageMap,
+        _ engine: Engine
     ) -> [Line] {
         let visible = shown.map { $0.mapped(map($0.start)) }
         read.changeRepetitions(of: visible.flatMap(\.words)) { _ in nil }
         guard !layer.isEmpty else { return visible }
         let (own, keeps) = (layer.map { $0.mapped(map($0.start)) }, keepsLayer)
         let merge = pixels.withStrokeTest(of: own) { [read] test in
-            LayerMerge(reading: read, layer: own, prefersLayer: keeps, model: engine.knowledge) { keeps || test.shows($0, in: $1) }
+            LayerMerge(reading: read, layer: own, prefersLayer: keeps, model: engine.knowledge) {
+                keeps || test.shows($0, in: $1)
+            }
         }
         read = merge.page
         remarks.layers.append(merge.counts)
-        if merge.isLayerBetter, !keeps { remarks.others.append("its OCR layer was kept unchecked, because the new reading is worse") }
+        if merge.isLayerBetter, !keeps {
+            remarks.others.append("its OCR layer was kept unchecked, because the new reading is worse")
+        }
         guard !isLayerRemovable(beside: shown) else { return merge.additions + visible }
         read.markAsInPDF(own)
         return merge.additions.map(\.asInPDF) + visible
@@ -76,7 +81,9 @@ extension PDFReading {
         var rest = scanned.page
         rest.regions = [Region(box: drawn.rendering.sheet, paragraphs: [Paragraph(lines: scanned.page.join(lines))])]
         if !rest.lines.isEmpty {
-            for region in PageLayout.arrange(nativeText: rest, rules: [], mode: .automatic).regions { scanned.page.insert(region) }
+            for region in PageLayout.arrange(nativeText: rest, rules: [], mode: .automatic).regions {
+                scanned.page.insert(region)
+            }
         }
         remarks.compareAnnotations(ofPage: number, in: document, with: scanned.page)
         remarks.apply(to: &scanned.page, &scanned.notes)
@@ -104,7 +111,9 @@ extension PDFReading {
         // Unless the job asks for it, only layout sees the page turned.
         if job.profile.rotatesPages {
             (geometry.rotationDegrees, pageLayer.quarterTurns) = (90 * turns, turns)
-            if job.profile.coordinates == .upright { geometry.output = PagePlacement(width: page.width, height: page.height) }
+            if job.profile.coordinates == .upright {
+                geometry.output = PagePlacement(width: page.width, height: page.height)
+            }
         }
         let rules = drawn.drawing.rules.map { $0.mapped(turn) }
         page = PageLayout.arrange(nativeText: page, rules: rules, mode: engine.layoutMode(job.profile))
@@ -126,7 +135,10 @@ extension Engine {
 extension DecodedPage {
     fileprivate func withStrokeTest<Value>(of layer: [Line], _ body: (StrokeTest) -> Value) -> Value {
         let sheet = PageBox(left: 0, top: 0, right: Double(width), bottom: Double(height))
-        return body(StrokeTest(layer: layer, on: sheet) { [image] in Int(ocr_image_pixel(image, Int32($0), Int32($1)) >> 8 & 0xFF) })
+        return body(
+            StrokeTest(layer: layer, on: sheet) { [image] in
+                Int(ocr_image_pixel(image, Int32($0), Int32($1)) >> 8 & 0xFF)
+            })
     }
 }
 
@@ -151,7 +163,9 @@ extension Region {
     fileprivate func mapped(_ map: PageMap) -> Region {
         var region = self
         region.box = box.mapped(map)
-        for index in paragraphs.indices { region.paragraphs[index].lines = paragraphs[index].lines.map { $0.mapped(map) } }
+        for index in paragraphs.indices {
+            region.paragraphs[index].lines = paragraphs[index].lines.map { $0.mapped(map) }
+        }
         return region
     }
 }
