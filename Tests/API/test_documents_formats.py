@@ -12,7 +12,7 @@ from documents import DocumentTest, image, words_of
 
 FIXTURES = ROOT / "Tests/Fixtures"
 FORMATS = "hocr", "alto", "tsv", "words", "markdown"
-VARIABLES = (
+VARIABLES: tuple[list[str], ...] = (
     [],
     ["hocr_char_boxes=1", "hocr_font_info=1", "preserve_interword_spaces=1"],
     ["lstm_choice_mode=1"],
@@ -32,7 +32,7 @@ class Formats(DocumentTest):
         def pages(hocr: str) -> str:
             return hocr[hocr.index("; ppageno") : hocr.index(" </body>")]
 
-        scans = [(FIXTURES / "tables/grid.tif", []), (FIXTURES / "images/eng_sideways.png", [])]
+        scans = [(FIXTURES / name, VARIABLES[0]) for name in ("tables/grid.tif", "images/eng_sideways.png")]
         scans += [(self.write("a.png", image("anchor")), variables) for variables in VARIABLES]
         for scan, variables in scans:
             options = [part for variable in variables for part in ("-c", variable)]

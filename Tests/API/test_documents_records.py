@@ -52,8 +52,8 @@ class RecordTests(DocumentTest):
         for seed in SEEDS:
             scan, text = curved(seed)
             words = self.words_at(self.write(f"{seed}.png", scan), "better")
-            letters = (re.sub(r"\W", "", one.lower()) for one in (text, "".join(word["text"] for word in words)))
-            self.assertGreater(SequenceMatcher(None, *letters, autojunk=False).ratio(), 0.96, seed)
+            true, read = (re.sub(r"\W", "", one.lower()) for one in (text, "".join(word["text"] for word in words)))
+            self.assertGreater(SequenceMatcher(None, true, read, autojunk=False).ratio(), 0.96, seed)
             # The first line is lower at the spine than at its other end.
             height = min(word["box"][3] - word["box"][1] for word in words)
             ends = [index for index in range(1, len(words)) if words[index]["box"][0] < words[index - 1]["box"][0]]
