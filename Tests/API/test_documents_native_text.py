@@ -36,6 +36,8 @@ class NativeTextTests(DocumentTest):
         form = "/Subtype/Form/BBox[0 -9 200 72]"
         step = f"{math.cos(0.1):f} {-math.sin(0.1):f} {math.sin(0.1):f} {math.cos(0.1):f} 6.7 0 cm "
         curve = step.join(f"BT /F 12 Tf ({letter}) Tj ET " for letter in "dnubp 1841")
+        values = pdf("BT /F 12 Tf 12 50 Td (42) Tj 0 -36 Td (7) Tj 60 0 Td (1) Tj 60 0 Td (M) Tj ET")
+        cells = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=values))
         bar = pdf("0 0 0.4 rg 8 30 130 18 re f 1 g BT /F 12 Tf 12 35 Td (Payment overdue) Tj ET")
         banner = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=bar))
         line = "BT /F 8 Tf 12 30 Td (social card filling in 1250 until April) Tj ET"
@@ -120,6 +122,10 @@ class NativeTextTests(DocumentTest):
                 ),
                 "6",
             ),
+            "values-in-a-picture": (
+                pdf(f"q 288 0 0 72 0 0 cm /I Do Q 1 0 0 1 12 150 cm {SHOWN}", cells, resources=PICTURE, size="288 170"),
+                f"{EXACT} 42 7 1 M",
+            ),
             "curve": (pdf(f"0.9 0.43 -0.43 0.9 12 30 cm {curve}"), "dnubp 1841"),
             "faint": (pdf("1 1 0.945 rg 0 0 288 72 re f 1 g BT /F 8 Tf 12 40 Td (Millinium) Tj ET"), "Millinium"),
             "upside-down-mirror": (pdf(f"1 0 0 -1 12 40 cm {SHOWN}"), EXACT),
@@ -193,6 +199,13 @@ class NativeTextTests(DocumentTest):
                 self.assertEqual(row["text"].split(), cases[name][1].split())
                 if name == "partly-covered":
                     self.assertRegex(row.get("remark") or "", "left out as covered.*: 1")
+
+    def test_better_quality_keeps_the_values_of_a_picture(self) -> None:
+        values = pdf("BT /F 12 Tf 12 50 Td (0) Tj 60 0 Td (1) Tj 60 0 Td (M) Tj 60 0 Td (I) Tj ET")
+        cells = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=values))
+        page = pdf(f"q 288 0 0 72 0 0 cm /I Do Q 1 0 0 1 12 150 cm {SHOWN}", cells, resources=PICTURE, size="288 170")
+        result = self.ocr("run", self.write("in.pdf", page), "--quality", "better")
+        self.assertEqual(result.stdout.split(), f"{EXACT} 0 1 M I".split())
 
     def test_what_is_drawn_counts_where_an_actual_text_differs(self) -> None:
         changes = [("1250", "12.50"), ("5", "7"), ("$120", "-$120"), (">5", "<5"), ("500", "-"), ("not due", "due")]

@@ -11,6 +11,9 @@ import PageModel
 extension Recogniser {
     /// From this share of a page, its images are read as one scan.
     private static let scanShare: Double = 0.5
+    /// A picture up to this height is read as one block, because layout analysis drops its single characters.
+    private static let blockInches: Double = 1.2
+    private static let blockMode: Int = 6
 
     /// Reads a page of a PDF, counted from 1.
     ///
@@ -108,6 +111,10 @@ extension Recogniser {
             var pixels = try drawn.render(picture, toPicture: &toPicture, limits: limits)
             complaint = complaint ?? PDFDocument.complaint
             try pixels.turn(quarterTurns: turns)
+            var job = job
+            if picture.box.height < Self.blockInches * drawn.rendering.resolution, engine.seeksColumns(profile) {
+                job.profile.pageSegmentationMode = Self.blockMode
+            }
             var page =
                 try profile.quality == .plain
                 ? engine.read(picture: pixels, job)
