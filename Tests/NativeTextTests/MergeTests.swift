@@ -84,7 +84,9 @@ import Testing
 
     @Test func `a reading under the same visible word is a repetition, and under a stamp it is none`() {
         var read = page(line("harbour trustees"))
-        read.changeRepetitions(of: line("harbovr CANCELLED", .nativeText).words) { _ in nil }
+        var visible = line("harbovr CANCELLED", .nativeText).words
+        visible[1].box.right += 60
+        read.changeRepetitions(of: visible) { _ in nil }
         #expect(read.words.map(\.text) == ["trustees"])
     }
 

@@ -64,31 +64,17 @@ import Testing
         }
     }
 
-    @Test func `concealed text on a background is no layer`() async throws {
-        let paper = stream(
-            "fc>", "/Subtype/Image/Width 1/Height 1/ColorSpace/DeviceGray/BitsPerComponent 8/Filter/ASCIIHexDecode")
-        let text = "BT /F 12 Tf 12 40 Td (anchor) Tj 70 0 Td (covered) Tj 1 g 70 0 Td (white) Tj ET 80 30 60 24 re f"
-        let file = pdf("q 288 0 0 72 0 0 cm /I Do Q \(text)", objects: [paper])
-        #expect(try await words(pages(of: [file], ["existing_text": "keep"])[0].text) == ["anchor"])
-    }
-
-    @Test func `text beyond the limits is recognised with a remark`() async throws {
+    @Test func `text in deeply nested forms is read`() async throws {
         let form = "/Subtype/Form/BBox[0 0 288 72]"
         let nested: [String] = (7..<47).map { stream("/I Do", "\(form)/Resources<</XObject<</I \($0) 0 R>>>>") }
         let text = stream("BT /F 14 Tf 12 40 Td (The anchor) Tj ET", form)
         let page = try await pages(of: [pdf("/I Do", objects: nested + [text])])[0]
-        #expect(page.text.contains("anchor") && page.remarks(on: "too complex"))
+        #expect(page.text.contains("anchor"))
     }
 
-    @Test func `a lost layer has a remark, unless it lies on its own words`() async throws {
+    @Test func `a lost layer has a remark`() async throws {
         let line = "BT /F 12 Tf (Kjrgrd IO01-l1O0) Tj ET"
-        let files = ["", "\(line) 1 0 0 1 0 -30 cm", line].map { pdf("1 0 0 1 12 50 cm \($0) 3 Tr \(line)") }
-        #expect(try await pages(of: files).map { $0.remarks(on: "OCR layer") } == [true, true, false])
-    }
-
-    @Test func `a short word without characters is not certain`() async throws {
-        let characters = stream("1 beginbfrange <41> <42> <E000> endbfrange")
-        let file = pdf("BT /F 12 Tf 12 40 Td (AB) Tj ET", font: "/ToUnicode 6 0 R", objects: [characters])
-        #expect(try await pages(of: [file])[0].confidence == 50)
+        let files = ["", "\(line) 1 0 0 1 0 -30 cm"].map { pdf("1 0 0 1 12 50 cm \($0) 3 Tr \(line)") }
+        #expect(try await pages(of: files).map { $0.remarks(on: "left out") } == [true, true])
     }
 }

@@ -36,7 +36,7 @@ struct PDFScanTests {
     @Test(
         "gives its own pixels, whatever size the page claims",
         arguments: [
-            "0 0 360 230.4", "0 0 1000 640", "0 0 36 23.04", "0 0 36 23.04] /UserUnit 10 /CropBox [0 0 36 23.04",
+            "0 0 360 230.4", "0 0 450 288", "0 0 36 23.04", "0 0 36 23.04] /UserUnit 10 /CropBox [0 0 36 23.04",
         ])
     func pixels(mediaBox: String) throws {
         let image = try Self.scan()
@@ -47,6 +47,11 @@ struct PDFScanTests {
             #expect((sheet.width, sheet.height, sheet.darkShare) == (1_000, 640, direct.darkShare), "\(sheet)")
             #expect(sheet.damage == nil)
         }
+    }
+
+    @Test func `a coarse scan is enlarged`() throws {
+        let sheet = try Sheet.decode(PDFBuilder.scan(try Self.scan(), Self.jpeg, mediaBox: "0 0 1000 640")).get()
+        #expect((sheet.width, sheet.height) == (2_000, 1_280), "\(sheet)")
     }
 
     @Test("is recognised as the image is, also under a layer of text that nobody sees")
@@ -73,8 +78,8 @@ struct PDFScanTests {
     @Test("covers what was drawn beneath it")
     func covering() throws {
         let file = PDFBuilder.scan(
-            try Self.scan(), Self.jpeg, mediaBox: "0 0 1000 640",
-            beneath: "1 g 0 0 1000 640 re f BT /F1 12 Tf 20 20 Td (unseen) Tj ET")
+            try Self.scan(), Self.jpeg, mediaBox: "0 0 450 288",
+            beneath: "1 g 0 0 450 288 re f BT /F1 12 Tf 20 20 Td (unseen) Tj ET")
         let sheet = try Sheet.decode(file).get()
         #expect((sheet.width, sheet.height) == (1_000, 640), "\(sheet)")
     }
@@ -160,7 +165,7 @@ struct PDFScanTests {
         packed += pixels
         packed += [second >> 8, second & 255, first >> 8, (first & 255) ^ (isWrong ? 1 : 0)].map { UInt8($0) }
         let image = "/Width 100 /Height 100 /ColorSpace /DeviceGray /BitsPerComponent 8 /Filter /FlateDecode"
-        let sheet = try Sheet.decode(PDFBuilder.scan(packed, image, mediaBox: "0 0 72 72")).get()
+        let sheet = try Sheet.decode(PDFBuilder.scan(packed, image, mediaBox: "0 0 36 36")).get()
         #expect(sheet.width == 100 && sheet.corner == 0xE6E6E6)
         #expect(sheet.damage == (isWrong ? "pixels may be wrong: incorrect data check" : nil))
     }
@@ -184,7 +189,9 @@ struct PDFScanTests {
         let result = try recognise(recogniser, image, profile: Profile(outputs: [.text, .pdf])).get()
         let file = Data(try #require(result.outputs.first).bytes)
         let (before, after) = (try Sheet.decode(image).get(), try Sheet.decode(file).get())
-        #expect((after.width, after.height) == (before.width, before.height))
+        // The JPEG states no resolution, so its page is coarse.
+        let scale = name.hasSuffix(".jpg") ? 2 : 1
+        #expect((after.width, after.height) == (scale * before.width, scale * before.height))
         #expect(abs(after.darkShare - before.darkShare) < 0.01, "\(before.darkShare) became \(after.darkShare)")
         let again = try recognise(recogniser, file).get().pages[0]
         #expect(again.wordCount > 30 && abs(again.wordCount - result.pages[0].wordCount) < 4)

@@ -80,6 +80,7 @@ extension PageDrawing {
     func letters(_ wanted: Visibility, _ visibility: [Visibility]) -> [Letter] {
         var letters: [Letter] = []
         var originals: [SIMD3<Int>: [Int]] = [:]
+        var sources: [Int?] = []
         var space: Letter?
         let (advances, stacked) = (advances(), stackedGlyphs())
         for index in glyphs.indices {
@@ -103,8 +104,10 @@ extension PageDrawing {
             }
             letter.followsSpace = space.map { letter.isSetOff(by: $0) } ?? false
             space = nil
-            if isOriginal(letter, among: letters, &originals) { letters.append(letter) }
+            sources.append(original(of: letter, among: letters, &originals))
+            letters.append(letter)
         }
+        letters = letters.indices.filter { !repeats($0, sources, letters) }.map { letters[$0] }
         applyActualTexts(to: &letters)
         return withAccentsJoined(letters)
     }
@@ -155,7 +158,19 @@ extension PageDrawing {
     }
 
     /// Whether no earlier letter has the same text in the same spot. If so, it is noted as the next of `letters`.
-    private func isOriginal(_ letter: Letter, among letters: [Letter], _ originals: inout [SIMD3<Int>: [Int]]) -> Bool {
+    /// Whether a letter is a copy to be left out. Two texts that print over each other share a letter here and there too,
+    /// but not its neighbours.
+    ///
+    /// - Parameter sources: for each letter, the index of the one that it may be a copy of.
+    private func repeats(_ index: Int, _ sources: [Int?], _ letters: [Letter]) -> Bool {
+        guard let source = sources[index] else { return false }
+        let hasCopyBeside = sources[index - 1] != nil || index + 1 < sources.count && sources[index + 1] != nil
+        let isExact = letters[source].origin == letters[index].origin
+        return hasCopyBeside || isExact || source == index - 1
+    }
+
+    /// The index of the letter that one may be a copy of. Without such a letter, it is entered in `originals`.
+    private func original(of letter: Letter, among letters: [Letter], _ originals: inout [SIMD3<Int>: [Int]]) -> Int? {
         func cell(_ point: SIMD2<Double>) -> SIMD3<Int> {
             let bounded = (point / Rules.cellSide).clamped(lowerBound: .zero, upperBound: SIMD2(repeating: 1e6))
             return SIMD3(Int(bounded.x), Int(bounded.y), Int(shapes[letter.shape].text.first?.value ?? 0))
@@ -165,12 +180,12 @@ extension PageDrawing {
         for x in low.x...high.x {
             for y in low.y...high.y {
                 for index in originals[SIMD3(x, y, low.z)] ?? [] where isCopy(letter, of: letters[index]) {
-                    return false
+                    return index
                 }
             }
         }
         originals[cell(letter.origin), default: []].append(letters.count)
-        return true
+        return nil
     }
 
     private func isCopy(_ letter: Letter, of other: Letter) -> Bool {

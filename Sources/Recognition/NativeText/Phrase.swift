@@ -18,6 +18,10 @@ private enum Rules {
     static let phraseOverlap: Double = 0.5
     /// Letters whose baselines differ by more are on different lines.
     static let lineRise: Double = 0.55
+    /// From this ratio of sizes, the smaller letter may stand as high as the larger one reaches: a note's mark, or the
+    /// line beside a drop capital.
+    static let raisedRatio: Double = 1.5
+    static let capitalHeight: Double = 0.7
     /// Letters whose baselines differ by less share one.
     static let baselineSlack: Double = 0.15
     /// The cosine of the greatest angle between neighbours on a curve.
@@ -39,8 +43,11 @@ extension PageDrawing {
         let drawn = letters(wanted, visibility).runs { last, next in
             let (gap, rise) = last.offset(to: next)
             let width = max(last.width, next.width)
+            let (small, large) = (min(last.size, next.size), max(last.size, next.size))
+            let isSmallOneRaised = large >= Rules.raisedRatio * small && (rise > 0) == (next.size == small)
+            let hangsFromTop = isSmallOneRaised && gap < Rules.phraseGap * small
             return (-Rules.phraseOverlap * width...Rules.phraseGap * width).contains(gap)
-                && abs(rise) <= Rules.lineRise * max(last.size, next.size)
+                && abs(rise) <= (hangsFromTop ? Rules.capitalHeight : Rules.lineRise) * large
                 && (last.direction * next.direction).sum() >= Rules.bend
         }
         let lines = marks.lazy.filter { $0.kind == PDF_MARK_RECTANGLE }.map { PageBox($0.box) }

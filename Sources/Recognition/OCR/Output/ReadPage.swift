@@ -40,6 +40,10 @@ extension ReadPage {
                 result.notes.warnings.append(warning.rawValue)
             }
         }
+        result.model = stored.encode(text: result.text) ?? []
+        if result.model.isEmpty {
+            result.notes.add(remark: "page \(page.number): its layout is too large to be stored for other formats")
+        }
     }
 
     /// The placeholder for a page that cannot be read, so that later pages keep their numbers: an empty A4 sheet.

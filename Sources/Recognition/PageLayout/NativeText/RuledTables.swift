@@ -6,6 +6,8 @@ struct RuledTables: LayoutStage {
     private enum Limits {
         /// Rules of one direction. A page with more is a drawing, and crossing them all would take quadratic time.
         static let ruleCount: Int = 1_000
+        /// Gaps that are tried as the edge of a column. Each costs a pass over all phrases.
+        static let gapCount: Int = 500
         /// Rows with text in several cells. One is a frame with a divider.
         static let leastRows: Int = 2
         /// Lines. A cell with more is a column of the page, or the body of a table without rules between its rows.
@@ -86,8 +88,10 @@ struct RuledTables: LayoutStage {
     private func table(of phrases: [Phrase], in grid: PageBox, _ rules: DrawnRules) -> Region? {
         var corners: [PagePoint] = phrases.map { corner(of: $0, in: grid, rules) }
         // A rule that a row lacks still divides it, if it has a gap there.
-        let edges: [Double] = rules.vertical.filter { $0.intersection(grid).height > 0 }.map(\.left)
-        for (index, neighbour) in Phrase.leftNeighbours(in: phrases).enumerated() {
+        let neighbours: [Int?] = Phrase.leftNeighbours(in: phrases)
+        let drawn: [Double] = rules.vertical.filter { $0.intersection(grid).height > 0 }.map(\.left)
+        let edges: [Double] = (drawn + unruledEdges(between: phrases, neighbours, drawn: drawn)).sorted()
+        for (index, neighbour) in neighbours.enumerated() {
             guard let neighbour, case let next = edges.partitionPoint(where: { $0 > phrases[index].box.left }),
                 next > 0,
                 edges[next - 1] > phrases[neighbour].box.right,
@@ -110,6 +114,24 @@ struct RuledTables: LayoutStage {
             rows.joined().allSatisfy({ $0.count <= Limits.tallestCell }), !tearsSentences(of: phrases, rows)
         else { return nil }
         return Region(rows: rows)
+    }
+
+    /// Where gaps divide most rows although no rule does. Many tables have rules only between groups of columns.
+    private func unruledEdges(between phrases: [Phrase], _ neighbours: [Int?], drawn: [Double]) -> [Double] {
+        var gaps: [Range<Double>] = zip(phrases, neighbours).compactMap { phrase, neighbour in
+            guard let left = neighbour.map({ phrases[$0].box.right }), left < phrase.box.left else { return nil }
+            return drawn.contains(where: (left..<phrase.box.left).contains) ? nil : left..<phrase.box.left
+        }
+        var edges: [Double] = []
+        // The narrowest gap of a column lies within the others.
+        gaps.sort { $0.upperBound - $0.lowerBound < $1.upperBound - $1.lowerBound }
+        for gap in gaps.prefix(Limits.gapCount) where !edges.contains(where: gap.contains) {
+            let x: Double = (gap.lowerBound + gap.upperBound) / 2
+            let divided: Int = gaps.count { $0.contains(x) && !edges.contains(where: $0.contains) }
+            let crossing: Int = phrases.count { $0.box.left < x && x < $0.box.right }
+            if divided >= Limits.leastStackedRows, divided > 2 * crossing { edges.append(x) }
+        }
+        return edges
     }
 
     /// Whether rows separate the lines of sentences. The rules are then those of a form, or the frame of a page.
