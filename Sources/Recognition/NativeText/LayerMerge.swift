@@ -57,6 +57,7 @@ package struct LayerMerge {
         let isLayerBetter = prefersLayer || Self.isBetter(pairs.layer, than: pairs.read, model)
         (page, self.isLayerBetter) = (reading, isLayerBetter)
         var changes: [Int: Word?] = [:]
+        var overwriting: Set<Int> = []
         var number = -1
         for var line in layer {
             // Recognition misreads a line that it meets from the side or upside down, and may be confident about it.
@@ -70,7 +71,9 @@ package struct LayerMerge {
                 var word = given
                 switch choice {
                 case .agreed: break
-                case .differing: counts.differing += 1
+                case .differing:
+                    counts.differing += 1
+                    overwriting.formUnion(pairs.partners[number])
                 case .unread: counts.unread += 1
                 case .concealed: counts.concealed += 1
                 case .respelled:
@@ -94,8 +97,8 @@ package struct LayerMerge {
             guard isLayerBetter, changes[number] == nil else { return changes[number] ?? word }
             taken[word.text.foldedLetters, default: 0] -= 1
             let isRepeated = taken[word.text.foldedLetters, default: 0] >= 0
-            let isWord = word.confidence >= Rules.plausible && model.knows(word.text)
-            return !isRepeated && (pairs.claims[number] == 0 || isWord) ? word : nil
+            let isWord = word.confidence >= Rules.confident && model.knows(word.text) && !word.text.isNumeral
+            return !isRepeated && (pairs.claims[number] == 0 || isWord || overwriting.contains(number)) ? word : nil
         }
     }
 

@@ -1,6 +1,6 @@
 // Finds the best gutter in a part of a page, as the downward path with the highest gain. A path can follow skewed, bent and
-// broken rules. It gains on white space and vertical rules that have long runs of text on both sides, loses on text,
-// and ends at horizontal rules and at headings that run across it.
+// broken rules. It gains on white space and vertical rules that have long runs of text on both sides, loses on text and
+// dot leaders, and ends at horizontal rules and at headings that run across it.
 
 /// A part of the grid with one span of columns in each of its rows.
 struct Zone {
@@ -37,6 +37,8 @@ struct GutterSearch {
         /// Shorter runs are table cells, house numbers or specks.
         static let run: Int = 5 * unit
         static let space: Int = unit / 2
+        /// Dot leaders join the cells of a row.
+        static let leader: Int = 3 * unit
         /// Of white between two lines of one column, also if they are double-spaced.
         static let leading: Int = 3 * unit
         /// A path that is so deep inside a run would cut a heading.
@@ -82,6 +84,10 @@ struct GutterSearch {
             for x in 0..<width {
                 let near: Int = sums[min(x + reach + 1, width)] - sums[max(x - reach, 0)]
                 gains[x, y] = solid[x, y] ? Gains.text : 1 - Float(near) / Float(2 * reach + 1)
+            }
+            for leader in (0..<width).split(whereSeparator: { !masks.dots[$0, y] }) where leader.count > Lengths.leader
+            {
+                gains.fill(leader, y..<y + 1, with: Gains.text)
             }
             for run in masks.runs(in: 0..<width, row: y, gap: 0) where run.count > 2 * Lengths.crossing {
                 gains.fill(run.dropFirst(Lengths.crossing).dropLast(Lengths.crossing), y..<y + 1, with: Gains.crossing)

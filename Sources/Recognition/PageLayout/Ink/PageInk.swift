@@ -90,6 +90,8 @@ struct InkMasks {
         static let highestBracket: Double = 1.6
         /// Times its height. Letters that touch make no wider piece.
         static let widestWord: Double = 12
+        /// Half of the widest gap between the dots of a leader.
+        static let dotReach: Double = 0.4
         /// A rule that ends at a gutter must not close it.
         static let ruleOverhang: Double = 1
     }
@@ -98,6 +100,8 @@ struct InkMasks {
     private(set) var letters: Grid<Bool>
     /// Letters, and the spaces between their words.
     private(set) var text: Grid<Bool>
+    /// Dots and dashes, each widened to reach the next one of a leader.
+    private(set) var dots: Grid<Bool>
     private(set) var vertical: Grid<Bool>
     private(set) var horizontal: Grid<Bool>
 
@@ -109,8 +113,12 @@ struct InkMasks {
         let (width, height) = (frame.column(extent.right) + 1, frame.row(extent.bottom) + 1)
         guard width * height <= Self.cellLimit else { return nil }
         text = Grid(width: width, height: height, repeating: false)
-        (letters, vertical, horizontal) = (text, text, text)
+        (letters, dots, vertical, horizontal) = (text, text, text, text)
         for piece in ink.pieces { add(piece, size: ink.size) }
+        for mark in ink.marks {
+            let (box, row) = (mark.grown(Limits.dotReach * ink.size, 0), frame.row(mark.middle.y))
+            dots.fill(frame.column(box.left)..<frame.column(box.right) + 1, row - 1..<row + 2, with: true)
+        }
         for rule in ink.verticalRules {
             for y in frame.row(rule.begin)...frame.row(max(rule.end, rule.begin)) {
                 let x: Int = frame.column(rule.position(at: frame.top + Double(y) * frame.cell))
