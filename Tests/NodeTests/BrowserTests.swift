@@ -304,7 +304,7 @@ struct BrowserTests {
         try browser.wait("the first page", "document.querySelector('.steps')?.innerText.includes('1 of 2')")
         _ = try browser.value("window.before = document.querySelector('pre').textContent")
         _ = try browser.value("document.querySelector('[name=language]').value = 'deu'")
-        _ = try browser.value("document.querySelector('.again button').click()")
+        _ = try browser.value("document.querySelector('.again:not(.save) button').click()")
         try browser.wait("the better text", "document.querySelector('pre').textContent !== window.before")
         #expect(try browser.value("document.getElementById('notice').hidden") as? Bool == true)
         try browser.press("g")

@@ -222,7 +222,9 @@ class Finder {
             prose_letters += column.is_prose ? static_cast<double>(column.letter_count) : 0;
         }
         const bool has_leaders = 2 * count_of(rows, has_leader) >= rows.size();
-        if (has_leaders || prose_count < 2 || prose_letters < prose_share * letters) return false;
+        // A register has a date or a number before nearly every row, and nothing like it between its long entries.
+        const bool is_register = prose_count + 1 == columns.size() && !columns[0].is_prose && 10 * columns[0].count >= 9 * rows.size();
+        if (has_leaders || is_register || prose_count < 2 || prose_letters < prose_share * letters) return false;
         for (size_t first = 0, end = 0; first < columns.size(); first = end) {
             end = first + 1;
             while (!columns[first].is_prose && end < columns.size() && !columns[end].is_prose) end++;

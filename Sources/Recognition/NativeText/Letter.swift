@@ -95,7 +95,9 @@ extension PageDrawing {
             }
             guard var letter = letter(index, advances, isVertical: shape.isVertical || stacked.contains(index))
             else { continue }
-            if shape.isBlank {
+            // A soft hyphen after a printed one says that the hyphen belongs to the word.
+            let followsHyphen = letters.last.map { $0.glyph == index - 1 && shapes[$0.shape].text == ["-"] } == true
+            if shape.isBlank, !(followsHyphen && shape.text == ["\u{AD}"]) {
                 // Some bitmap fonts advance by a blank glyph that begins where its letter does.
                 let isSpace =
                     shape.text.contains(where: \.properties.isWhitespace) && letters.last?.origin != letter.origin

@@ -11,7 +11,7 @@ package struct StrokeTest {
         static let edgeContrast: Int = 64
         static let sampleRowCount: Double = 150
         /// The strokes that the best line through a word crosses for each of its letters.
-        static let strokesPerLetter: ClosedRange<Double> = 0.6...4.5
+        static let strokesPerLetter: ClosedRange<Double> = 0.3...4.5
         /// The heights of those lines, as shares of the word's box from its top.
         static let crossings: [Double] = [0.25, 0.35, 0.5, 0.65, 0.78]
         /// A word is cut into parts of about so many letters, most of which must have strokes.

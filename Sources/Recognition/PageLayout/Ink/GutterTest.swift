@@ -50,8 +50,7 @@ struct GutterTest {
             .filter { $0.left.hasCells(beside: $0.right) || $0.right.hasCells(beside: $0.left) }.map(\.rows)
         func showsColumns(_ pair: Pair) -> Bool {
             let isInTable: Bool = tableRows.contains { 2 * $0.clamped(to: pair.rows).count > pair.rows.count }
-            let isRunningText: Bool = pair.left.isJustified || pair.right.isJustified
-            return pair.left.matches(pair.right) && (isRunningText || !isInTable)
+            return pair.left.matches(pair.right) && !isInTable
         }
         func height(_ pairs: [Pair]) -> Double { Double(pairs.reduce(0) { $0 + $1.rows.count }) }
         return zip(gutters, pairs).filter { _, pairs in

@@ -28,8 +28,6 @@ struct TextShape {
         /// Lines of prose fill so much of their column, and so many of them do.
         static let proseFill: Double = 0.8
         static let proseShare: Double = 0.6
-        /// Cells by which the widths of justified lines differ.
-        static let evenWidth: Int = 2
         /// Fewer lines of a list, and of prose, have gaps that line up.
         static let brokenShare: Double = 0.5
         static let looseShare: Double = 0.35
@@ -135,11 +133,6 @@ struct TextShape {
     private var isProse: Bool {
         isColumn && body.count >= Limits.narrowestProse && brokenShare < Limits.looseShare
             && share { Double($0.extent.count) >= Limits.proseFill * Double(body.count) } >= Limits.proseShare
-    }
-
-    /// Whether it is running text with even lines, which no column of a table is.
-    var isJustified: Bool {
-        isProse && share { abs($0.extent.count - body.count) <= Limits.evenWidth } >= Limits.proseShare
     }
 
     /// Whether it and its neighbour on the right may be columns of the page: both are running text, or they are lists
