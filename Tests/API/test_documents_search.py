@@ -140,8 +140,10 @@ class Search(DocumentTest):
         self.assertEqual(self.found("--from", self.sink, "--batch", "third"), (2, []))
         self.write("sink/notes/readme.txt", b"no batch")
         self.assertEqual(self.found("--from", self.sink, query="cargo"), (1, []))
-        (self.sink / "second/batch.json").unlink()
-        self.assertEqual(self.found("--from", self.sink), (2, ["a.pdf 1 anchor"]))
+        # In the sink itself, the node may write the file again.
+        copy = shutil.copytree(self.sink, self.folder / "copy", ignore=shutil.ignore_patterns(".*"))
+        (copy / "second/batch.json").unlink()
+        self.assertEqual(self.found("--from", copy), (2, ["a.pdf 1 anchor"]))
 
     def test_an_output_folder_is_searched_as_it_is_now(self) -> None:
         self.write("scans/a.zip", archive({"1.pdf": typeset("anchor"), "2.pdf": typeset("barrel")}))
