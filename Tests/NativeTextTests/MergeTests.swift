@@ -29,7 +29,7 @@ import Testing
     private func merged(_ read: String, _ layer: String, isShown: Bool = true) -> (end: String, LayerMerge.Counts) {
         let merge = LayerMerge(
             reading: page(line("\(Self.sentence) \(read)")), layer: [line("\(Self.sentence) \(layer)", .ocrLayer)],
-            prefersLayer: false, model: .model(Self.sentence + " pier")
+            prefersLayer: false, model: .model(Self.sentence + " pier tier")
         ) { _, _ in isShown }
         var page = merge.page
         #expect(page.join(merge.additions).isEmpty)
@@ -41,6 +41,23 @@ import Testing
         #expect(merged("Bjorn", "Bjørn").end == "Bjørn")
         #expect(merged("1250", "1350").end == "1250")
         #expect(merged("1250", "1350").1.differing == 1)
+    }
+
+    @Test func `of two known words, the layer's stands unless the reading is confident`() {
+        #expect(merged("tier:75", "pier").end == "pier")
+        #expect(merged("tier:92", "pier").end == "tier")
+    }
+
+    @Test(arguments: [("metthe:70", "met the"), ("1841/ihe:15", "1841 the")])
+    func `a reading that stood for several words of the layer is replaced by all of them`(read: String, layer: String) {
+        var reading = line("\(Self.sentence) \(read)")
+        reading.words[10].box.right += 100
+        let merge = LayerMerge(
+            reading: page(reading), layer: [line("\(Self.sentence) \(layer)", .ocrLayer)], prefersLayer: false,
+            model: .model(Self.sentence + " pier")
+        ) { _, _ in true }
+        #expect(merge.additions.map(\.text) == [layer])
+        #expect(merge.page.words.count == 10)
     }
 
     @Test func `a word that was not read is added only if the scan shows it`() {

@@ -19,19 +19,11 @@ package struct LayerMerge {
     }
 
     private enum Rules {
-        /// Confidences: of a reading that stays although no dictionary has it, of one that is taken for right, and of one
-        /// that stands for a word at all.
-        static let certain: Float = 95
-        static let confident: Float = 90
-        static let plausible: Float = 60
-        /// The confidence of a word of the layer that no reading confirms.
-        static let unconfirmed: Float = 50
         /// A layer is reliable if it has this share of the confident readings, of which there are at least so many.
         static let reliableShare: Double = 0.85
         static let reliableCount: Int = 8
-        /// A layer is better with so many times the dictionary words of the reading, which have at least this length.
+        /// A layer is better with so many times the dictionary words of the reading.
         static let betterRatio: Double = 1.2
-        static let wordLength: Int = 4
         /// Of the letters of the longer text, those that a similar one has too.
         static let similarShare: Double = 0.5
         /// Of the smaller box, for two words to be in one spot.
@@ -56,20 +48,16 @@ package struct LayerMerge {
         let pairs = WordPairs(reading, layer: layer.flatMap(\.words))
         let isLayerBetter = prefersLayer || Self.isBetter(pairs.layer, than: pairs.read, model)
         (page, self.isLayerBetter) = (reading, isLayerBetter)
+        let choices = Self.choices(layer, pairs, isLayerBetter: isLayerBetter, model, isShown: isShown)
         var changes: [Int: Word?] = [:]
         var overwriting: Set<Int> = []
         var number = -1
         for var line in layer {
-            // Recognition misreads a line that it meets from the side or upside down, and may be confident about it.
-            let (whole, isTurned) = (line, line.quarterTurns != 0)
-            line.words = whole.words.compactMap { given in
+            let isTurned = line.quarterTurns != 0
+            line.words = line.words.compactMap { given in
                 number += 1
-                let choice =
-                    isLayerBetter || isTurned
-                    ? Self.choiceForBetterLayer(number, pairs, isUpright: !isTurned, model) { isShown(given, whole) }
-                    : Self.choice(number, pairs, model) { isShown(given, whole) }
                 var word = given
-                switch choice {
+                switch choices[number] {
                 case .agreed: break
                 case .differing:
                     counts.differing += 1
@@ -83,7 +71,7 @@ package struct LayerMerge {
                 case .taken where isLayerBetter && !isTurned: return word
                 case .taken:
                     for index in pairs.partners[number] { changes.updateValue(nil, forKey: index) }
-                    if !isTurned { (word.confidence, counts.added) = (Rules.unconfirmed, counts.added + 1) }
+                    if !isTurned { (word.confidence, counts.added) = (Evidence.unconfirmed, counts.added + 1) }
                     return word
                 }
                 return nil
@@ -97,8 +85,8 @@ package struct LayerMerge {
             guard isLayerBetter, changes[number] == nil else { return changes[number] ?? word }
             taken[word.text.foldedLetters, default: 0] -= 1
             let isRepeated = taken[word.text.foldedLetters, default: 0] >= 0
-            let isWord = word.confidence >= Rules.confident && model.knows(word.text) && !word.text.isNumeral
-            return !isRepeated && (pairs.claims[number] == 0 || isWord || overwriting.contains(number)) ? word : nil
+            let isWord = word.confidence >= Evidence.confident && model.knows(word.text) && !word.text.isNumeral
+            return !isRepeated && (pairs.claims[number].isEmpty || isWord || overwriting.contains(number)) ? word : nil
         }
     }
 
@@ -106,9 +94,9 @@ package struct LayerMerge {
     private struct WordPairs {
         let read: [Word]
         let layer: [Word]
-        /// For each word of the layer, the indices of its readings; and for each reading, the number of such words.
+        /// For each word of the layer, the indices of its readings; and for each reading, those of such words.
         let partners: [[Int]]
-        let claims: [Int]
+        let claims: [[Int]]
         /// The letters of the plausible readings, of those that lie on no word of the layer, and of its words.
         let plausibleKeys: Set<[Unicode.Scalar]>
         let strayKeys: Set<[Unicode.Scalar]>
@@ -118,23 +106,22 @@ package struct LayerMerge {
 
         init(_ reading: Page, layer: [Word]) {
             let read = reading.words
-            let sheet = PageBox(left: 0, top: 0, right: Double(reading.width), bottom: Double(reading.height))
-            let grid = BoxGrid(read.enumerated().map { ($0, $1.box) }, on: sheet)
+            let grid = reading.grid(of: read)
             partners = layer.map { word in
                 grid.indices(near: word.box).filter {
                     read[$0].box.intersection(word.box).area > Rules.sharedArea * min(read[$0].box.area, word.box.area)
                 }
             }
-            var claims = [Int](repeating: 0, count: read.count)
-            for index in partners.joined() { claims[index] += 1 }
+            var claims = [[Int]](repeating: [], count: read.count)
+            for (own, readings) in partners.enumerated() { for index in readings { claims[index].append(own) } }
             (self.read, self.layer, self.claims) = (read, layer, claims)
             func keys(where test: (Int) -> Bool) -> [[Unicode.Scalar]] {
                 read.indices.filter(test).map { read[$0].text.foldedLetters }.filter { $0.count > 1 }
             }
-            plausibleKeys = Set(keys { read[$0].confidence >= Rules.plausible })
-            strayKeys = Set(keys { claims[$0] == 0 })
+            plausibleKeys = Set(keys { read[$0].confidence >= Evidence.plausible })
+            strayKeys = Set(keys { claims[$0].isEmpty })
             let own = Set(layer.map(\.text.foldedLetters).filter { $0.count > 1 })
-            let confident = keys { read[$0].confidence >= Rules.confident }
+            let confident = keys { read[$0].confidence >= Evidence.confident }
             layerKeys = own
             isReliable =
                 confident.count >= Rules.reliableCount
@@ -143,8 +130,10 @@ package struct LayerMerge {
 
         func readings(of index: Int) -> [Word] { partners[index].map { read[$0] } }
 
-        /// Whether a word of the layer has one reading, which stands for no other word.
-        func isOneToOne(_ index: Int) -> Bool { partners[index].count == 1 && claims[partners[index][0]] == 1 }
+        /// The words of the layer for which the only reading of one stands; none if that has no or several readings.
+        func sharers(of index: Int) -> [Word] {
+            partners[index].count == 1 ? claims[partners[index][0]].map { layer[$0] } : []
+        }
     }
 
     /// What becomes of a word of the layer.
@@ -156,13 +145,35 @@ package struct LayerMerge {
         case taken
     }
 
+    private static func choices(
+        _ layer: [Line], _ pairs: WordPairs, isLayerBetter: Bool, _ model: ModelKnowledge, isShown: (Word, Line) -> Bool
+    ) -> [Choice] {
+        let lines = layer.flatMap { line in line.words.map { _ in line } }
+        let single = pairs.layer.indices.map { index in
+            // Recognition misreads a line that it meets from the side or upside down, and may be confident about it.
+            let isUpright = lines[index].quarterTurns == 0
+            return isLayerBetter || !isUpright
+                ? choiceForBetterLayer(index, pairs, isUpright: isUpright, model) {
+                    isShown(pairs.layer[index], lines[index])
+                } : choice(index, pairs, model) { isShown(pairs.layer[index], lines[index]) }
+        }
+        guard !isLayerBetter else { return single }
+        // A reading that one word replaces may have stood for its neighbours too.
+        let replaced = Set(single.indices.filter { single[$0] == .taken }.flatMap { pairs.partners[$0] })
+        return single.indices.map { index in
+            let losesReading = !pairs.partners[index].isEmpty && pairs.partners[index].allSatisfy(replaced.contains)
+            guard losesReading, single[index] == .agreed || single[index] == .differing else { return single[index] }
+            return single[index] == .agreed || isShown(pairs.layer[index], lines[index]) ? .taken : .concealed
+        }
+    }
+
     private static func isBetter(_ layer: [Word], than read: [Word], _ model: ModelKnowledge) -> Bool {
         func wordCount(_ words: [Word]) -> Int {
-            words.count { $0.text.core.count >= Rules.wordLength && model.knows($0.text) }
+            words.count { $0.text.core.count > Evidence.wordLength && model.knows($0.text) }
         }
         guard !model.cannotRead(layer.lazy.flatMap(\.text.unicodeScalars)) else {
             // A layer with a wrong character map only seems to be in another script.
-            return 2 * read.count { $0.confidence >= Rules.confident && model.knows($0.text) } <= read.count
+            return 2 * read.count { $0.confidence >= Evidence.confident && model.knows($0.text) } <= read.count
         }
         let (own, other) = (wordCount(layer), wordCount(read))
         return own >= min(Rules.reliableCount, 2 * other + 1) && Double(own) >= Rules.betterRatio * Double(other)
@@ -170,7 +181,8 @@ package struct LayerMerge {
 
     private static func choice(_ index: Int, _ pairs: WordPairs, _ model: ModelKnowledge, isShown: () -> Bool) -> Choice
     {
-        let (word, near, isOneToOne) = (pairs.layer[index], pairs.readings(of: index), pairs.isOneToOne(index))
+        let (word, near, sharers) = (pairs.layer[index], pairs.readings(of: index), pairs.sharers(of: index))
+        let isOneToOne = sharers.count == 1
         let (own, other) = (word.text.foldedLetters, near.flatMap(\.text.foldedLetters))
         // A layer may lie beside the words of its scan.
         let isReadElsewhere = near.isEmpty && pairs.strayKeys.contains(own)
@@ -178,20 +190,26 @@ package struct LayerMerge {
         let confidence = near.map(\.confidence).max() ?? 0
         // A reading that the layer has elsewhere is a word of this text, however uncertain.
         let isVouchedFor = near.contains { pairs.layerKeys.contains($0.text.foldedLetters) }
-        let makesMoreSense =
-            own != other && model.knows(word.text) && !near.contains { model.knows($0.text) }
-            && confidence < Rules.certain
+        let isLongWord = own.count > Evidence.wordLength && !word.text.isNumeral
+        let isNonsense = !near.contains { model.knows($0.text) }
+        let isOpenToCorrection = isNonsense || !word.text.isNumeral && !isVouchedFor
+        let isMisspelt = isNonsense && isLongWord && confidence < Evidence.certain
+        let isQuestionable = confidence < Evidence.confident ? isOpenToCorrection : isMisspelt
+        let makesMoreSense = own != other && model.knows(word.text) && isQuestionable
         if isOneToOne, !own.isEmpty, Alignment.similarity(own, other) >= Rules.similarShare {
             let hasOtherLetters = word.text.unicodeScalars.contains { $0.isLetter && !model.hasCharacter($0) }
             let restoresLetters = hasOtherLetters && other.count >= own.count && (pairs.isReliable || own == other)
-            let isLikelier = pairs.isReliable && confidence < Rules.plausible && !isVouchedFor
+            let isLikelier = pairs.isReliable && confidence < Evidence.plausible && !isVouchedFor
             if restoresLetters || makesMoreSense || isLikelier, own == other || isShown() { return .respelled }
         }
+        let isRunTogether =
+            sharers.count > 1 && isNonsense && near[0].text.core.allSatisfy(\.isLetter)
+            && sharers.allSatisfy { model.knows($0.text) }
+        if isRunTogether, pairs.isReliable, confidence < Evidence.confident, isShown() { return .taken }
         let isOtherNumber = isOneToOne && word.text.isNumeral && word.text.core != near[0].text.core
         let isDividedOtherwise = !isOneToOne && other.firstRange(of: own) != nil
         if !near.isEmpty, own == other && !isOtherNumber || isDividedOtherwise { return .agreed }
-        let isLongWord = own.count >= Rules.wordLength && !word.text.isNumeral
-        guard confidence < Rules.plausible, !isVouchedFor else { return .differing }
+        guard confidence < Evidence.plausible, !isVouchedFor else { return .differing }
         guard isShown() else { return .concealed }
         let isCredible = pairs.isReliable && own.count > 1 || model.knows(word.text) && (pairs.isReliable || isLongWord)
         return isCredible ? .taken : .unread
@@ -209,8 +227,8 @@ package struct LayerMerge {
         }
         let isOverwritten = near.contains {
             let isEvidence =
-                $0.text.isNumeral ? word.text.isNumeral && isUpright : $0.text.core.count >= Rules.wordLength
-            return isEvidence && $0.confidence >= Rules.plausible && model.knows($0.text)
+                $0.text.isNumeral ? word.text.isNumeral && isUpright : $0.text.core.count > Evidence.wordLength
+            return isEvidence && $0.confidence >= Evidence.plausible && model.knows($0.text)
                 && Alignment.similarity(own, $0.text.foldedLetters) < Rules.similarShare
         }
         return isOverwritten ? .differing : isShown() ? .taken : .concealed

@@ -12,7 +12,8 @@ package struct GlyphShape: Sendable {
 
     let font: Int
     /// Ligatures and presentation forms are written as their letters.
-    var text: [Unicode.Scalar]
+    var text: [Unicode.Scalar] { didSet { lacksText = Self.isMeaningless(text) } }
+    private var lacksText: Bool = false
     /// In ems.
     var advance: Double
     /// Rows of pixels that are 255 where the ink is full.
@@ -46,10 +47,15 @@ package struct GlyphShape: Sendable {
         isBlank = ink.isEmpty && text.allSatisfy { $0.isBlank || $0.isMeaningless }
         if text == ["\u{AD}"], !isBlank { text = ["-"] }
         if !isBlank { text.removeAll(where: \.properties.isWhitespace) }
+        lacksText = Self.isMeaningless(text)
+    }
+
+    private static func isMeaningless(_ text: [Unicode.Scalar]) -> Bool {
+        text.allSatisfy(\.isBlank) || text.contains(where: \.isMeaningless)
     }
 
     /// Whether it is drawn, but the font names no character for it.
-    var isUnmapped: Bool { !isBlank && (text.allSatisfy(\.isBlank) || text.contains(where: \.isMeaningless)) }
+    var isUnmapped: Bool { !isBlank && lacksText }
 }
 
 /// The glyphs and other marks of a page, each in the order of drawing.

@@ -3,18 +3,11 @@
 import PageModel
 
 private enum Rules {
-    /// Confidences: of a reading that may be a word, and of one that is a word although no dictionary has it.
-    static let plausible: Float = 60
-    static let confident: Float = 88
-    /// Letters and digits from which a word proves its line to be text rather than the texture of a picture.
-    static let wordLength: Int = 3
     /// Words from which a plausible reading of a picture is running text, all of which is kept.
     static let passageLength: Int = 15
     /// Of a reading's box, how much lies on words of the PDF if it repeats them; and of its letters, how many they have.
     static let repeatedArea: Double = 0.5
     static let repeatedLetters: Double = 0.75
-    /// In its heights: how far to the side a reading may lie from the same word of the PDF.
-    static let repeatedShift: Double = 1
     /// In heights of a line: how far from its end a phrase continues it, and by how much their baselines may differ.
     static let lineReach: Double = 3
     static let baselineSlack: Double = 0.5
@@ -34,12 +27,13 @@ extension Page {
     /// - Returns: the number of words that were removed although they may be real.
     package mutating func removeNoise(model: ModelKnowledge) -> Int {
         func isPlausible(_ words: [Word]) -> Bool {
-            words.reduce(0) { $0 + $1.confidence } >= Rules.plausible * Float(words.count)
+            words.reduce(0) { $0 + $1.confidence } >= Evidence.plausible * Float(words.count)
         }
         func length(_ word: Word) -> Int { word.text.unicodeScalars.count(where: \.isAlphanumeric) }
         func isProof(_ word: Word) -> Bool {
-            word.confidence >= Rules.confident && (length(word) >= Rules.wordLength || word.text.isNumeral)
-                || word.confidence >= Rules.plausible && length(word) >= Rules.wordLength && model.knows(word.text)
+            word.confidence >= Evidence.confident && (length(word) >= Evidence.wordLength || word.text.isNumeral)
+                || word.confidence >= Evidence.plausible && length(word) >= Evidence.wordLength
+                    && model.knows(word.text)
         }
         let all = words
         let isPassage = all.count(where: isProof) >= Rules.passageLength && isPlausible(all)
@@ -47,11 +41,11 @@ extension Page {
         changeLines { line in
             let isText = line.words.contains(where: isProof)
             guard !isPassage || !isText && !isPlausible(line.words) else { return }
-            let first = line.words.firstIndex { $0.confidence >= Rules.plausible && length($0) > 0 }
-            let last = line.words.lastIndex { $0.confidence >= Rules.plausible && length($0) > 0 }
+            let first = line.words.firstIndex { $0.confidence >= Evidence.plausible && length($0) > 0 }
+            let last = line.words.lastIndex { $0.confidence >= Evidence.plausible && length($0) > 0 }
             let kept = if isText, let first, let last { first..<last + 1 } else { 0..<0 }
             removedCount += line.words.indices.count {
-                !kept.contains($0) && length(line.words[$0]) >= Rules.wordLength
+                !kept.contains($0) && length(line.words[$0]) >= Evidence.wordLength
             }
             line.words = Array(line.words[kept])
         }
@@ -62,10 +56,9 @@ extension Page {
     /// Calls `change` with each word that only repeats some of the given words, which lie in the same spot.
     package mutating func changeRepetitions(of own: [Word], _ change: (Word) -> Word?) {
         guard !own.isEmpty else { return }
-        let sheet = PageBox(left: 0, top: 0, right: Double(width), bottom: Double(height))
-        let grid = BoxGrid(own.enumerated().map { ($0, $1.box) }, on: sheet)
+        let grid = grid(of: own)
         replaceWords { word in
-            let (read, reach) = (word.text.foldedLetters, word.box.grown(Rules.repeatedShift * word.box.height, 0))
+            let (read, reach) = (word.text.foldedLetters, word.box.grown(word.box.height, 0))
             let near = grid.indices(near: reach).map { own[$0] }.filter {
                 reach.share(in: $0.box) > 0 && $0.box.height < Rules.lineReach * word.box.height || read.isEmpty
             }
@@ -73,14 +66,20 @@ extension Page {
             let given = under.flatMap(\.text.foldedLetters)
             let common = Alignment.similarity(read, given) * Double(max(read.count, given.count))
             let isCovered = under.reduce(0) { $0 + word.box.share(in: $1.box) } >= Rules.repeatedArea
-            let isAlike = common >= Rules.repeatedLetters * Double(read.count) || word.confidence < Rules.confident
-            let isShifted = read.count >= Rules.wordLength && near.contains { $0.text == word.text }
+            let isAlike = common >= Rules.repeatedLetters * Double(read.count) || word.confidence < Evidence.confident
+            let isShifted = read.count >= Evidence.wordLength && near.contains { $0.text == word.text }
             let slack = Rules.baselineSlack * word.box.height
             let hasSameEnds = under.contains {
                 max(abs($0.box.left - word.box.left), abs($0.box.right - word.box.right)) < slack
             }
             return isCovered && (isAlike || hasSameEnds) || isShifted ? change(word) : word
         }
+    }
+
+    /// Finds words by where they lie on this page.
+    func grid(of words: [Word]) -> BoxGrid {
+        let sheet = PageBox(left: 0, top: 0, right: Double(width), bottom: Double(height))
+        return BoxGrid(words.enumerated().map { ($0, $1.box) }, on: sheet)
     }
 
     /// Puts each phrase into the line that it continues.
@@ -133,13 +132,17 @@ extension Line {
         let scale = abs(map.a * map.d - map.b * map.c).squareRoot()
         (line.start, line.end, line.box) = (map.point(start), map.point(end), box.mapped(map))
         (line.height, line.ascent, line.descent) = (scale * height, scale * ascent, scale * descent)
-        let turns = abs(map.a) >= abs(map.b) ? (map.a > 0 ? 0 : 2) : (map.b > 0 ? 1 : 3)
-        line.quarterTurns = (quarterTurns + turns) % 4
+        line.quarterTurns = (quarterTurns + SIMD2(map.a, map.b).quarterTurns) % 4
         for index in words.indices {
             (line.words[index].box, line.words[index].details) = (words[index].box.mapped(map), [])
         }
         return line
     }
+}
+
+extension SIMD2<Double> {
+    /// The clockwise quarter turns from the right to the axis that is nearest to this direction.
+    var quarterTurns: Int { abs(x) >= abs(y) ? (x > 0 ? 0 : 2) : (y > 0 ? 1 : 3) }
 }
 
 extension [Line] {

@@ -19,8 +19,6 @@ package struct PageText {
         package init() {}
     }
 
-    /// Of a word that lacks a character.
-    private static let unmappedConfidence: Float = 50
     /// In ems: the widest gap within a right-to-left phrase or a grouped number.
     private static let widestSpace: Double = 0.6
 
@@ -70,8 +68,8 @@ package struct PageText {
     private func lacksCharacter(_ word: LetterRun) -> Bool {
         word.contains { letter in
             let shape = drawing.shapes[letter.shape]
-            let isSymbol = shape.text.first?.properties.generalCategory == .privateUse
-            return letter.actualText == nil && shape.isUnmapped && !isSymbol
+            return letter.actualText == nil && shape.isUnmapped
+                && shape.text.first?.properties.generalCategory != .privateUse
         }
     }
 
@@ -106,7 +104,7 @@ package struct PageText {
             word.isInPDF = !changes.joined().contains(where: \.isAlphanumeric)
         }
         guard lacksCharacter(run) else { return (word, run.map(drawing.text).filter { !$0.isEmpty }) }
-        word.confidence = Self.unmappedConfidence
+        word.confidence = Evidence.unconfirmed
         let letters = run.map { letter in
             letter.actualText == nil && drawing.shapes[letter.shape].isUnmapped
                 ? ["\u{FFFD}"] : drawing.text(of: letter)
@@ -164,9 +162,8 @@ package struct PageText {
         let direction = last.end - first.origin == .zero ? first.direction : last.end - first.origin
         // Mirrored text runs the other way, but its lines follow each other as its letters stand.
         let upright = first.up.x * first.direction.y - first.up.y * first.direction.x < 0 ? -direction : direction
-        let turns = abs(upright.x) >= abs(upright.y) ? (upright.x > 0 ? 0 : 2) : (upright.y > 0 ? 1 : 3)
         line.isVerticalScript = first.isVertical
-        line.quarterTurns = line.isVerticalScript ? (turns + 3) % 4 : turns
+        line.quarterTurns = line.isVerticalScript ? (upright.quarterTurns + 3) % 4 : upright.quarterTurns
         (line.descent, line.ascent) = ((1 - Letter.ascent) * size, (Letter.ascent - 0.5) * size)
         return line
     }
