@@ -51,9 +51,11 @@ class ParagraphTests(DocumentTest):
             drawing += f"[{-1000 * gap // size} (2)] TJ /F 12 Tf 0 Ts ( in the old harbour town) Tj "
             drawing += f"T* ({lines[2]}) Tj ET"
             self.write(f"in/{size}.pdf", pdf(drawing, size="400 140"))
-        expected = f"{lines[0]}\n{lines[1]}2 in the old harbour town\n{lines[2]}\n"
-        read = [(row["text"].replace(" 2", "2"), row.get("remark")) for row in self.rows("in")]
-        self.assertEqual(read, [(expected, None)] * 4)
+        # A lowered digit that touches its word is part of a formula.
+        expected = [f"{lines[0]}\n{lines[1]}{mark} in the old harbour town\n{lines[2]}\n"
+                    for mark in ("2", " 2", " 2", " 2")]
+        read = [(row["text"], row.get("remark")) for row in self.rows("in")]
+        self.assertEqual(read, [(text, None) for text in expected])
 
     def test_marks_stay_in_their_own_row_between_tight_lines(self) -> None:
         rows = [("Ammonia", "HN", 3), ("Methane", "HC", 4), ("Sulphite", "NH", 3), ("Ozone", "CH", 3)]

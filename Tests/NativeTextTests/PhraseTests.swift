@@ -48,6 +48,42 @@ import Testing
         #expect(canvas.lines == ["$500 2"])
     }
 
+    @Test(arguments: [("income", "income 2"), ("km", "km2")])
+    func `a raised digit is no part of a word, but of a unit`(word: String, expected: String) {
+        var canvas = Canvas()
+        canvas.write(word)
+        canvas.write("2", x: 100 + 20 * Double(word.count), y: 85, size: 26)
+        #expect(canvas.lines == [expected])
+    }
+
+    @Test func `the smaller of two sizes decides what a space is`() {
+        var canvas = Canvas()
+        canvas.write("1", size: 60)
+        canvas.write("Table", x: 136, size: 30)
+        #expect(canvas.lines == ["1 Table"])
+    }
+
+    @Test func `a short word is spaced out where the spaces are drawn`() {
+        var canvas = Canvas()
+        canvas.write("Page", step: 0.75)
+        canvas.write(" 2", x: 220)
+        #expect(canvas.lines == ["Page 2"])
+    }
+
+    @Test func `a gap that is little wider than all others divides nothing`() {
+        var canvas = Canvas()
+        canvas.write("GetT", step: 0.55)
+        canvas.write("hread", x: 192, step: 0.55)
+        #expect(canvas.lines == ["GetThread"])
+    }
+
+    @Test func `a line of a drawing that ends in a word does not divide it`() {
+        var canvas = Canvas()
+        canvas.write("Processes")
+        canvas.fill(260, 88, 500, 90)
+        #expect(canvas.lines == ["Processes"])
+    }
+
     @Test func `an accent joins the letter on which it stands`() {
         var canvas = Canvas()
         canvas.write("Mart´")

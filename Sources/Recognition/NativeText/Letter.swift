@@ -54,7 +54,7 @@ private enum Rules {
     static let spaceWidths: ClosedRange<Double> = 0.03...1.5
     /// In ems: the usual room behind the ink of a letter, and the credible medians of a font's letters.
     static let bearing: Double = 0.04
-    static let bearings: ClosedRange<Double> = -0.07...0.3
+    static let bearings: ClosedRange<Double> = -0.2...0.3
     /// In ems. Lower glyphs are punctuation, which may have any room around it.
     static let letterHeight: Double = 0.35
     /// The characters of scripts that are also set vertically, their steps in ems, and how many of them make a column.
@@ -159,7 +159,6 @@ extension PageDrawing {
             isVertical: isVertical)
     }
 
-    /// Whether no earlier letter has the same text in the same spot. If so, it is noted as the next of `letters`.
     /// Whether a letter is a copy to be left out. Two texts that print over each other share a letter here and there too,
     /// but not its neighbours.
     ///

@@ -28,9 +28,8 @@ private enum Rules {
     static let bend: Double = 0.93
     /// Letters that are spaced out stand no further apart. Wider gaps are those of cells.
     static let widestTracking: Double = 0.55
-    /// Letters in a row that show a character spacing to be tracking, and that show even gaps to be.
-    static let spacedCount: Int = 3
-    static let evenCount: Int = 5
+    /// Gaps in a row that show their width to be tracking.
+    static let evenCount: Int = 6
     /// A line through a word lies between these heights above its baseline.
     static let strikeHeights: ClosedRange<Double> = 0.15...0.5
     /// In letters. Longer phrases are not searched for room for later ones.
@@ -55,7 +54,10 @@ extension PageDrawing {
         let grid = BoxGrid(strikes.enumerated().map { ($0, $1) }, on: sheet)
         return joined(drawn.map(Array.init)).map { letters in
             let area = letters.map(\.box).reduce(letters[0].box) { $0.union($1) }
-            return words(of: letters, strikes: grid.indices(near: area).map { strikes[$0] })
+            // A line that goes on beyond the phrase is part of a drawing.
+            let reach = area.grown(Rules.phraseOverlap * letters[0].width, 0)
+            let own = grid.indices(near: area).map { strikes[$0] }
+            return words(of: letters, strikes: own.filter { reach.left <= $0.left && $0.right <= reach.right })
         }
     }
 
@@ -105,7 +107,11 @@ extension PageDrawing {
     }
 
     private func words(of letters: [Letter], strikes: [PageBox]) -> Phrase {
-        let gaps = zip(letters, letters.dropFirst()).map { $0.offset(to: $1).gap / max($0.width, $1.width) }
+        let gaps = zip(letters, letters.dropFirst()).map { last, next in
+            let (gap, rise) = last.offset(to: next)
+            let isLevel = abs(rise) < Rules.baselineSlack * min(last.size, next.size)
+            return gap / (isLevel ? min(last.width, next.width) : max(last.width, next.width))
+        }
         let tracking = tracking(of: letters, gaps: gaps)
         return Array(letters.indices).runs { index, _ in
             let (last, next) = (letters[index], letters[index + 1])
@@ -113,20 +119,24 @@ extension PageDrawing {
             // The next cell begins where a long word is cut off. The next tile of a page continues the word.
             let isCutOff = last.clippedSuccessor.map { $0 != next.shape } ?? false
             let changesStrike = !strikes.isEmpty && isStruck(last, by: strikes) != isStruck(next, by: strikes)
-            return !isCutOff && !changesStrike && !isNoteMark(between: last, and: next)
+            return !isCutOff && !changesStrike && !isNoteMark(after: index, in: letters)
         }.map { letters[$0.indices] }
     }
 
     /// For each gap, in ems, how much of it is letter spacing.
     private func tracking(of letters: [Letter], gaps: [Double]) -> [Double] {
-        var tracking = [Double](repeating: 0, count: gaps.count)
+        // Italic corrections add a little to every gap.
+        let usual = gaps.count < Rules.evenCount ? 0 : gaps.sorted()[gaps.count / 4]
+        var tracking = [Double](repeating: usual < Rules.wordGap ? max(usual, 0) : 0, count: gaps.count)
         guard gaps.contains(where: { $0 > Rules.wordGap }) else { return tracking }
+        // Where spaces are drawn, the other gaps are less likely to divide words.
+        let evenCount = letters.contains(where: \.followsSpace) ? Evidence.wordLength : Rules.evenCount
         let undrawn = gaps.indices.filter { !letters[$0 + 1].followsSpace }
         // Some programs set a character spacing only to take it back between the letters of a word.
         for run in undrawn.runs(continuing: { letters[$0].spacing == letters[$1].spacing }) {
             let first = letters[run[run.startIndex]]
             let spacing = first.spacing / first.width
-            guard spacing > 0, spacing <= Rules.widestTracking, run.count + 1 >= Rules.spacedCount,
+            guard spacing > 0, spacing <= Rules.widestTracking, run.count + 1 >= Evidence.wordLength,
                 run.map({ gaps[$0] }).median > spacing / 2
             else { continue }
             for index in run where letters[index + 1].spacing == first.spacing { tracking[index] = spacing }
@@ -137,7 +147,7 @@ extension PageDrawing {
         }
         for run in wide.runs(continuing: { $1 == $0 + 1 }) {
             let own = run.filter { !letters[$0 + 1].followsSpace }.map { gaps[$0] }
-            guard own.count > Rules.evenCount, own.median <= Rules.widestTracking else { continue }
+            guard own.count >= evenCount, own.median <= Rules.widestTracking else { continue }
             for index in run { tracking[index] = own.median }
         }
         return tracking
@@ -151,14 +161,19 @@ extension PageDrawing {
         }
     }
 
-    /// Whether a raised or lowered digit would become part of a number, or a raised mark the beginning of a word.
-    private func isNoteMark(between last: Letter, and next: Letter) -> Bool {
+    /// Whether a raised or lowered digit would become part of a number, or a raised mark part of a word.
+    private func isNoteMark(after index: Int, in letters: [Letter]) -> Bool {
+        let (last, next) = (letters[index], letters[index + 1])
         let rise = last.offset(to: next).rise / max(last.size, next.size)
         guard abs(rise) > Rules.baselineSlack, let one = shapes[last.shape].text.last,
             let other = shapes[next.shape].text.first
         else { return false }
+        let stem = letters[...index].suffix(Evidence.wordLength)
+        let endsWord =
+            stem.count == Evidence.wordLength && stem.allSatisfy { shapes[$0.shape].text.allSatisfy(\.isLetter) }
+            && zip(stem, stem.dropFirst()).allSatisfy { $0.offset(to: $1).gap < Rules.wordGap * $0.width }
         let isRaisedBefore = rise < 0 && last.size < next.size && other.isAlphanumeric
-        return one.isASCIIDigit && other.isASCIIDigit || isRaisedBefore
+        return other.isASCIIDigit && (one.isASCIIDigit || rise > 0 && endsWord) || isRaisedBefore
     }
 }
 
