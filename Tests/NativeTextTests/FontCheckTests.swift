@@ -50,6 +50,15 @@ import Testing
         #expect(found.counts.corrected == 0)
     }
 
+    @Test func `only the glyphs that no dictionary word vouches for are read`() {
+        var read: [String] = []
+        _ = checked("harbour trustees 1848", Canvas(), .model("harbour trustees")) {
+            read.append($0)
+            return $0
+        }
+        #expect(read == ["1848"])
+    }
+
     @Test func `one misread word changes nothing`() {
         let line = "cot coat cost clerk"
         #expect(checked(line, Canvas(), .model("got")) { $0 == "cot" ? "got" : $0 }.text == line)

@@ -59,10 +59,11 @@ import Testing
         #expect(visibility == [.shown, .layer])
     }
 
-    @Test func `images and outlined words are pictures, but rules and bullets are not`() {
+    @Test func `images and outlined words are pictures, but rules, bullets and curves are not`() {
         var canvas = Canvas()
         canvas.fill(0, 500, 2000, 503)
         canvas.fill(100, 600, 115, 615, kind: PDF_MARK_OUTLINE, points: 13)
+        canvas.fill(400, 600, 700, 800, kind: PDF_MARK_OUTLINE, points: 200)
         #expect(canvas.drawing.pictures.isEmpty)
         for top in stride(from: 100.0, to: 200, by: 4) { canvas.fill(1000, top, 1400, top + 4, kind: PDF_MARK_IMAGE) }
         for left in [100.0, 130, 160] { canvas.fill(left, 800, left + 25, 830, kind: PDF_MARK_OUTLINE, points: 12) }

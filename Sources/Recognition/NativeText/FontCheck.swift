@@ -9,20 +9,15 @@ import PageModel
 /// other characters in its position, and make more sense that way.
 struct FontCheck {
     private enum Rules {
-        /// Confidences from which a reading is evidence against a character, and for one that the font does not name.
+        /// From this confidence, a reading is evidence against a character. Samples lack the context of a whole line.
         static let confident: Float = 80
-        static let plausible: Float = 55
-        /// Readings that must agree against a font, and how many are taken of a glyph that is in question.
+        /// Readings that must agree against a font, and how many are taken of a glyph or a foreign font that is in question.
         static let proofCount: Int = 2
         static let retryCount: Int = 3
         /// The most words of a page that are read in each round.
         static let sampleLimit: Int = 250
-        /// Words that are read of a font in a script which the models lack, in case it hides one that they have.
-        static let foreignSampleCount: Int = 3
         /// Words of a glyph among which the best is chosen.
         static let choiceCount: Int = 12
-        /// Letters from which a word says something of its whole font.
-        static let wordLength: Int = 3
         /// Distinct glyphs from which an unmapped font is an alphabet rather than a set of symbols.
         static let alphabetCount: Int = 12
 
@@ -36,9 +31,19 @@ struct FontCheck {
     private struct Vote {
         let text: [Unicode.Scalar]
         let agrees: Bool
-        /// Whether it counts against the font's claim.
-        let isEvidence: Bool
+        /// Whether it makes more sense than the font's claim.
+        let objects: Bool
         let confidence: Float
+
+        /// Whether it counts against that claim.
+        var isEvidence: Bool { objects && confidence >= Rules.confident }
+    }
+
+    /// The words of a font that were read as claimed, as something else entirely, and in all.
+    private struct Tally {
+        var agreeing: Int = 0
+        var contradicting: Int = 0
+        var total: Int = 0
     }
 
     /// Reads a strip. The second argument asks for another way than before, which makes other errors.
@@ -50,8 +55,8 @@ struct FontCheck {
     /// The words in which each shape can be checked, without repetitions.
     private var occurrences: [[Int]]
     private var votes: [[Vote]]
-    /// By font: its words that were read as claimed, as something else entirely, and in all.
-    private var tallies: [Int: (agreeing: Int, contradicting: Int, total: Int)] = [:]
+    /// By font.
+    private var tallies: [Int: Tally] = [:]
     /// The fonts most of whose letters the models lack.
     let foreignFonts: Set<Int>
     /// By shape, the characters that replace its own.
@@ -80,6 +85,7 @@ struct FontCheck {
 
     /// Reads samples, and sets `corrections` and `replacements`.
     mutating func run<Problem>(_ reader: Reader<Problem>) throws(Problem) {
+        acceptDictionaryWords()
         for isRetry in [false, true] {
             let samples = Array((isRetry ? retries() : coveringWords()).prefix(Rules.sampleLimit))
             for (index, reading) in zip(samples, try read(samples, reader, isRetry: isRetry)) {
@@ -110,15 +116,35 @@ struct FontCheck {
 
     // MARK: Samples
 
+    /// Counts the words that the dictionary has as read right, for the glyphs that are mostly in such words. No reading
+    /// of them could make more sense, so none is taken.
+    private mutating func acceptDictionaryWords() {
+        var verdicts: [Int: Bool?] = [:]
+        func isKnown(_ index: Int) -> Bool? {
+            if let verdict = verdicts[index] { return verdict }
+            let own = words[index].map { shapes[$0.shape] }
+            let core = String(scalars: own.flatMap(\.text)).core
+            let isTelling = core.unicodeScalars.count > Evidence.wordLength && !core.isNumeral
+            verdicts[index] = isTelling ? !own.contains(where: \.isUnmapped) && model.hasWord(core) : .some(nil)
+            return verdicts[index] ?? nil
+        }
+        for shape in shapes.indices where shapes[shape].text.allSatisfy(\.isASCIILetter) {
+            let known = occurrences[shape].prefix(Rules.choiceCount).compactMap(isKnown)
+            guard known.count(where: \.self) > known.count / 2 else { continue }
+            votes[shape].append(Vote(text: shapes[shape].text, agrees: true, objects: false, confidence: 100))
+            tallies[shapes[shape].font, default: Tally()].agreeing += 1
+        }
+    }
+
     /// Few words that together have every glyph which can be checked, the rarest first.
     private func coveringWords() -> [Int] {
-        var isOpen = shapes.indices.map { !occurrences[$0].isEmpty && isWorthReading($0) }
+        var isOpen = shapes.indices.map { !occurrences[$0].isEmpty && votes[$0].isEmpty && isWorthReading($0) }
         var (chosen, foreignCounts): ([Int], [Int: Int]) = ([], [:])
         for shape in shapes.indices.sorted(by: { (occurrences[$0].count, $0) < (occurrences[$1].count, $1) })
         where isOpen[shape] {
             if foreignFonts.contains(shapes[shape].font), !shapes[shape].isUnmapped {
                 foreignCounts[shapes[shape].font, default: 0] += 1
-                guard foreignCounts[shapes[shape].font, default: 0] <= Rules.foreignSampleCount else { continue }
+                guard foreignCounts[shapes[shape].font, default: 0] <= Rules.retryCount else { continue }
             }
             let worths = occurrences[shape].prefix(Rules.choiceCount).map { index in
                 Double(Set(words[index].lazy.map(\.shape).filter { isOpen[$0] }).count) / Double(words[index].count + 2)
@@ -146,7 +172,7 @@ struct FontCheck {
         let questioned = shapes.indices.filter { shape in
             let font = shapes[shape].font
             let isContradicted =
-                votes[shape].contains { $0.isEvidence || $0.text.contains(where: \.isASCIIDigit) }
+                votes[shape].contains { $0.objects || $0.text.contains(where: \.isASCIIDigit) }
                 || tallies[font]?.contradicting ?? 0 > 0
             return !wrongFonts.contains(font) && (shapes[shape].isUnmapped || isContradicted)
                 && !votes[shape].contains(where: \.agrees)
@@ -176,22 +202,20 @@ struct FontCheck {
         // Two numbers make equal sense, so only their shapes decide.
         let makesMoreSense = claimed != text && model.knows(text) && (text.isNumeral || !model.knows(claimed))
         for (index, shape) in own.enumerated() {
-            let isEvidence = !agreements[index] && makesMoreSense && mayBeEvidence(parts[index], against: shape)
+            let objects = !agreements[index] && makesMoreSense && mayBeEvidence(parts[index], against: shape)
             votes[shape].append(
-                Vote(
-                    text: parts[index], agrees: agreements[index],
-                    isEvidence: isEvidence && confidence >= Rules.confident, confidence: confidence))
+                Vote(text: parts[index], agrees: agreements[index], objects: objects, confidence: confidence))
         }
         let font = shapes[own[0]].font
-        guard Set(own).count >= Rules.wordLength, own.allSatisfy({ shapes[$0].font == font }) else { return }
+        guard Set(own).count >= Evidence.wordLength, own.allSatisfy({ shapes[$0].font == font }) else { return }
         let agrees = 2 * agreements.count(where: \.self) >= own.count
         // A model reads something into any script, so there only a word of its dictionary counts.
-        let isCredible = !foreignFonts.contains(font) || own.count > Rules.wordLength && model.hasWord(text.core)
-        let contradicts = !agrees && isCredible && confidence >= Rules.confident && text.core.count >= Rules.wordLength
-        let tally = tallies[font] ?? (0, 0, 0)
-        tallies[font] = (
-            tally.agreeing + (agrees ? 1 : 0), tally.contradicting + (contradicts ? 1 : 0), tally.total + 1
-        )
+        let isCredible = !foreignFonts.contains(font) || own.count > Evidence.wordLength && model.hasWord(text.core)
+        let contradicts =
+            !agrees && isCredible && confidence >= Rules.confident && text.core.count >= Evidence.wordLength
+        tallies[font, default: Tally()].agreeing += agrees ? 1 : 0
+        tallies[font, default: Tally()].contradicting += contradicts ? 1 : 0
+        tallies[font, default: Tally()].total += 1
     }
 
     /// The characters of a reading that stand for each glyph of its word.
@@ -266,7 +290,7 @@ struct FontCheck {
         let counted = all.filter { vote in
             guard isUnmapped || isFontSuspect else { return vote.isEvidence }
             guard !standsAlone else { return vote.isEvidence && vote.text.allSatisfy(\.isASCIIDigit) }
-            return !vote.agrees && vote.confidence >= Rules.plausible && mayBeEvidence(vote.text, against: shape)
+            return !vote.agrees && vote.confidence >= Evidence.plausible && mayBeEvidence(vote.text, against: shape)
         }
         let counts = counted.map { vote in counted.count { $0.text == vote.text } }
         guard let best = counts.indices.max(by: { counts[$0] < counts[$1] }) else { return nil }

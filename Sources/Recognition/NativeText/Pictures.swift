@@ -43,7 +43,9 @@ extension PageDrawing {
         var found: [Picture] = []
         for cluster in clusters(of: marks.filter(mayShowLetters)) {
             let box = cluster.reduce(PageBox(cluster[0].box)) { $0.union(PageBox($1.box)) }
-            let hasOutlines = cluster.reduce(0) { $0 + Int($1.point_count) } >= Rules.wordPointCount
+            let outlines = cluster.filter { $0.kind == PDF_MARK_OUTLINE }
+            let hasOutlines =
+                outlines.reduce(0) { $0 + Int($1.point_count) } >= Rules.wordPointCount && formWord(outlines)
             let density = cluster.reduce(hasOutlines ? 1 : 0) { max($0, $1.density) }
             let margin = hasOutlines ? Rules.margin * point : 0
             if density > 0, min(box.width, box.height) >= Rules.leastSide * point {
@@ -75,6 +77,18 @@ extension PageDrawing {
         case PDF_MARK_OUTLINE: Rules.letterHeights.contains(box.height / point)
         default: false
         }
+    }
+
+    /// Whether some outlines are neighbours in a row or a column, as the letters of a word are.
+    private func formWord(_ outlines: [pdf_mark]) -> Bool {
+        let boxes = outlines.map { PageBox($0.box) }
+        func follows(_ next: PageBox, _ last: PageBox) -> Bool {
+            let (shared, size) = (last.grown(last.height, last.width).intersection(next), last.union(next))
+            let isInRow = 2 * shared.height > size.height && 2 * last.intersection(next).width < next.width
+            let isInColumn = 2 * shared.width > size.width && 2 * last.intersection(next).height < next.height
+            return shared.area > 0 && (isInRow || isInColumn)
+        }
+        return zip(boxes, boxes.dropFirst()).contains { follows($1, $0) }
     }
 
     /// The marks whose cells touch, group by group.
