@@ -169,3 +169,31 @@ class RecordTests(DocumentTest):
         [row] = self.rows(self.write("in.png", png(pdf(drawing, size="420 300", font="Times-Roman"), 300)), *BETTER)
         self.assertEqual([word for word in row["text"].split() if not word.isdigit()], " ".join(PROSE).split())
         self.assertLessEqual(set("2345"), set(row["text"].split()))
+
+    def test_ruled_columns_count_although_they_are_empty(self) -> None:
+        names = ["Adam", "Bert", "Carl", "Dora", "Emil", "Fred"]
+        cells = " ".join(
+            f"BT /F 12 Tf {x} {170 - 18 * y} Td ({text}) Tj ET"
+            for y, name in enumerate(names)
+            for x, text in ((130, f"{name} Miller"), (230, "Farmer"), (300, f"186{y}"))
+        )
+        frame = "{0} 190 m {1} 190 l {0} 65 m {1} 65 l"
+        # The rules beside the text, other strokes, and the empty columns before and after the text.
+        layouts = {
+            "open": ([], "", 0, 0),
+            "open-last": ([345], "", 0, 1),
+            "open-first": ([120], "", 1, 0),
+            "open-two": ([345, 400], "", 0, 2),
+            "framed": ([120, 345], frame.format(120, 345), 0, 0),
+            "framed-both": ([60, 120, 345, 420], frame.format(60, 420), 1, 1),
+            "cut-frame": ([345], frame.format(0, 345), 0, 0),
+            "fold": ([], "420 45 m 420 160 l", 0, 0),
+            "paper-edge": ([], "420 0 m 420 260 l", 0, 0),
+        }
+        for name, (outer, strokes, _, _) in layouts.items():
+            rules = " ".join(f"{x} 65 m {x} 190 l" for x in (220, 290, *outer))
+            self.write(f"in/{name}.png", png(pdf(f"{cells} 0.6 w {rules} {strokes} S", size="480 260"), 200))
+        self.ocr("run", "in", "--to", "out", *BETTER)
+        for name, (_, _, before, after) in layouts.items():
+            row = (self.folder / f"out/{name}.png.txt").read_text().splitlines()[0].split("\t")
+            self.assertEqual(row, [""] * before + ["Adam Miller", "Farmer", "1860"] + [""] * after, name)

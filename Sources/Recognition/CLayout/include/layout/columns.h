@@ -15,6 +15,9 @@ struct Separator {
 // The separators of `rows` from left to right.
 std::vector<Separator> separators_of(const std::vector<Row> &rows, const Ink &ink);
 
+// The number of empty columns that rules mark to the left and to the right of a table whose text fills `text`.
+std::pair<int, int> empty_columns_beside(const Area &text, const Ink &ink);
+
 // Whether a phrase of the row runs across a separator, as a heading does.
 bool spans(const Row &row, const std::vector<Separator> &separators, double size);
 
