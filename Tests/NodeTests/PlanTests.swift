@@ -133,7 +133,7 @@ import Testing
         let image = TestPaths.repository + "/Samples/eng_notice.webp"
         let text = try plan(image, configuration: settings)
         #expect(text.exitCode == 0)
-        #expect(text.output.contains("\nfast ") && text.output.contains("\nbest "), "\(text.output)")
+        #expect(text.output.contains("--model fast  ") && text.output.contains("--model best  "), "\(text.output)")
         #expect(text.output.contains("no cost estimate: set --cost-per-hour"))
         let other = try plan(image, "--language", "deu", configuration: settings)
         #expect(other.output.contains("best: no model for deu in \(best)"), "\(other.output) \(other.errors)")

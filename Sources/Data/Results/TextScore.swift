@@ -23,7 +23,7 @@ package struct TextScore: Hashable, Sendable {
     package let surnames: Recall
     package let numbers: Recall
 
-    /// Compares in NFC and modern letter forms, with runs of white space as one space.
+    /// Compares in NFC and modern letter forms, with one kind of hyphen, and with runs of white space as one space.
     /// Takes time in proportion to the product of the lengths.
     package init(truth: String, text: String) {
         let (truth, text): (String, String) = (Self.modernised(truth), Self.modernised(text))
@@ -65,15 +65,24 @@ package struct TextScore: Hashable, Sendable {
 
     /// Models and transcribers differ in whether they keep these forms, and neither is wrong.
     private static let modernForms: [Unicode.Scalar: Unicode.Scalar] = [
-        "ſ": "s", "ꝛ": "r", "\u{364}": "\u{308}", "⸗": "-",
+        "ſ": "s", "ꝛ": "r", "\u{364}": "\u{308}", "⸗": "-", "⹀": "-", "\u{2010}": "-", "\u{2011}": "-",
     ]
 
     private static func modernised(_ text: String) -> String {
-        String(String.UnicodeScalarView(text.unicodeScalars.map { modernForms[$0] ?? $0 })).normalised(.nfc)
+        // A soft hyphen is visible only at the end of a word.
+        let scalars = zip(text.unicodeScalars, (text + " ").unicodeScalars.dropFirst()).filter {
+            $0 != "\u{AD}" || $1.properties.isWhitespace
+        }
+        return String(String.UnicodeScalarView(scalars.map { modernForms[$0.0] ?? $0.0 })).normalised(.nfc)
     }
 
     private static func spaced(_ text: String) -> [Substring] {
-        text.unicodeScalars.split(whereSeparator: \.properties.isWhitespace).map(Substring.init)
+        func isHyphen(_ mark: Unicode.Scalar) -> Bool { LineEndHyphen.values.contains(mark.value) || mark == "–" }
+        // Transcribers mark a divided word in many ways.
+        return text.unicodeScalars.split(whereSeparator: \.properties.isWhitespace).map { word in
+            let marks: Int = word.reversed().prefix(while: isHyphen).count
+            return marks == 0 || marks == word.count ? Substring(word) : Substring(word.dropLast(marks)) + "-"
+        }
     }
 
     /// At most 1, so that specks on an almost empty page do not outweigh all other pages.

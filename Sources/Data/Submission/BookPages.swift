@@ -71,6 +71,8 @@ package struct BookPages: Sendable {
     var documentCount: Int = 0
     /// The `pages` that the structure map calls a page. Any other may be a leaf with two sides.
     var declaredPages: Set<Int> = []
+    /// The locations of the other files that belong to the page of each image, such as its transcriptions.
+    package internal(set) var companions: [SourceReference: [String]] = [:]
     /// Whether a batch has all these images, so that groups of one size and format were submitted together on purpose.
     private(set) var isRestricted: Bool = false
 

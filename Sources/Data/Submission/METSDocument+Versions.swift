@@ -23,6 +23,8 @@ extension METSDocument {
         let mediaType: String
         /// Its `SEQ`.
         let sequence: Int?
+        /// Its `GROUPID`, which versions of one page may share.
+        let groupID: String?
         var locations: [[UInt8]] = []
 
         /// What selects it in `--file-group`, the most specific first.

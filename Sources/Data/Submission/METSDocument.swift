@@ -55,7 +55,8 @@ struct METSDocument {
                             id: try reader.attribute("ID") ?? "", group: group,
                             family: outermost ?? (group.uses.isEmpty ? "#\(group.numbers.first ?? 0)" : ""),
                             mediaType: try reader.attribute("MIMETYPE")?.trimmed.lowercased() ?? "",
-                            sequence: try Self.number("SEQ", reader)))
+                            sequence: try Self.number("SEQ", reader), groupID: try Self.labels("GROUPID", reader).first)
+                    )
                 case .start("FLocat") where !files.isEmpty:
                     let (link, reference) = (try reader.attribute("href"), try reader.attribute("LOCREF"))
                     let location: [UInt8] = Self.source(link ?? reference ?? "")
@@ -178,7 +179,27 @@ struct METSDocument {
         book.orderProblem = orderProblem(of: divisions, all, positions)
         book.mixedFileCount = images.keys.count { Set(files[$0].locations).count > 1 }
         book.documentCount = files.count(where: \.isLinked)
+        book.companions = companions(of: images.mapValues(\.image.source), on: divisions)
         return book
+    }
+
+    /// See `BookPages.companions`. The structure map outranks `GROUPID`.
+    ///
+    /// - Parameter images: by the index of their file.
+    private func companions(of images: [Int: SourceReference], on pages: [Page]) -> [SourceReference: [String]] {
+        let byID: [String: Int] = Dictionary(files.indices.map { (files[$0].id, $0) }) { first, _ in first }
+        let linked: [[Int]] = pages.map { Set($0.fileIDs.compactMap { byID[$0] }).sorted() }
+        let pageCounts: [Int: Int] = Dictionary(linked.joined().map { ($0, 1) }, uniquingKeysWith: +)
+        // Some libraries give one GROUPID to a whole volume.
+        let grouped: [[Int]] = Dictionary(grouping: files.indices) { files[$0].groupID }
+            .filter { $0 != nil && Set($1.map { files[$0].group.numbers }).count == $1.count }.map(\.value)
+        var companions: [SourceReference: [String]] = [:]
+        for page in grouped + linked {
+            let locations: [String] = page.filter { files[$0].isImage != true && pageCounts[$0, default: 0] <= 1 }
+                .flatMap { files[$0].locations }.map { String(decoding: PercentEncoding.decode($0), as: UTF8.self) }
+            for image in page.compactMap({ images[$0] }) where !locations.isEmpty { companions[image] = locations }
+        }
+        return companions
     }
 
     /// What is neither an image, a copy of a page or of the whole book, nor a page that fails.

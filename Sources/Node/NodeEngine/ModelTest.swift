@@ -61,7 +61,7 @@ package struct ModelTest: Sendable {
     }
 
     /// A line of block letters, as a PGM file.
-    private var page: [UInt8] {
+    package var page: [UInt8] {
         let (width, height): (Int, Int) = isFullSize ? (2_480, 3_508) : (480, 160)
         let pixels: [UInt8] = TestLine.pixels(width: width, height: height, scale: 5, margin: 60)
         return Array("P5\n\(width) \(height)\n255\n".utf8) + pixels

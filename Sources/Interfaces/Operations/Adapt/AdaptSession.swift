@@ -83,27 +83,8 @@ struct AdaptSession: Sendable {
         let feed: SourceFeed = try await context.choosingImages(of: try await context.feed(request.list))
         defer { context.report(.phaseEnded) }
         return try await queue.run {
-            var (value, count, skipped) = (initial, 0, SkippedSources())
-            try feed.read { item in
-                switch item {
-                case .skipped(let source, let reason):
-                    if let line = skipped.add(source, reason) { context.report(.detail(line)) }
-                case .failed(let source, let failure):
-                    if let line = skipped.add(source, failure.detail) { context.report(.detail(line)) }
-                case .note: break
-                case .entry(let entry):
-                    let source: SourceReference = entry.source.withoutSecrets
-                    let signed: SignedURL? = source == entry.source ? nil : SignedURL(entry.source)
-                    add(
-                        &value,
-                        PlanImage(source: source, fingerprint: entry.fingerprint, language: base, signedURL: signed))
-                    count += 1
-                    if count.isMultiple(of: 1_000) { context.report(.listing(found: count)) }
-                }
-                return true
-            }
-            for line in skipped.summary { context.report(.detail(line)) }
-            guard count > 0 else { throw OperationError("no images were found") }
+            var value: Value = initial
+            try context.listImages(of: feed, language: { _ in base }) { if let image = $1 { add(&value, image) } }
             return value
         }
     }
@@ -247,12 +228,8 @@ struct AdaptSession: Sendable {
                 PageLines.singleLineMode, .plain, false
             )
         }
-        let specification = JobSpecification(
-            batch: BatchID(name: "adapt", generation: 1), source: page.image.source,
-            pages: .pages(first: page.number, last: page.number),
-            language: language, fingerprint: page.image.fingerprint, signedURL: page.image.signedURL)
-        return Assignment(
-            key: JobKey(Bits128(high: 0, low: UInt64(index))), epoch: 0, attempt: 1, specification: specification,
-            profile: profile)
+        var image: PlanImage = page.image
+        image.language = language
+        return image.assignment(index, profile, pages: .pages(first: page.number, last: page.number))
     }
 }

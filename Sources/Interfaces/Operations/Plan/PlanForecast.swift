@@ -95,6 +95,8 @@ package struct PlanForecast: Hashable, Sendable {
     /// Failures of the sample by their names, the most frequent first.
     package let failures: [FailureCount]
     let sampleCount: Int
+    /// The images that it is for.
+    let imageCount: Double
 
     /// Pages below this confidence are worth a second pass (`node redo --below-confidence 60`).
     static let lowConfidence = 60.0
@@ -104,16 +106,21 @@ package struct PlanForecast: Hashable, Sendable {
     /// - Parameters:
     ///   - measurements: of the sample, slots of this machine working side by side.
     ///   - imageCount: of all.
+    ///   - pageCount: to estimate for instead, in files as long as those of the sample.
     ///   - slots: of each machine.
     ///   - machines: 1 or more.
     ///   - costPerHour: dollars, of one machine; nil where nobody has said.
     init(
-        _ measurements: [PlanMeasurement], imageCount: Int, slots: Int, machines: Int, costPerHour: Double?
+        _ measurements: [PlanMeasurement], imageCount: Int, pageCount wanted: Int? = nil, slots: Int, machines: Int,
+        costPerHour: Double?
     ) {
         sampleCount = measurements.count
+        let filePageCount: Int = measurements.reduce(0) { $0 + max(1, $1.filePageCount ?? $1.pageCount) }
+        self.imageCount =
+            wanted.map { Double($0) * Double(measurements.count) / Double(max(1, filePageCount)) } ?? Double(imageCount)
         secondReadings =
             measurements.map(\.secondReadings).reduce(PlanReadings(), +)
-            * (Double(imageCount) / Double(max(1, measurements.count)))
+            * (self.imageCount / Double(max(1, measurements.count)))
         let done = measurements.filter { $0.seconds != nil }
         let timed = done.allSatisfy(\.isFirst) ? done : done.filter { !$0.isFirst }
         let times = timed.compactMap(\.seconds)
@@ -127,7 +134,7 @@ package struct PlanForecast: Hashable, Sendable {
         .sorted { ($1.count, $0.name) < ($0.count, $1.name) }
         secondsPerImage = Self.mean(times)
         // A failed image costs next to nothing; the others are what takes the time.
-        let recognised = Double(imageCount) * (1 - failedShare)
+        let recognised = self.imageCount * (1 - failedShare)
         hours = secondsPerImage.map { $0 * (recognised / 3_600 / Double(max(1, slots)) / Double(max(1, machines))) }
         let price = costPerHour.map { $0 * Double(max(1, machines)) }
         dollars = hours.flatMap { hours in price.map { hours * $0 } }

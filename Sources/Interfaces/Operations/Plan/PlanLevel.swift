@@ -27,7 +27,7 @@ extension PlanLevel {
         guard failures.count == measurements.count,
             let failure = failures.first(where: { $0.code == .languageUnavailable })
         else { return nil }
-        let lacksLineModel: Bool = profile.quality.rawValue == "best" && profile.reader == nil
+        let lacksLineModel: Bool = profile.needsLineModel && profile.reader == nil
         return lacksLineModel ? "the line model is not installed; run `node models install lines`" : failure.detail
     }
 }

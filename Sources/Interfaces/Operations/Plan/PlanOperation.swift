@@ -2,6 +2,7 @@
 
 import ClusterConfiguration
 import ClusterModel
+import Glibc
 import NodeEngine
 import NodeServices
 import NodeSupport
@@ -22,6 +23,8 @@ package struct PlanRequest: Sendable {
     /// Worker processes per machine; nil for one per core.
     package var workers: Int?
     package var machines: Int = 1
+    /// Pages to estimate for; nil for those of the sources.
+    package var pageCount: Int?
     /// Dollars per machine; nil for the configured cost.
     package var costPerHour: Double?
     /// A folder of transcriptions. The sample is then taken from the images that have one.
@@ -62,10 +65,12 @@ private struct PlanOperation {
         ]
     }
 
-    /// The fallback engines to try: the one that was asked for, else with transcriptions all that are local and free.
+    /// The fallback engines to try: the one that was asked for, else with transcriptions all that are local and free,
+    /// else the configured one.
     /// Throws `OperationError` where this machine has none of that name.
     private func readers(_ settings: NodeConfiguration, slots: Int) throws -> [ReaderDefinition] {
-        let reader: String? = request.recognition.options["reader"]
+        let reader: String? =
+            request.recognition.options["reader"] ?? (request.truth == nil ? settings.profile.reader : nil)
         guard reader.map({ !$0.isEmpty }) ?? (request.truth != nil) else { return [] }
         let definitions = ReaderSettings.definitions(
             settings, dataDirectory: try context.absoluteDataDirectory(), slots: slots,
@@ -91,10 +96,10 @@ private struct PlanOperation {
         var folder: TruthFolder? = try request.truth.map(TruthFolder.init)
         var byteCount: Int64 = 0
         var skipped = 0
-        var leftOut = SkippedSources()
         let installed = sets.first?.directory.map { ModelDirectory.installed(in: $0).sorted() } ?? []
         var readings: [String: String] = [:]
-        func read(_ language: String) -> String {
+        func read(_ named: String?) -> String {
+            let language: String = named ?? request.recognition.language ?? settings.ocr.language
             if let known = readings[language] { return known }
             let written = LanguageSpecification.written(language) ?? language
             let specification = LanguageWords.specification(written, installed: installed) ?? written
@@ -103,36 +108,14 @@ private struct PlanOperation {
         }
         var inS3 = S3Sources()
         inS3.prefixCount = feed.sources.filter { SourceReference(bytes: $0).remoteScheme == .s3 }.count
-        var shown = ContinuousClock.now
-        let unused: [String] = try feed.read { item in
+        try context.listImages(of: feed, language: read) { item, image in
             inS3.add(item)
-            switch item {
-            case .skipped(let source, let reason):
-                skipped += 1
-                if let line = leftOut.add(source, reason) { context.report(.detail(line)) }
-            case .failed(let source, let failure):
-                skipped += 1
-                if let line = leftOut.add(source, failure.detail) { context.report(.detail(line)) }
-            // Priorities do not matter to an estimate.
-            case .note: break
-            case .entry(let entry):
-                byteCount += entry.fingerprint?.byteCount ?? 0
-                let image = PlanImage(
-                    source: entry.source.withoutSecrets, fingerprint: entry.fingerprint,
-                    language: read(entry.language ?? request.recognition.language ?? settings.ocr.language),
-                    signedURL: entry.source.withoutSecrets == entry.source ? nil : SignedURL(entry.source))
-                found.add(image)
-                folder?.offer(image)
-                if ContinuousClock.now - shown > OperationContext.progressInterval {
-                    shown = .now
-                    context.report(.listing(found: found.count))
-                }
-            }
-            return true
+            if case .note = item { return }
+            guard let image else { return skipped += 1 }
+            byteCount += image.fingerprint?.byteCount ?? 0
+            found.add(image)
+            folder?.offer(image)
         }
-        for text in unused { context.report(.warning(HumanText.printable(text))) }
-        for line in leftOut.summary { context.report(.detail(line)) }
-        guard found.count > 0 else { throw OperationError("no images were found") }
         let pairs = try folder?.pairs(limit: request.sampleCount) { context.report(.warning($0)) }
         let images: [PlanImage] = pairs?.map(\.image) ?? found.elements
         let machines: Int = request.machines
@@ -148,9 +131,10 @@ private struct PlanOperation {
         var report = PlanReport(
             imageCount: found.count, byteCount: byteCount, skippedCount: skipped, sampleCount: images.count,
             slots: slots, machines: machines, costPerHour: price, forecasts: [])
+        (report.quality, report.pageCount) = (profile.quality.rawValue, request.pageCount)
         report.unmatched = folder.map { ($0.loneImages, $0.loneTranscriptions) }
         let readers: [ReaderDefinition] = try readers(settings, slots: slots)
-        let asked: ReaderDefinition? = request.recognition.options["reader"] == nil ? nil : readers.first
+        let asked: ReaderDefinition? = readers.first { $0.name == profile.reader }
         report.reader = asked.map { ($0.name, $0.parallelCount) }
         var trials = PlanTrials(
             images: images, truths: pairs?.map(\.truth), report: report, settings: settings, context: context,
@@ -160,7 +144,7 @@ private struct PlanOperation {
             // The fallback engine reads the sample once: the pages that have low confidence with the ordinary models.
             let reader: ReaderDefinition? = report.forecasts.isEmpty ? asked : nil
             let level: PlanLevel? = models.directory.map {
-                trials.level(profile, in: $0, reader: reader, label: models.name)
+                trials.level(profile, in: $0, reader: reader, label: report.setting(with: models))
             }
             models.complaint = models.complaint ?? level?.complaint
             report.forecasts.append((models, level?.forecast))
@@ -171,6 +155,7 @@ private struct PlanOperation {
             guard image.source.remoteScheme == .s3 else { return nil }
             return S3Forecast.File(byteCount: image.fingerprint?.byteCount ?? 0, pageCount: pageCount)
         }
+        inS3.scale(by: measured?.forecast.map { $0.imageCount / Double(found.count) } ?? 1)
         report.s3 = S3Forecast(inS3, sample: files, machines: machines, hours: measured?.forecast?.hours?.value)
         guard let ordinary = sets.first?.directory else { return report }
         for quality in Profile.Quality.allCases {
@@ -182,6 +167,11 @@ private struct PlanOperation {
             report.levels.append(trials.level(profile, in: ordinary, reader: reader, label: reader.name))
         }
         report.comparison = trials.compareModels(profile, in: ordinary)
+        // The workers have ended, and so count among the children.
+        var used = tms()
+        times(&used)
+        let ticks: Int = used.tms_utime + used.tms_stime + used.tms_cutime + used.tms_cstime
+        report.cpuSeconds = Double(ticks) / Double(sysconf(Int32(_SC_CLK_TCK)))
         return report
     }
 }
@@ -271,7 +261,8 @@ private struct PlanTrials {
         level.complaint = PlanLevel.complaint(about: measurements, profile)
         guard level.complaint == nil else { return level }
         level.forecast = PlanForecast(
-            measurements, imageCount: report.imageCount, slots: report.slots, machines: report.machines,
+            measurements, imageCount: report.imageCount, pageCount: report.pageCount, slots: report.slots,
+            machines: report.machines,
             costPerHour: report.costPerHour)
         level.pageCounts = measurements.map { $0.filePageCount ?? $0.pageCount }
         level.accuracy = truths.map { PlanAccuracy(images, $0, measurements) }

@@ -31,6 +31,15 @@ package struct PlanReport: Sendable {
     package var comparison: ModelComparison?
     /// Nil unless some sources are in S3.
     package var s3: S3Forecast?
+    /// The level of `forecasts`.
+    package var quality: String = ""
+    /// The pages that all forecasts are for; nil for those of the sources.
+    package var pageCount: Int?
+    /// What the estimate itself has taken, for all settings together.
+    package var cpuSeconds: Double = 0
+
+    /// The flags that a row of `forecasts` stands for.
+    package func setting(with models: Models) -> String { "--quality \(quality) --model \(models.name)" }
 
     /// Whether there is a prediction at all, and with transcriptions a score.
     package var hasForecast: Bool {
@@ -47,6 +56,7 @@ package struct PlanReport: Sendable {
                 ("skipped", JSONValue(skippedCount)),
                 ("sample", JSONValue(sampleCount)), ("machines", JSONValue(machines)), ("workers", JSONValue(slots)),
                 ("cost_per_hour", costPerHour.map { .double($0) } ?? .null),
+                ("pages", JSONValue(pageCount)), ("quality", .text(quality)), ("cpu_seconds", .double(cpuSeconds)),
                 ("profiles", .array(forecasts.map { Self.json($0.models, $0.forecast) })),
                 ("levels", .array(levels.map { .object(Self.members($0)) })),
             ] + optionalMembers)

@@ -11,14 +11,6 @@ import SystemSupport
 import Wire
 import WorkerPool
 
-/// One image of the sample.
-struct PlanImage: Hashable, Sendable {
-    var source: SourceReference
-    var fingerprint: SourceFingerprint?
-    var language: String
-    var signedURL: SignedURL?
-}
-
 /// A recognition of a sample with one set of models.
 final class PlanRun: Sendable {
     private struct State {
@@ -58,7 +50,7 @@ final class PlanRun: Sendable {
         reader: ReaderDefinition? = nil, conditions: EndpointConditions = EndpointConditions()
     ) -> [PlanMeasurement] {
         guard !images.isEmpty else { return [] }
-        let directory = "\(Files.temporaryFolder())/plan-\(UUID().uuidString)"
+        let directory = DataDirectories.absolute("\(Files.temporaryFolder())/plan-\(UUID().uuidString)")
         defer { try? FileManager.default.removeItem(atPath: directory) }
         var configuration = configuration
         configuration.slots = min(configuration.slots, images.count)
@@ -66,11 +58,32 @@ final class PlanRun: Sendable {
             alone: configuration, stores: stores, prefetchBytes: prefetchBytes, reader: reader, conditions: conditions,
             directory: directory)
         workers.start()
+        warmUp(workers, in: directory)
         // For each worker one that it recognises, and one that is fetched meanwhile.
         for _ in 0..<min(2 * workers.slotCount, images.count) { give(workers) }
         finished.wait()
         workers.stop()
         return state.withLock { $0.measurements.compactMap { $0 } }
+    }
+
+    /// Has every worker read a test line, so that its start does not count as the time of an image.
+    private func warmUp(_ workers: SampleWorkers, in directory: String) {
+        let image = PlanImage(source: SourceReference(path: directory + "/line.pgm"), language: images[0].language)
+        // If this fails, so does the line, and each worker's first image is not timed.
+        try? Files.makeFolder(directory, permissions: 0o700)
+        try? AtomicFile.replace(
+            image.source.text, with: ModelTest(language: image.language, profile: profile).page, synchronises: false)
+        var profile: Profile = profile
+        profile.reader = nil
+        for number in 0..<workers.slotCount {
+            workers.recognise(image.assignment(images.count + number, profile)) { [self] slot, outcome in
+                if let slot, case .recognised = outcome, let seconds = workers.cpuSeconds(of: slot) {
+                    state.withLock { ($0.loaded[slot], $0.cpuSeconds[slot]) = ([image.language], seconds) }
+                }
+                finished.signal()
+            }
+        }
+        for _ in 0..<workers.slotCount { finished.wait() }
     }
 
     private func give(_ workers: SampleWorkers) {
@@ -82,21 +95,10 @@ final class PlanRun: Sendable {
         }
         if isFinished { finished.signal() }
         guard let taken else { return }
-        workers.recognise(assignment(taken)) { [self] slot, outcome in
+        workers.recognise(images[taken].assignment(taken, profile)) { [self] slot, outcome in
             note(outcome, of: taken, on: slot, cpuSeconds: slot.flatMap(workers.cpuSeconds))
             give(workers)
         }
-    }
-
-    private func assignment(_ index: Int) -> Assignment {
-        let image = images[index]
-        return Assignment(
-            key: JobKey(Bits128(high: 0, low: UInt64(index))), epoch: 0, attempt: 1,
-            specification: JobSpecification(
-                batch: BatchID(name: "plan", generation: 1), source: image.source, language: image.language,
-                fingerprint: image.fingerprint,
-                signedURL: image.signedURL),
-            profile: profile)
     }
 
     private func note(_ outcome: WorkOutcome, of index: Int, on slot: SlotIndex?, cpuSeconds: Double?) {

@@ -46,12 +46,10 @@ extension OperationContext {
         let settings: NodeConfiguration = try configuration()
         var profile = Profile.standard
         profile.reader = reader
-        let specification = JobSpecification(
-            batch: BatchID(name: "test", generation: 1),
-            source: SourceReference(path: DataDirectories.absolute(source)), pages: .pages(first: 1, last: 1),
-            language: "")
-        let assignment = Assignment(
-            key: JobKey(Bits128(high: 0, low: 0)), epoch: 0, attempt: 1, specification: specification, profile: profile)
+        let assignment: Assignment = PlanImage(
+            source: SourceReference(path: DataDirectories.absolute(source)), language: ""
+        )
+        .assignment(0, profile, pages: .pages(first: 1, last: 1))
         let pool: WorkerPoolConfiguration = NodeSettings.workers(settings, slotCount: 1, tessdata: "")
         let workers = SampleWorkers(
             alone: pool, stores: try StoreAccess.stores(settings, environment: environment),

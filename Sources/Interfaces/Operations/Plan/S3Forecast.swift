@@ -55,7 +55,7 @@ package struct S3Forecast: Hashable, Sendable {
     /// A segment and its summary.
     private static let putsPerSegment: Double = 2
     /// The largest count that is reported.
-    private static let countLimit: Double = 1e15
+    static let countLimit: Double = 1e15
 
     /// Nil if no input is in S3.
     ///

@@ -30,6 +30,15 @@ struct S3Sources: Hashable, Sendable {
     /// LIST requests of one submission. Each prefix may end with a page that is not full.
     var listCount: Int { prefixCount == 0 ? 0 : prefixCount + max(0, keyCount - 1) / Self.keysPerList }
 
+    /// Makes it describe a larger or smaller collection of such sources.
+    mutating func scale(by factor: Double) {
+        func scaled(_ count: some BinaryInteger) -> Int {
+            Int(min((Double(count) * factor).rounded(), S3Forecast.countLimit))
+        }
+        (keyCount, unknownClassCount) = (scaled(keyCount), scaled(unknownClassCount))
+        totals = totals.mapValues { Total(objectCount: scaled($0.objectCount), byteCount: Int64(scaled($0.byteCount))) }
+    }
+
     /// Counts an item of a feed if it is in S3.
     mutating func add(_ item: FeedItem) {
         switch item {

@@ -14,8 +14,8 @@ package struct PlanCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "plan", abstract: "Estimate time, cost and accuracy from a sample.",
         discussion: """
-            Lists all sources and recognises a sample on this machine with the installed models (fast) and, if \
-            present, with tessdata_best (best), and at each --quality level. Nothing is submitted and no node is required. If a busy node shares \
+            Lists all sources and recognises a sample on this machine: with your options, also with tessdata_best if it \
+            is installed, and at each --quality level. Nothing is submitted and no node is required. If a busy node shares \
             this machine's cores, the time estimate will be too high. --reader runs on the \
             sample's low-confidence pages, and its usual charges apply.
 
@@ -35,6 +35,9 @@ package struct PlanCommand: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("Number of images to sample, 1 to 100000.", valueName: "n"))
     package var sample = 200
+
+    @Option(help: ArgumentHelp("Estimate for this many pages like the sample (default: all sources).", valueName: "n"))
+    package var pages: Int?
 
     @Option(
         help: ArgumentHelp(
@@ -69,6 +72,9 @@ package struct PlanCommand: AsyncParsableCommand {
         if sources.isEmpty, manifest == nil { throw ValidationError("Specify a SOURCE or --manifest.") }
         if truth?.isEmpty == true { throw ValidationError("--truth must name a folder.") }
         if !(1...100_000).contains(sample) { throw ValidationError("--sample must be 1 to 100000.") }
+        if let pages, !(1...10_000_000_000).contains(pages) {
+            throw ValidationError("--pages must be 1 to 10000000000.")
+        }
         if !(1...1_000_000).contains(machines) { throw ValidationError("--machines must be 1 to 1000000.") }
         if let workers, !(1...Limits.workerCount).contains(workers) {
             throw ValidationError("--workers must be 1 to \(Limits.workerCount).")
@@ -87,7 +93,7 @@ package struct PlanCommand: AsyncParsableCommand {
             (request.sampleCount, request.workers, request.machines, request.costPerHour) = (
                 sample, workers, machines, costPerHour
             )
-            request.truth = truth
+            (request.truth, request.pageCount) = (truth, pages)
             for text in recognition.request.warnings(forOutputs: []) { Output.show(.warning(text)) }
             let report = try await context.plan(request)
             Output.result(json ? report.json.line + "\n" : report.text)

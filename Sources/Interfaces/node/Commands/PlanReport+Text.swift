@@ -11,9 +11,11 @@ extension PlanReport {
             "\(HumanText.count(UInt64(imageCount))) images, \(HumanText.bytes(UInt64(max(0, byteCount))))"
                 + (skippedCount > 0 ? ", \(HumanText.count(UInt64(skippedCount))) skipped" : "")
                 + "; \(HumanText.count(UInt64(sampleCount))) of them recognised; "
+                + (pageCount.map { "estimated for \(HumanText.count(UInt64($0))) pages on " } ?? "")
                 + "\(HumanText.count(UInt64(machines))) \(machines == 1 ? "machine" : "machines") of \(slots) workers"
         ]
-        lines += Self.estimates("PROFILE", forecasts.map { ($0.models.name, $0.forecast, $0.models.complaint) })
+        lines += Self.estimates(
+            "SETTING", forecasts.map { (setting(with: $0.models), $0.forecast, $0.models.complaint) })
         if let (name, all, hours) = readings {
             lines.append(
                 "\(name) would read \(HumanText.count(UInt64(all.pages.rounded()))) low-confidence pages in "
@@ -37,6 +39,7 @@ extension PlanReport {
                 "transcriptions without an image", unmatched.transcriptions.names, of: unmatched.transcriptions.count)
         }
         if let comparison { lines += [""] + Self.lines(of: comparison) }
+        lines += ["", "trying all these settings took \(HumanText.amount(cpuSeconds)) CPU seconds"]
         return lines.joined(separator: "\n") + "\n"
     }
 

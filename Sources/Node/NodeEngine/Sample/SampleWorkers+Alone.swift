@@ -17,6 +17,9 @@ extension SampleWorkers {
         product: Product = .texts, reader: ReaderDefinition? = nil,
         conditions: EndpointConditions = EndpointConditions(), directory: String = ""
     ) {
+        var configuration: WorkerPoolConfiguration = configuration
+        // A sample's keys are not random, so its first image would always be read by the slow engine too.
+        configuration.comparedJobInterval = 0
         let node = NodeID(Bits128(high: 0, low: 0))
         let resolver = SourceResolver(
             node: node, maximumBytes: configuration.limits.bytes, spool: nil, peers: NoPeers(),
