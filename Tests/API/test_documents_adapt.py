@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import unittest
 
-from api_nodes import command, scratch
+from api_nodes import Node, command, scratch
 from unusual_typeface import missed_words, model_folder, scan, text, write_pages
 
 
@@ -35,3 +35,14 @@ class AdaptTests(unittest.TestCase):
         self.assertIn(b"\nocr-cluster: adapted=1 base=eng", (models / "own.traineddata").read_bytes()[-200:])
         old, new = (missed_words(ocr("run", "new.png", "--language", name), 9) for name in ("eng", "own"))
         self.assertLess(new, old / 2)
+
+    def test_a_running_node_takes_the_model_from_a_new_directory(self) -> None:
+        folder = scratch(self.addCleanup)
+        node = Node(folder, self.addCleanup, f'[ocr]\nmodel_dir = "{folder}/models"\n')
+        write_pages(folder / "scans", folder / "corrected")
+        (folder / "new.png").write_bytes(page := scan(text(9)))
+        node.run("adapt", "scans", "--truth", "corrected", "--language", "eng", "--name", "own", "--workers", "1")
+        served = node.call("POST", "/v1/ocr", params={"language": "own", "format": "text"}, data=page)
+        self.assertEqual(served.status_code, 200, served.text)
+        self.assertEqual(node.run("run", "new.png", "--language", "own"), served.text)
+        self.assertLess(missed_words(served.text, 9), missed_words(node.run("run", "new.png", "-l", "eng"), 9) / 2)

@@ -90,10 +90,16 @@ package final class ModelStore: Sendable {
     }
 
     /// Whether this machine has an installed model of a name, adapted or not.
-    package func isInstalled(_ name: String) -> Bool { ModelDirectory.facts(of: name, in: workers.tessdata) != nil }
+    package func isInstalled(_ name: String) -> Bool { ModelDirectory.facts(of: name, in: directory(of: name)) != nil }
 
     /// The adapted model that is installed on this machine under a name.
-    package func installed(_ name: String) throws -> ModelFile? { try Self.installed(name, in: workers.tessdata) }
+    package func installed(_ name: String) throws -> ModelFile? { try Self.installed(name, in: directory(of: name)) }
+
+    /// `adapt` may have installed its model in a directory that did not exist when the node started.
+    private func directory(of name: String) -> String {
+        workers.latestTessdata().flatMap { ModelProperties(of: name, in: $0)?.isAdapted == true ? $0 : nil }
+            ?? workers.tessdata
+    }
 
     /// The same for any directory. A file from a sink keeps the name that it had there.
     package static func installed(_ name: String, in directory: String) throws -> ModelFile? {

@@ -27,6 +27,8 @@ package struct WorkerPoolConfiguration: Sendable {
     package var tessdata: String
     /// The directory for the jobs that name an `AdaptedModel`; nil outside a node.
     package var adaptedModels: String?
+    /// Finds the directory that has replaced `tessdata` since the start, or else that one; nil if it is unknown.
+    package var latestTessdata: @Sendable () -> String? = { nil }
     /// Finds the optional models, which may be installed while the pool runs; nil while there are none.
     package var bestTessdata: @Sendable () -> String? = { nil }
     package var lineModel: @Sendable () -> LineModelLocation? = { nil }

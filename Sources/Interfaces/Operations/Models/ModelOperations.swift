@@ -210,7 +210,7 @@ private struct ModelInstaller: Sendable {
         }
         if let replaced = target.replaced {
             let copy: String = "\(target.directory) now replaces \(replaced), whose models were copied"
-            context.report(.note(copy + "; restart running nodes to use it"))
+            context.report(.note(copy + "; restart running nodes to use any but adapted models from it"))
         }
         return "\(languages.sorted().joined(separator: " ")) in \(target.directory)"
     }

@@ -20,6 +20,7 @@ package enum NodeSettings {
     ) -> WorkerPoolConfiguration {
         var workers = WorkerPoolConfiguration(slots: slotCount, tessdata: tessdata)
         let models: OptionalModels = optionalModels(configuration, tessdata: tessdata)
+        workers.latestTessdata = { try? Self.tessdata(configuration) }
         workers.bestTessdata = { models.bestTessdata }
         workers.lineModel = {
             models.lineModel.map { LineModelLocation(directory: $0.directory, revision: $0.hashValue) }
