@@ -4,6 +4,7 @@
 
 import ClusterModel
 import OCR
+import PageFormats
 import SystemSupport
 
 package enum LanguageWords {
@@ -35,7 +36,7 @@ package enum LanguageWords {
         if let own = installed.first(where: { $0.folded == plain }) { return [own] }
         // Debian installs the models of scripts beside those of languages, and Tesseract's repository in a folder.
         if let own = installed.first(where: { "script/" + $0.folded == plain || $0.folded == "script/" + plain }),
-            plain.hasPrefix("script/") || LanguageNames.names[plain] == nil
+            plain.hasPrefix("script/") || codesByName[plain] == nil
         {
             return [own]
         }
@@ -58,7 +59,7 @@ package enum LanguageWords {
             }
             return special[code] ?? [code]
         }
-        return LanguageNames.names[plain].map { special[$0] ?? [$0] } ?? []
+        return codesByName[plain].map { special[$0] ?? [$0] } ?? []
     }
 
     /// Whether a catalogue says with this code that it does not know the language.
@@ -73,6 +74,11 @@ package enum LanguageWords {
         return LanguageNames.codes[code] == code
             || ["frk", "equ", "osd"].contains(code) || ContributedModel.named(name) != nil
     }
+
+    /// The three-letter code for each name, without case and accents.
+    private static let codesByName: [String: String] = Dictionary(
+        LanguageNames.rows.flatMap { row in row.names.map { ($0.folded, row.codes[0]) } },
+        uniquingKeysWith: { first, _ in first })
 
     /// Other codes: those of library catalogues (ISO 639-2/B), and countries that people write.
     private static let catalogueCodes = [

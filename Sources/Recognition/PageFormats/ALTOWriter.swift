@@ -1,7 +1,7 @@
 // Writes a page as an element `Page` of ALTO, in the form of Tesseract's renderer.
 //
 // It departs from Tesseract where that is wrong: IDs are unique in a file, confidences below 10 and of 100 are right,
-// spaces lie between their words in any direction, and words that are divided at the end of a line are marked.
+// spaces lie between their words in any direction, and divided words and languages are marked.
 
 import PageModel
 
@@ -80,7 +80,8 @@ struct ALTOWriter {
         if let line = paragraph.lines.first, !line.isVerticalScript, !page.isVerbatim {
             degrees += Double(line.degrees)
         }
-        text += "\t\t\t\t\t<TextBlock \(attributes(name, paragraph.box))\(rotation(degrees))>\n"
+        text += "\t\t\t\t\t<TextBlock \(attributes(name, paragraph.box))\(rotation(degrees))"
+        text += "\(language(paragraph.language))>\n"
         for line in paragraph.lines {
             text += "\t\t\t\t\t\t<TextLine \(attributes("line_\(counts.lines)", line.box))>\n"
             counts.lines += 1
@@ -95,7 +96,7 @@ struct ALTOWriter {
     /// - Parameter next: nil for the last word of a line.
     private mutating func add(_ word: Word, before next: Word?) {
         text += "\t\t\t\t\t\t\t<String \(attributes("string_\(counts.words)", word.box)) "
-        text += "WC=\"\(Double(word.percent) / 100, decimals: 2, padded: true)\" CONTENT=\""
+        text += "WC=\"\(Double(word.percent) / 100, decimals: 2, padded: true)\"\(language(word.language)) CONTENT=\""
         counts.words += 1
         if let whole = divided.take() {
             text += "\(xml: word.unmarkedText)\" SUBS_TYPE=\"HypPart2\" SUBS_CONTENT=\"\(xml: whole)\"/>"
@@ -131,6 +132,10 @@ struct ALTOWriter {
         let (left, top, right, bottom) = placement.box(box)
         let size: Markup = "WIDTH=\"\(right - left)\" HEIGHT=\"\(bottom - top)\""
         return "ID=\"p\(page.number)_\(name)\" HPOS=\"\(left)\" VPOS=\"\(top)\" \(size)"
+    }
+
+    private func language(_ model: String?) -> Markup {
+        model.flatMap(LanguageNames.tag).map { " LANG=\"\(xml: $0)\"" } ?? ""
     }
 
     private func rotation(_ degrees: Double) -> Markup {

@@ -5,19 +5,22 @@
 // The table stands in for `Locale.localizedString(forLanguageCode:)`, so that the program does not link ICU.
 
 import ClusterModel
-import SystemSupport
 
 /// Looks languages up by their codes and names.
-enum LanguageNames {
+package enum LanguageNames {
     /// The three-letter code for itself and for its two-letter code.
-    static let codes: [String: String] = Dictionary(
+    package static let codes: [String: String] = Dictionary(
         rows.flatMap { row in row.codes.map { ($0, row.codes[0]) } }, uniquingKeysWith: { first, _ in first })
 
-    /// The three-letter code for each name, without case and accents.
-    static let names: [String: String] = Dictionary(
-        rows.flatMap { row in row.names.map { ($0.folded, row.codes[0]) } }, uniquingKeysWith: { first, _ in first })
+    /// The tag of BCP 47 for a model, such as "de" for `deu_latf`; nil for that of a script, or of no known language.
+    static func tag(ofModel name: String) -> String? { tags[String(name.prefix(while: \.isLetter))] }
 
-    private static var rows: [(codes: [String], names: [String])] {
+    private static let tags: [String: String] = Dictionary(
+        [("frk", "de"), ("chi", "zh")] + rows.map { ($0.codes[0], $0.codes.dropFirst().first ?? $0.codes[0]) },
+        uniquingKeysWith: { first, _ in first })
+
+    /// Each language, with its three-letter code first.
+    package static var rows: [(codes: [String], names: [String])] {
         table.split { $0 == "\n" || $0 == ";" }.map { row in
             let parts: [Substring] = row.split(separator: ":")
             return (parts[0].split(separator: " ").map(String.init), parts[1].split(separator: ",").map { $0.trimmed })
