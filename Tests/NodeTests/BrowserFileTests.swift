@@ -64,6 +64,11 @@ struct BrowserFileTests {
         try expectPage(5)
         #expect(abs(try #require(try browser.value(width) as? Double) / fitted - 2) < 0.1)
         try browser.keepPictures("page-zoomed")
+        let isTall =
+            "['.sheet', '.hit'].map(name => document.querySelector(name)).map(box => box.offsetHeight > box.offsetWidth)"
+        let upright = try #require(try browser.value(isTall) as? [Bool])
+        try browser.press("r")
+        #expect(try browser.value(isTall) as? [Bool] == upright.map { !$0 })
         _ = try browser.value(
             "(form => { form.file_page.value = 10; form.requestSubmit() })(document.querySelector('.pages'))")
         try expectPage(10)

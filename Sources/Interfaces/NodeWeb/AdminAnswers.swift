@@ -183,8 +183,11 @@ struct AdminAnswers: Answers {
             {
                 throw OperationError.notFound("the page belongs to an earlier version of its file")
             }
-            // Such boxes belong to the picture as the file has it.
-            if named.profile.coordinates == .source { (answer.rotation, answer.skew) = (0, 0) }
+            // Without a page model, such boxes fit only the picture as the file has it.
+            if named.profile.coordinates == .source, (try? job.record.get())?.result?.pages.first?.model.isEmpty == true
+            {
+                (answer.rotation, answer.skew) = (0, 0)
+            }
             answer.findNeighbours(of: job, in: batch, others: others)
             guard question.isOfFile, let wanted = question.page, wanted != answer.page else { return answer }
             guard let location = answer.location(of: wanted, from: job, in: batch, others: others) else {

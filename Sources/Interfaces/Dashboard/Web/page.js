@@ -7,7 +7,7 @@ import { button } from "./batch.js";
 import { baseName, downloads } from "./files.js";
 import { neighbours } from "./lists.js";
 import { again, findGoodEnough, isGoodEnough } from "./review.js";
-import { listControls, listenToKeys, pageControls, zoomControls } from "./viewer.js";
+import { listControls, listenToKeys, pageControls, rotationControl, zoomControls } from "./viewer.js";
 
 const LIMIT = "unsure-below";
 /** Occurrences of a hit that are outlined on the scan. */
@@ -31,7 +31,7 @@ export async function page(main, questions) {
 /**
  * Shows a page, and shows it anew when a recognition that is awaited has changed it.
  * @param {HTMLElement} main @param {any} stored @param {string[]} wanted words and phrases to mark @param {boolean} mayChange
- * @param {any} [located] the words of a page whose batch stores none
+ * @param {any} [located] the words of a page whose batch stores none, or of a rotated page
  */
 export function present(main, stored, wanted, mayChange, located) {
   const [answer, mine] = [{ ...stored, ...located }, ++turn];
@@ -86,12 +86,14 @@ export function present(main, stored, wanted, mayChange, located) {
   };
   if (words.length > 0) stand(keys, words, 0);
   const pane = h("figure", {}, sheet);
-  const controls = h("div.controls", {}, zoomControls(pane, sheet), pageControls(answer, wanted.join("\t")), listControls(answer));
+  const rotation = rotationControl(answer, (changes) => present(main, stored, wanted, mayChange, { ...located, ...changes }));
+  const controls = h("div.controls", {}, zoomControls(pane, sheet), rotation, pageControls(answer, wanted.join("\t")),
+    listControls(answer));
   listenToKeys();
   show(main);
   main.append(h("div.scan", {}, controls, pane), h("article", {}, h("h2", {}, name(sourceName(answer.job.source))),
     tools(answer, words, marked, mayChange ? (what) => change(what).finally(watch) : null),
-    notes(answer), located && wanted.length > 0 && found < 0 && h("p.quiet", {}, "The hit was not found on the scan."),
+    notes(answer), located?.words && wanted.length > 0 && found < 0 && h("p.quiet", {}, "The hit was not found on the scan."),
     answer.words === null && answer.outcome === "done" && !answer.is_elsewhere
       && locator(answer, wanted.length > 0, (other) => mine === turn && present(main, stored, wanted, mayChange, other)),
     words.length > 0 && keys, text));

@@ -1,5 +1,5 @@
 // @ts-check
-// Moving around a scan: zoom, other pages of the file, and the other entries of a search or a review.
+// Moving around a scan: zoom, rotation, other pages of the file, and the other entries of a search or a review.
 
 import { address, h } from "./dom.js";
 import { neighbours } from "./lists.js";
@@ -45,6 +45,19 @@ export function zoomControls(pane, sheet) {
   return h("span.zoom", { role: "group", "aria-label": "Zoom" },
     step("−", "-", "Zoom out", () => ZOOMS.findLast((value) => value < zoom) ?? least), label,
     step("+", "+", "Zoom in", () => ZOOMS.find((value) => value > zoom) ?? most));
+}
+
+/**
+ * The button that rotates a scan and the boxes of its words clockwise.
+ * @param {any} answer @param {(changes: any) => void} present takes the members of the answer that change
+ */
+export function rotationControl({ width, height, rotation, words }, present) {
+  const rotated = (/** @type {number[]} */ [left, top, right, bottom]) => [height - bottom, left, height - top, right];
+  const onclick = () => present({
+    width: height, height: width, rotation: (rotation + 90) % 360,
+    words: words && words.map((/** @type {any} */ word) => ({ ...word, box: rotated(word.box) })),
+  });
+  return h("button", { type: "button", "data-key": "r", "aria-label": "Rotate", title: "Rotate (r)", onclick }, "↻");
 }
 
 /** @param {any} place @param {string} sign @param {string} title @param {string} key */
