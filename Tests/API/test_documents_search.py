@@ -8,11 +8,12 @@ import shutil
 import signal
 import stat
 import subprocess
+import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from api_nodes import BINARY, ENVIRONMENT, command, until
-from documents import WORDS, DocumentTest, archive, typeset
+from api_nodes import BINARY, ENVIRONMENT, Node, command, scratch, until
+from documents import WORDS, DocumentTest, archive, image, typeset
 
 EVERY_WORD = " OR ".join(WORDS)
 
@@ -226,3 +227,28 @@ class Search(DocumentTest):
         self.ocr("run", self.write("a.pdf", typeset("anchor")), "--to", "out")
         self.ocr("run", self.write("b.pdf", typeset("barrel")), "--to", "out", "--language", "xyz", status=3)
         self.assertEqual(self.found("--from", "out"), (0, ["a.pdf 1 anchor"]))
+
+
+class EarlierRuns(unittest.TestCase):
+    def test_search_and_jobs_answer_from_runs_unless_a_node_is_down(self) -> None:
+        folder = scratch(self.addCleanup)
+
+        def ocr(*arguments: str, status: int = 0) -> str:
+            ran = command(*arguments, cwd=folder, XDG_STATE_HOME=f"{folder}/state", NODE_DATA_DIR=f"{folder}/data")
+            self.assertEqual(ran.returncode, status, ran.stdout + ran.stderr)
+            return ran.stdout
+
+        ocr("search", "register", status=69)
+        for word in "anchor", "barrel":
+            (folder / f"{word}.png").write_bytes(image(word))
+            ocr("run", f"{word}.png", "--to", word, "--workers", "1")
+        self.assertRegex(ocr("search", "register"), r"anchor.png: .*\n.*barrel.png: ")
+        ocr("search", "cargo", status=1)
+        self.assertEqual(json.loads(ocr("jobs", "--json"))["source"], f"{folder}/barrel.png")
+        shutil.rmtree(folder / "barrel")
+        ocr("search", "barrel", status=1)
+        for arguments in ["search", "anchor"], ["jobs"]:
+            ocr(*arguments, "--data-dir", "other", status=69)
+        Node(folder, self.addCleanup).kill()
+        for arguments in ["search", "anchor"], ["jobs"]:
+            ocr(*arguments, status=69)

@@ -10,7 +10,7 @@ import Results
 import Synchronization
 import SystemSupport
 
-/// One walk through a folder. Blocks.
+/// One walk through some folders. Blocks.
 struct ResultTree: Sendable {
     /// What some entries of one folder add up to.
     private struct Entries {
@@ -34,8 +34,8 @@ struct ResultTree: Sendable {
 
     var locations: [String] { runs.union(batches).sorted() }
 
-    init(_ root: [UInt8]) {
-        var waiting: [(path: [UInt8], isLink: Bool, isInRun: Bool)] = [(root, false, false)]
+    init(_ roots: [[UInt8]]) {
+        var waiting: [(path: [UInt8], isLink: Bool, isInRun: Bool)] = roots.map { ($0, false, false) }
         while let (path, isLink, wasInRun) = waiting.popLast() {
             let text = String(decoding: path, as: UTF8.self)
             let isRun: Bool = FolderTexts.isOfRun(path)

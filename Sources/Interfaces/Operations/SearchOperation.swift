@@ -13,10 +13,11 @@ extension OperationContext {
     /// Searches what is stored at a location. The index is kept in the user's state folder, never at the location.
     ///
     /// - Parameters:
+    ///   - text: nil for the output folders of all earlier runs.
     ///   - batch: nil for all batches of a sink.
     ///   - whileIndexing: gets the number of results that the search is waiting for.
     package func search(
-        _ query: String, from text: String, batch: String?, limit: UInt32, whileIndexing: (UInt64) -> Void
+        _ query: String, from text: String?, batch: String?, limit: UInt32, whileIndexing: (UInt64) -> Void
     ) async throws -> SearchResult {
         var folder: String = RunDirectory.stateFolder(environment) + "/search"
         try? Files.makeFolder(folder, permissions: 0o700)
@@ -27,16 +28,19 @@ extension OperationContext {
             report(.warning("the index is not kept, because \(folder) is not a private folder that can be written"))
             folder = String(decoding: scratch.path, as: UTF8.self)
         }
-        let root: any SinkStorage = try SinkResults.storage(at: text, context: self)
-        let path: [UInt8] = Array(root.text.utf8)
-        guard batch == nil || !FolderTexts.isOfRun(path) else {
+        let root: (any SinkStorage)? = try text.map { try SinkResults.storage(at: $0, context: self) }
+        let paths: [[UInt8]] = root.map { [Array($0.text.utf8)] } ?? earlierRuns.map(\.folder)
+        if let root, batch != nil, paths.contains(where: FolderTexts.isOfRun) {
             throw OperationError.badUsage("\(root.text) was written by `run`, and has no batches", hint: "omit --batch")
         }
-        let isFolder: Bool = batch == nil && root.text.hasPrefix("/")
-        let tree: ResultTree? = isFolder ? await BlockingQueue("result-tree").run { ResultTree(path) } : nil
+        if root == nil {
+            report(.note("there is no node; output folders of `node run` to search: \(paths.count)"))
+        }
+        let isFolder: Bool = batch == nil && root?.text.hasPrefix("/") != false
+        let tree: ResultTree? = isFolder ? await BlockingQueue("result-tree").run { ResultTree(paths) } : nil
         var locations: [any SinkStorage] =
             try tree?.locations.map { try SinkResults.storage(at: $0, context: self) } ?? []
-        if locations.isEmpty { locations = try await Self.batches(batch, in: root) }
+        if let root, locations.isEmpty { locations = try await Self.batches(batch, in: root) }
         let merge = try await SearchMerge(query, limit: limit) { question in
             var parts: [SearchResults] = (tree?.problems ?? []).map {
                 SearchResults(

@@ -19,6 +19,7 @@ struct RunDirectory {
     private let pointer: [UInt8]?
 
     private static let nameLength: Int = 12
+    private static let stateFile: [UInt8] = Array("/.ocr-state".utf8)
     private static let clientFile: [UInt8] = Array("/.ocr-client".utf8)
 
     /// Whether only runs have ever used the directory.
@@ -30,7 +31,7 @@ struct RunDirectory {
     init(folder: [UInt8]?, named: String?, environment: [String: String]) throws {
         scratch = folder == nil ? try ScratchFolder() : nil
         isScratch = folder == nil && named == nil
-        pointer = named == nil ? folder.map { $0 + Array("/.ocr-state".utf8) } : nil
+        pointer = named == nil ? folder.map { $0 + Self.stateFile } : nil
         if let named {
             directory = DataDirectories.absolute(named)
         } else if let folder {
@@ -53,7 +54,26 @@ struct RunDirectory {
     /// Tells that a node runs there. The output folder must exist.
     func noteNode() {
         if isScratch { scratch?.handOver() }
-        if let pointer { Self.write(String(directory.suffix(Self.nameLength)), to: pointer) }
+        guard let pointer else { return }
+        Self.write(String(directory.suffix(Self.nameLength)), to: pointer)
+        // Without the file, `search` and `jobs` only say that there is no node.
+        try? AtomicFile.replace(
+            directory + "/output", with: pointer.dropLast(Self.stateFile.count), synchronises: false)
+    }
+
+    /// The output folders of this user's temporary nodes, and their data directories. The latest is first.
+    static func earlier(_ environment: [String: String]) -> [(folder: [UInt8], directory: String)] {
+        let state: String = stateFolder(environment)
+        let runs: [(folder: [UInt8], directory: String, time: Int)] = ((try? Files.names(in: state)) ?? []).compactMap {
+            name in
+            var status = stat()
+            guard let folder = try? Files.read("\(state)/\(name)/output", upTo: Int(PATH_MAX)),
+                Self.name(in: folder + stateFile) == name,
+                stat("\(state)/\(name)/output", &status) == 0, status.st_uid == geteuid()
+            else { return nil }
+            return (folder, "\(state)/\(name)", status.st_mtim.tv_sec * 1_000_000_000 + status.st_mtim.tv_nsec)
+        }
+        return runs.sorted { $0.time > $1.time }.map { ($0.folder, $0.directory) }
     }
 
     private static func write(_ name: String, to path: [UInt8]) {

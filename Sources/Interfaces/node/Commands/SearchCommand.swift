@@ -71,13 +71,14 @@ package struct SearchCommand: AsyncParsableCommand {
 
     private func search(_ text: String) async throws -> SearchResult {
         let progress = IndexProgress()
+        let context: OperationContext = client.context()
         do {
-            guard let from else {
-                return try await client.withNode { admin in
+            guard from != nil || batch == nil && client.dataDir == nil && context.hasOnlyRuns else {
+                return try await context.withNode { admin in
                     try await admin.search(text, in: batch, limit: Int(limit)) { progress.show(missing: $0) }
                 }
             }
-            return try await client.context().search(text, from: from, batch: batch, limit: limit) {
+            return try await context.search(text, from: from, batch: batch, limit: limit) {
                 progress.show(missing: $0)
             }
         } catch {
