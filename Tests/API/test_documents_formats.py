@@ -4,11 +4,15 @@ from __future__ import annotations
 
 import json
 import os
+import sqlite3
 import subprocess
+import tarfile
+from contextlib import closing
 from pathlib import Path
+from xml.etree import ElementTree
 
-from api_nodes import ROOT, Node
-from documents import DocumentTest, image, words_of
+from api_nodes import NOTICE, ROOT, Node
+from documents import DocumentTest, archive, image, tool, words_in, words_of
 
 FIXTURES = ROOT / "Tests/Fixtures"
 FORMATS = "hocr", "alto", "tsv", "words", "markdown"
@@ -72,3 +76,55 @@ class Formats(DocumentTest):
         self.assertIn("anchor", words_of(self.write("served.pdf", served)))
         shown = self.node.call("GET", "/api/page", params={"job": row["job"]}).json()
         self.assertEqual(shown["words"], json.loads(self.exported("words", *self.batch)))
+
+    def test_a_run_writes_the_bytes_of_an_export(self) -> None:
+        for word in "anchor", "barrel":
+            self.write(f"in/{word}.png", image(word))
+        names = ["jsonl", "csv", "sqlite", "pages.jsonl", "dolma.jsonl", "opensearch.jsonl"]
+        formats = [name.partition(".")[0] for name in names]
+        ran = json.loads(self.ocr("run", "in", "--to", "out", "--format", ",".join(formats), "--json").stdout)
+        for kind, name in zip(formats, names, strict=True):
+            self.ocr("export", "--batch", ran["batch"], "--format", kind, "-o", name)
+            self.assertEqual((self.folder / f"out/results.{name}").read_bytes(), (self.folder / name).read_bytes())
+        self.assertEqual(words_in((self.folder / "out/anchor.png.txt").read_text()), ["anchor"])
+
+    def test_the_name_of_a_file_selects_an_export_and_an_edited_one_is_kept(self) -> None:
+        scan = self.write("in/a.png", image("anchor"))
+        self.write("in/b.png", b"no image")
+        self.write("all.db", b"edited")
+        for name in "all.db", "all.pages.jsonl.zst", "all.alto.tar":
+            self.ocr("run", "in", "-o", name, status=1)
+        with closing(sqlite3.connect(self.folder / "all.db")) as database:
+            self.assertEqual(database.execute("SELECT source FROM search('anchor')").fetchall(), [(str(scan),)])
+        self.assertEqual((self.folder / "all.db~").read_bytes(), b"edited")
+        rows = tool("zstd", "-dc", self.folder / "all.pages.jsonl.zst").splitlines()
+        self.assertEqual([json.loads(row)["status"] for row in rows], ["done", "failed"])
+        with tarfile.open(self.folder / "all.alto.tar") as members:
+            self.assertTrue(any(name.endswith("a.png.alto.xml") for name in members.getnames()))
+        self.assertEqual(json.loads(self.ocr("run", scan, "--format", "jsonl").stdout)["source"], str(scan))
+        self.ocr("run", scan, "-o", "words.jsonl")
+        self.assertIn("box", json.loads((self.folder / "words.jsonl").read_text())[0])
+        self.assertEqual(list(self.folder.glob("*.partial")), [])
+
+    def test_alto_names_the_language(self) -> None:
+        for language, tag in ("deu", "de"), ("eng+heb", "en"):
+            alto = self.ocr("run", self.write("a.png", image("anchor")), "-l", language, "--format", "alto").stdout
+            blocks = ElementTree.fromstring(alto).iterfind(".//{*}TextBlock")
+            self.assertEqual({block.get("LANG") for block in blocks}, {tag})
+
+    def test_the_dashboard_shows_a_page_upright_whatever_its_coordinates(self) -> None:
+        upright = self.write("upright.pdf", self.node.call("POST", "/v1/ocr?format=pdf", data=NOTICE).content)
+        turned = tool("qpdf", "--rotate=90", upright, "-")
+        scan = self.write("turned.png", tool("pdftoppm", "-scale-to", "1400", "-gray", "-png", "-", given=turned))
+        shown = []
+        for system in "upright", "source":
+            self.batch = ["--batch", f"coordinates-{system}"]
+            [row] = self.rows(scan, "--rotate-pages", "--coordinates", system)
+            page = self.node.json("GET", "/api/page", params={"job": row["job"]})
+            shown.append([page[key] for key in ("rotation", "width", "height", "words")])
+        self.assertEqual(shown[1][0], 270)
+        self.assertEqual(shown[1], shown[0])
+
+    def test_a_remark_is_not_called_a_loss(self) -> None:
+        self.rows(self.write("a.cbz", archive({"1.png": image("anchor"), "notes.txt": b"no image"})))
+        self.assertIn("pages with a remark: 1;", self.ocr("export", *self.batch).stderr)

@@ -3,6 +3,7 @@
 import ClusterModel
 internal import Glibc
 internal import Synchronization
+import SystemPackage
 import SystemSupport
 
 /// Writes an export. Call `write` for each row, then `finish` once; or `abandon`, or `suspend`, if it failed.
@@ -14,8 +15,9 @@ package final class ExportRun {
     private var state: ExportState
     /// Of the row before.
     private var source: SourceReference?
-    /// Where failures.jsonl is while nobody wants to have it.
+    /// Holds failures.jsonl while nobody wants to have it, and the database, of an export without a path.
     private let scratch: ScratchFolder?
+    private let output: (any ByteOutput)?
 
     /// - Parameters:
     ///   - output: where the bytes go of an export without a path; standard output where it is nil.
@@ -26,18 +28,14 @@ package final class ExportRun {
         database: ([UInt8], ExportState?) throws(ExportError) -> any ExportWriter
     ) throws(ExportError) {
         self.plan = plan
-        self.facts = facts
+        (self.facts, self.output) = (facts, output)
         state = resuming ?? ExportState(identity: ExportIdentity(plan, facts))
-        if let path = plan.beside(".failures.jsonl") ?? plan.failuresPath {
-            scratch = nil
-            failures = try FailureList(path: path, keeping: state.failuresByteCount)
-        } else {
-            let scratch = try ScratchFolder()
-            self.scratch = scratch
-            failures = try FailureList(path: scratch.path + Array("/failures.jsonl".utf8), keeping: 0)
-        }
+        scratch = plan.path == nil ? try ScratchFolder() : nil
+        let unwanted: [UInt8] = (scratch?.path ?? []) + "/failures.jsonl".utf8
+        failures = try FailureList(
+            path: plan.beside(".failures.jsonl") ?? plan.failuresPath ?? unwanted, keeping: state.failuresByteCount)
         do throws(ExportError) {
-            if plan.format == .sqlite, let path = plan.path {
+            if plan.format == .sqlite, let path = plan.path ?? scratch?.database {
                 writer = try database(path, resuming)
             } else {
                 writer = try Self.writer(plan, facts, output, resuming)
@@ -115,16 +113,26 @@ package final class ExportRun {
             manifest: { ManifestText.json(plan, facts, tally, $0, failures: digest) },
             failures: failures.partialPath)
         let files = try writer.finish(closing)
+        // A database is not written from start to end.
+        if plan.format == .sqlite, let path = scratch?.database { try copy(path) }
         // A tree has both inside.
         if plan.format.tree != nil, plan.path != nil, !plan.isPacked {
             failures.abandon()
         } else {
-            if scratch == nil { try failures.finish() } else { failures.abandon() }
+            if plan.path != nil || plan.failuresPath != nil { try failures.finish() } else { failures.abandon() }
             if let path = plan.beside(".manifest.json") ?? plan.manifestPath {
                 try OutputFile.replace(path, with: closing.manifest(files))
             }
         }
         ExportState.remove(plan)
+    }
+
+    private func copy(_ path: [UInt8]) throws(ExportError) {
+        guard let file = try? FileDescriptor.open(bytes: path) else { throw .system("the database cannot be read") }
+        defer { file.release() }
+        let target: any ByteOutput = if let output { output } else { try OutputFile(path: nil) }
+        try FileDescriptor.readPieces(of: file.rawValue, "the database", target.write)
+        try target.finish()
     }
 
     /// Removes what was begun.
@@ -144,6 +152,7 @@ package final class ExportRun {
 /// A folder in the system's temporary directory, which is removed when this object is released.
 package final class ScratchFolder: Sendable {
     package let path: [UInt8]
+    fileprivate var database: [UInt8] { path + "/database".utf8 }
     private static let prefix = "node-export-"
     /// Those that go with this process.
     private static let own = Mutex<Set<[UInt8]>>([])

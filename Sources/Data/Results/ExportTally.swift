@@ -45,7 +45,7 @@ package struct ExportTally: Codable, Hashable, Sendable {
 
     /// The number of exported pages below `Limits.lowConfidenceThreshold`.
     package var lowConfidencePageCount: Int { poor ?? 0 }
-    /// Pages with a remark, such as that something in their file was not read.
+    /// Pages with a remark on their file, or on how they were read.
     package var remarkPageCount: Int { remarked ?? 0 }
     package var tableCount: Int { tables ?? 0 }
     package var withdrawnCount: Int { withdrawn ?? 0 }

@@ -67,6 +67,15 @@ package struct ExportTrailer {
 package enum ExportFormat: String, CaseIterable, Sendable {
     case jsonl, csv, text, hocr, alto, tsv, words, pdf, tables, sqlite, opensearch, dolma, pages, markdown
 
+    /// Also takes "txt" and "md".
+    package init?(typed name: String) { self.init(rawValue: TreeKind(typed: name)?.rawValue ?? name) }
+
+    /// "jsonl, csv, …", for messages.
+    package static var names: String { allCases.map(\.rawValue).joined(separator: ", ") }
+
+    /// Whether several sources can be one of its documents.
+    package var isJoinable: Bool { tree != nil || self == .dolma }
+
     /// What stands in the files of a tree; nil for formats that are one file.
     package var tree: TreeKind? { TreeKind(rawValue: rawValue) }
 

@@ -31,15 +31,21 @@ package struct OutputName: Sendable {
         isCompressed = lastExtension == "zst"
         isArchive = endings.dropFirst(isCompressed ? 1 : 0).first == "tar"
         let named: [String] = endings.filter { !Self.foreignPackings.contains($0) && $0 != "zst" && $0 != "tar" }
-        let inner: ExportFormat? = named.dropFirst().first.flatMap(ExportFormat.init)
+        let inner: ExportFormat? = named.dropFirst().first.flatMap(ExportFormat.init(rawValue:))
         let isJSONLines: Bool = named.first.flatMap { Self.aliases[$0] ?? ExportFormat(rawValue: $0) } == .jsonl
         // The dashboard's downloads have such names: `letters.pages.jsonl`.
         formatExtension = isJSONLines && [.pages, .dolma, .opensearch].contains(inner) ? inner?.rawValue : named.first
         self.isFolder = isFolder || path.hasSuffix("/") || endings.contains("tar")
     }
 
-    /// The format of a single document with this name.
-    package var kind: TreeKind? { lastExtension.flatMap { Self.kinds[$0] } }
+    /// The format of a `run` to a file with this name. Unlike in an export, plain `.jsonl` and `.csv` are words and tables.
+    package var fileFormat: ExportFormat? {
+        guard let lastExtension, !Self.foreignPackings.contains(lastExtension) else { return nil }
+        if let kind = Self.kinds[lastExtension], ![.pages, .dolma, .opensearch].contains(namedFormat) {
+            return ExportFormat(rawValue: kind.rawValue)
+        }
+        return isArchive ? format : namedFormat?.tree == nil ? namedFormat : nil
+    }
 
     private var namedFormat: ExportFormat? { formatExtension.flatMap(Self.format) }
 

@@ -135,7 +135,7 @@ extension Schema {
                 .required("text", .text()), .required("language", .text()), .required("confidence", .nullable(.number)),
                 .required("damage", .nullable(.text())),
                 .required("unread_ink", .flag, "The page has large unrecognised areas."),
-                .required("remark", .nullable(.text()), "What else was not read, or was left out."),
+                .required("remark", .nullable(.text()), "A note that is not damage, such as how the page was read."),
                 .required("words", .nullable(.array(word)), "Null in a batch without the output `words`."),
             ]))
 

@@ -2,8 +2,6 @@
 
 import ClusterModel
 import Results
-import SystemPackage
-import SystemSupport
 
 /// What to export, and how.
 package struct ExportRequest: Sendable {
@@ -49,18 +47,6 @@ extension OperationContext {
     /// - Parameter stream: takes an export that has neither a path nor an object.
     package func export(_ request: ExportRequest, stream: any ByteOutput) async throws -> ExportTally {
         if let object = request.object { return try await upload(request, to: object) }
-        guard request.plan.path == nil else { return try await transfer(request) }
-        guard request.plan.format == .sqlite else { return try await transfer(request, output: stream) }
-        // A database is not written from start to end.
-        let scratch = try ScratchFolder()
-        var request = request
-        let path: [UInt8] = scratch.path + Array("/database".utf8)
-        (request.plan.path, request.plan.isResumable) = (path, false)
-        let tally = try await transfer(request)
-        let file = try FileDescriptor.open(bytes: path)
-        defer { file.release() }
-        try file.readPieces(failure: { $0 as any Error }) { try stream.write($0) }
-        try stream.finish()
-        return withExtendedLifetime(scratch) { tally }
+        return try await transfer(request, output: request.plan.path == nil ? stream : nil)
     }
 }

@@ -218,7 +218,8 @@ private final class RunOperation: Sendable {
         list.sources = input.sources
         let feed = try await context.feed(list)
         return try await withNode(worker) { [self] admin in
-            let header = try self.header(input, name, outputs: request.kinds.map(\.preferredOutput))
+            var header = try self.header(input, name, outputs: request.kinds.map(\.preferredOutput))
+            if worker.own == nil { header = try await context.uploadModels(of: header, admin) }
             var batch = try await findBatch(header, feed, admin)
             if worker.isExclusive { try await batch.cancelOthers(admin) }
             if request.comparesChecksums, !batch.isNew { try await readChecksums(of: batch, admin) }
@@ -339,7 +340,7 @@ private final class RunOperation: Sendable {
         }
         let count: UInt64 = input.prefixes.isEmpty ? UInt64(selection.count) : tally.accepted
         if request.folder == nil, let kind = request.kinds.first, !kind.isConcatenable, count > 1,
-            request.documents.join == nil
+            request.documents.join == nil, request.exports.isEmpty
         {
             throw OperationError(
                 "\(request.file == nil ? "standard output" : "the output file") can hold only one \(kind.rawValue) document, but there are "

@@ -20,6 +20,8 @@ package struct RunRequest: Sendable {
     package let recognition: RecognitionRequest
     /// What each source gets.
     let kinds: [TreeKind]
+    /// The files that hold all sources. In a folder they are written besides the documents, and otherwise instead of them.
+    package var exports: [ExportPlan] = []
     /// Absolute paths; at most one of the two is set.
     let folder: [UInt8]?
     let file: [UInt8]?

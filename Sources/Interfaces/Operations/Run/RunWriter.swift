@@ -3,6 +3,7 @@
 import ClusterModel
 import OCRClient
 import Reports
+import ResultDatabases
 import Results
 import Submission
 import SystemSupport
@@ -14,6 +15,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     private enum Target {
         case folder(DocumentFolder)
         case stream(DocumentStream)
+        case export
     }
 
     private let target: Target
@@ -23,9 +25,12 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     /// Why the sink's records are not known to be the whole batch.
     private var sinkProblem: String?
     private let selection: RunSelection
-    /// The file that `-o` names.
-    private let file: OutputFile?
-    /// Whether that file was there before this run, and whether it was left as it was.
+    /// The file that `-o` names, or those of the exports in a folder.
+    private var files: [OutputFile] = []
+    private var exports: [(plan: ExportPlan, output: any ByteOutput)] = []
+    /// Those that this pass writes; nil while it is not the one to write them.
+    private var exportRuns: [ExportRun]?
+    /// Whether the file of `-o` was there before this run, and whether it was left as it was.
     private let hasEarlierFile: Bool
     private var keepsEarlierFile: Bool = false
     var history = RunBatch.History()
@@ -62,8 +67,6 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         stage.isChoiceReported = true
         stage.acceptsUnfinished = false
         isFiltered = !request.list.filter.isEmpty
-        file = try request.file.map { try OutputFile(path: $0) }
-        file?.keepsEdits = !request.overwrites
         hasEarlierFile = request.file.map { FileStatus($0) != nil } ?? false
         kinds = request.kinds
         var style = DocumentStyle(
@@ -79,13 +82,21 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
             unfinished = try UnfinishedRuns(in: folder)
             try unfinished?.begin(inputs)
             target = .folder(documents)
+            files = try request.exports.map { try OutputFile(path: folder + "/".utf8 + ($0.name ?? [])) }
+            exports = zip(request.exports, files).map { ($0, $1) }
         } else {
-            target = .stream(try DocumentStream(request.kinds.first ?? .text, style: style, to: file ?? stream))
+            let file: OutputFile? = try request.file.map { try OutputFile(path: $0) }
+            files = file.map { [$0] } ?? []
+            exports = request.exports.map { ($0, file ?? stream) }
+            target =
+                request.exports.isEmpty
+                ? .stream(try DocumentStream(request.kinds.first ?? .text, style: style, to: file ?? stream)) : .export
         }
+        for file in files { file.keepsEdits = !request.overwrites }
     }
 
-    /// Removes the temporary file of an output file that was not finished.
-    func abandon() { file?.abandon() }
+    /// Removes the temporary files of the outputs that were not finished.
+    func abandon() { for file in files { file.abandon() } }
 
     /// Takes note of the error that ends the run. One that was refused leaves its folder as complete as it was.
     func fail(_ error: any Error) {
@@ -101,6 +112,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         switch target {
         case .folder(let folder): folder.report.written
         case .stream(let stream): keepsEarlierFile ? 0 : stream.count
+        case .export: keepsEarlierFile ? 0 : 1
         }
     }
 
@@ -142,6 +154,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         summary = RunSummary()
         (sinkProblem, previous, namedCount, tableCount) = (nil, nil, 0, 0)
         if case .folder(let folder) = target { folder.beginPass() }
+        exportRuns = isLast || report == nil ? [] : nil
         let request = RecordQuery(batch: batch, acceptsPartial: !isLast)
         try await stage.begin(admin)
         try await context.readRecords(request, from: admin, into: self)
@@ -149,14 +162,14 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         if case .folder(let folder) = target { try folder.endPass() }
         if isLast { try requireAllSources() }
         if isLast, kinds == [.tables], lacksTables, NoTables.isExpected(at: quality) { throw NoTables.error }
-        if case .stream(let stream) = target {
-            // The earlier file may have the texts that this run did not get.
-            keepsEarlierFile = hasEarlierFile && !isLast && (lacksJobs || summary.pending > 0)
-            if keepsEarlierFile { abandon() } else { try stream.finish() }
-            if let kept = file?.editsPath {
-                let name: String = HumanText.printable(SourceReference(bytes: kept).text)
-                context.report(.warning("the earlier output may have been edited, so it was kept as \(name)"))
-            }
+        // The earlier file may have the texts that this run did not get.
+        keepsEarlierFile = hasEarlierFile && !isLast && (lacksJobs || summary.pending > 0)
+        guard !keepsEarlierFile, let exportRuns else { return summary }
+        if case .stream(let stream) = target { try stream.finish() }
+        for run in exportRuns { try run.finish() }
+        for kept in files.compactMap(\.editsPath) {
+            let name: String = HumanText.printable(SourceReference(bytes: kept).text)
+            context.report(.warning("the earlier output may have been edited, so it was kept as \(name)"))
         }
         return summary
     }
@@ -185,7 +198,10 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         return end + max(Self.shortestRest, (end - start) * Self.restFactor)
     }
 
-    func begin(_ header: ExportHeader) {
+    func begin(_ header: ExportHeader) throws {
+        let facts = ExportFacts(
+            batch: header.counts.name, generation: header.generation, createdSeconds: header.createdSeconds)
+        if exportRuns != nil { exportRuns = try exports.map { try ExportRun($0.plan, facts, output: $0.output) } }
         (markdownNotes, quality) = (header.markdownNotes, header.counts.quality)
         // A sink has no lines of pending jobs.
         if header.sink != nil { summary.addPending(header.counts.remaining) }
@@ -205,6 +221,12 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         switch target {
         case .folder(let folder): try folder.write(record)
         case .stream(let stream): try stream.write(record)
+        case .export: break
+        }
+        for run in exportRuns ?? [] where run.plan.format.isJoinable || record.joined?.isRepeat != true {
+            var row: ExportRecord = record
+            if !run.plan.format.isJoinable { row.joined = nil }
+            try run.write(row)
         }
     }
 

@@ -119,15 +119,14 @@ package struct ExportCommand: AsyncParsableCommand {
 
     private var chosenFormat: ExportFormat? {
         guard let format else { return outputName.format }
-        return ExportFormat(rawValue: TreeKind(typed: format)?.rawValue ?? format)
+        return ExportFormat(typed: format)
     }
 
     package func validate() throws {
         if to != nil, output != nil { throw ValidationError("Specify either --to or --output.") }
         if batch == nil, from == nil { throw ValidationError("Specify --batch, or a sink with --from.") }
         guard let format = chosenFormat else {
-            let names = ExportFormat.allCases.map(\.rawValue).joined(separator: ", ")
-            throw ValidationError("unknown format '\(format ?? "")'; expected one of \(names).")
+            throw ValidationError("unknown format '\(format ?? "")'; expected one of \(ExportFormat.names).")
         }
         guard let order = SourceOrder(rawValue: order) else {
             throw ValidationError("unknown order '\(order)'; expected one of bytes, natural.")
@@ -142,7 +141,7 @@ package struct ExportCommand: AsyncParsableCommand {
         if unpacked, format.tree == nil || !(destination?.hasPrefix("s3://") ?? false) {
             throw ValidationError("--unpacked requires a folder format and an s3:// output.")
         }
-        if documents.join != nil, format.tree == nil, format != .dolma {
+        if documents.join != nil, !format.isJoinable {
             throw ValidationError("--join requires a folder format or dolma.")
         }
         if fileGroup != nil, documents.join == nil || documents.join == "folder" {
@@ -198,7 +197,7 @@ package struct ExportCommand: AsyncParsableCommand {
         }
         if tally.remarkPageCount > 0 {
             let count: String = HumanText.count(UInt64(tally.remarkPageCount))
-            Output.message("pages with a remark on what was not read: \(count); see `remark` in --format jsonl")
+            Output.message("pages with a remark: \(count); see `remark` in --format jsonl")
         }
         if tally.missingPDFCount > 0 {
             let count: String = HumanText.count(UInt64(tally.missingPDFCount))

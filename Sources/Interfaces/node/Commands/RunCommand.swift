@@ -140,13 +140,15 @@ package struct RunCommand: AsyncParsableCommand {
         let isOneFile: Bool =
             list.sources.count == 1 && manifest == nil && list.sources[0].last != UInt8(ascii: "/")
             && FileStatus(list.sources[0])?.isFolder != true
-        let (destination, kinds) = try output.resolved(isOneFile: isOneFile)
-        if destination == .stream, kinds.contains(.pdf), isatty(STDOUT_FILENO) == 1 {
+        let (destination, formats) = try output.resolved(isOneFile: isOneFile)
+        let kinds: [TreeKind] = formats.allSatisfy { $0.tree == nil } ? [.text] : formats.compactMap(\.tree)
+        if destination == .stream, formats == [.pdf] || formats == [.sqlite], isatty(STDOUT_FILENO) == 1 {
             throw OperationError.badUsage(
-                "cannot write a PDF to a terminal", hint: "specify a file with -o, or a folder with --to")
+                "cannot write a \(formats == [.pdf] ? "PDF" : "database") to a terminal",
+                hint: "specify a file with -o, or a folder with --to")
         }
-        if output.excel, !kinds.contains(.tables) {
-            throw OperationError.badUsage("--excel applies only to tables", hint: "add --format tables")
+        if output.excel, !formats.contains(.tables), !formats.contains(.csv) {
+            throw OperationError.badUsage("--excel applies only to tables and csv", hint: "add --format tables")
         }
         if documents.omitRunningHeads, !kinds.contains(.markdown) {
             throw OperationError.badUsage(
@@ -159,7 +161,7 @@ package struct RunCommand: AsyncParsableCommand {
         }
         list = try await context.findingManifest(in: list)
         var request = try RunRequest(list, recognition.request, kinds: kinds, to: destination)
-        request.isForExcel = output.excel
+        (request.isForExcel, request.exports) = (output.excel, output.exports(formats, to: destination, documents))
         if case .folder = destination {
             request.prunes = prune
         } else if prune {
@@ -187,7 +189,10 @@ package struct RunCommand: AsyncParsableCommand {
         let isFolder: Bool = if case .folder = destination { true } else { false }
         for text in recognition.request.warnings(forOutputs: kinds.map(\.output)) { Output.show(.warning(text)) }
         let rules: [(isUnused: Bool, flag: String, need: String)] = [
-            (documents.stripExtension && !isFolder, "--strip-extension", "an output folder"),
+            (
+                documents.stripExtension && !isFolder && !OutputName(output.name).isArchive, "--strip-extension",
+                "an output folder"
+            ),
             (overwrite && destination == .stream, "--overwrite", "an output path"),
         ]
         for rule in rules where rule.isUnused {

@@ -22,11 +22,12 @@ package struct RunOutput: ParsableArguments {
     @Option(
         name: OptionNames.all("--format"), parsing: .singleValue,
         help: ArgumentHelp(
-            "Output formats: text (the default), markdown, hocr, alto, tsv, words, pdf (searchable), tables (CSV).",
+            "Output formats: text (the default), markdown, hocr, alto, tsv, words, pdf (searchable), tables (CSV); "
+                + "or one file for all sources: jsonl, csv, pages, opensearch, dolma, sqlite.",
             valueName: "text,…"))
     package var format: [String] = []
 
-    @Flag(help: "Write tables for Excel: add a byte order mark, and prefix text that looks like a formula with '.")
+    @Flag(help: "Write CSV for Excel: add a byte order mark, and prefix text that looks like a formula with '.")
     package var excel: Bool = false
 
     package init() {}
@@ -39,63 +40,84 @@ package struct RunOutput: ParsableArguments {
     package func validate() throws {
         if to != nil, output != nil { throw ValidationError("Specify either --to or --output.") }
         if name.isEmpty { throw ValidationError("The output must be a path, or - for standard output.") }
-        if try askedKinds().count > 1, isStream {
+        if try askedFormats().count > 1, isStream {
             throw ValidationError("Standard output can hold only one format; specify a folder: --to DIR.")
         }
     }
 
     /// The formats of `--format`, each once.
-    private func askedKinds() throws -> [TreeKind] {
+    private func askedFormats() throws -> [ExportFormat] {
         guard !format.isEmpty else { return [] }
-        var kinds: [TreeKind] = []
+        var formats: [ExportFormat] = []
         for name in format.joined(separator: ",").split(separator: ",") {
-            guard let kind = TreeKind(typed: String(name)) else {
-                throw ValidationError("unknown format '\(name)'; expected one of \(TreeKind.names).")
+            guard let format = ExportFormat(typed: String(name)) else {
+                throw ValidationError("unknown format '\(name)'; expected one of \(ExportFormat.names).")
             }
-            if !kinds.contains(kind) { kinds.append(kind) }
+            if !formats.contains(format) { formats.append(format) }
         }
-        if kinds.isEmpty { throw ValidationError("--format must be one of \(TreeKind.names).") }
-        return kinds
+        if formats.isEmpty { throw ValidationError("--format must be one of \(ExportFormat.names).") }
+        return formats
+    }
+
+    /// Those of the formats that are written as `export` writes them: as one file, or as an archive of documents.
+    func exports(_ formats: [ExportFormat], to destination: RunRequest.Destination, _ documents: DocumentFlags)
+        -> [ExportPlan]
+    {
+        let file: OutputName? = if case .file = destination { OutputName(name) } else { nil }
+        return formats.filter { $0.tree == nil || file?.isArchive == true }.map { format in
+            var plan = ExportPlan(format: format, path: nil)
+            plan.givenName = Array(
+                "results.\(format.rawValue)\([.jsonl, .csv, .sqlite].contains(format) ? "" : ".jsonl")".utf8)
+            (plan.isPacked, plan.isForExcel) = (format.tree != nil, excel)
+            (plan.stripsExtension, plan.omitsRunningHeads) = (documents.stripExtension, documents.omitRunningHeads)
+            plan.isCompressed = file?.isCompressed == true && format != .sqlite
+            if let warning = file?.warning(about: plan) { Output.show(.warning(HumanText.printable(warning))) }
+            return plan
+        }
     }
 
     /// Where the documents go, and their formats.
     ///
     /// - Parameter isOneFile: whether the sources are a single file.
-    func resolved(isOneFile: Bool) throws -> (destination: RunRequest.Destination, kinds: [TreeKind]) {
-        let asked: [TreeKind] = try askedKinds()
-        let kinds: [TreeKind] = asked.isEmpty ? [.text] : asked
-        if isStream { return (.stream, kinds) }
+    func resolved(isOneFile: Bool) throws -> (destination: RunRequest.Destination, formats: [ExportFormat]) {
+        let asked: [ExportFormat] = try askedFormats()
+        let formats: [ExportFormat] = asked.isEmpty ? [.text] : asked
+        if isStream { return (.stream, formats) }
         let path: [UInt8] = RawArguments.process.bytes(of: name)
         guard !SourceFeed.isRemote(path) else {
             throw OperationError.badUsage(
                 "the output must be a local path", hint: "use `node submit --sink` or `node export` for S3")
         }
         let status = FileStatus(path)
-        if name.hasSuffix("/") || status?.isFolder == true { return (.folder(path), kinds) }
-        let implied: TreeKind? = OutputName(name).kind
+        if name.hasSuffix("/") || status?.isFolder == true { return (.folder(path), formats) }
+        let implied: ExportFormat? = OutputName(name).fileFormat
+        let isOneOutput: Bool = formats.count == 1 && (isOneFile || formats[0].tree == nil)
         let isFile: Bool =
-            if output == nil { implied != nil && isOneFile && kinds.count == 1 } else {
-                implied != nil || status != nil || isOneFile && kinds.count == 1
+            if output == nil { implied != nil && isOneOutput } else {
+                implied != nil || status != nil || isOneOutput
             }
         guard isFile else {
             if status == nil, OutputName(name).lastExtension != nil {
                 Output.show(.warning("\(name) will be a folder"))
             }
-            return (.folder(path), kinds)
+            return (.folder(path), formats)
         }
-        guard kinds.count == 1 else {
+        guard formats.count == 1 else {
             throw OperationError.badUsage(
                 "the output file can hold only one format", hint: "specify a folder: --to DIR")
         }
-        if implied == nil, let ending = OutputName(name).lastExtension, ending != kinds[0].rawValue {
+        let format: ExportFormat = asked.first ?? implied ?? .text
+        // `exports` checks their names.
+        guard format.tree != nil, !OutputName(name).isArchive else { return (.file(path), [format]) }
+        if implied?.tree == nil, let ending = OutputName(name).lastExtension, ending != format.rawValue {
             Output.show(
                 .warning(
-                    "no format has the extension .\(ending), so \(name) will be \(kinds[0] == .text ? "plain text" : kinds[0].rawValue); "
-                        + "--format selects one of \(TreeKind.names)"))
+                    "\(implied == nil ? "no" : "another") format has the extension .\(ending), so \(name) will be \(format == .text ? "plain text" : format.rawValue); "
+                        + "--format selects one of \(ExportFormat.names)"))
         }
-        if asked.isEmpty, let warning = OutputName(name).warning(aboutOtherFormatThan: (implied ?? .text).rawValue) {
+        if asked.isEmpty, let warning = OutputName(name).warning(aboutOtherFormatThan: format.rawValue) {
             Output.show(.warning(warning))
         }
-        return (.file(path), asked.isEmpty ? [implied ?? .text] : asked)
+        return (.file(path), [format])
     }
 }
