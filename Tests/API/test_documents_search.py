@@ -230,7 +230,7 @@ class Search(DocumentTest):
 
 
 class EarlierRuns(unittest.TestCase):
-    def test_search_and_jobs_answer_from_runs_unless_a_node_is_down(self) -> None:
+    def test_search_answers_from_runs_unless_a_node_is_down(self) -> None:
         folder = scratch(self.addCleanup)
 
         def ocr(*arguments: str, status: int = 0) -> str:
@@ -244,11 +244,8 @@ class EarlierRuns(unittest.TestCase):
             ocr("run", f"{word}.png", "--to", word, "--workers", "1")
         self.assertRegex(ocr("search", "register"), r"anchor.png: .*\n.*barrel.png: ")
         ocr("search", "cargo", status=1)
-        self.assertEqual(json.loads(ocr("jobs", "--json"))["source"], f"{folder}/barrel.png")
         shutil.rmtree(folder / "barrel")
         ocr("search", "barrel", status=1)
-        for arguments in ["search", "anchor"], ["jobs"]:
-            ocr(*arguments, "--data-dir", "other", status=69)
+        ocr("search", "anchor", "--data-dir", "other", status=69)
         Node(folder, self.addCleanup).kill()
-        for arguments in ["search", "anchor"], ["jobs"]:
-            ocr(*arguments, status=69)
+        ocr("search", "anchor", status=69)

@@ -56,7 +56,7 @@ struct RunDirectory {
         if isScratch { scratch?.handOver() }
         guard let pointer else { return }
         Self.write(String(directory.suffix(Self.nameLength)), to: pointer)
-        // Without the file, `search` and `jobs` only say that there is no node.
+        // Without the file, `search` only says that there is no node.
         try? AtomicFile.replace(
             directory + "/output", with: pointer.dropLast(Self.stateFile.count), synchronises: false)
     }

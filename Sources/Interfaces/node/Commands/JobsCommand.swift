@@ -60,9 +60,7 @@ package struct JobsCommand: AsyncParsableCommand {
             let query = JobQuery(
                 batch: batch, state: damaged ? .damaged : outcome.flatMap(JobQuery.State.init), below: below,
                 limit: limit.map { Int(clamping: $0) })
-            try await client.context().withNodeOrLatestRun(isNamed: client.dataDir != nil) {
-                try await $0.format(query, as: json ? .json : .text) { Output.result($0) }
-            }
+            try await client.withNode { try await $0.format(query, as: json ? .json : .text) { Output.result($0) } }
             return 0
         }
     }
