@@ -191,6 +191,18 @@ class ReaderTest(unittest.TestCase):
         self.assertEqual(max(jpeg_size(of_job)), 256)
         self.assertEqual(of_job, of_test)
 
+    def test_a_self_contained_pdf_has_the_words_that_were_kept(self) -> None:
+        self.answer = "\n".join(" ".join(row) for row in ROWS)
+        node = Node(self.folder / "node", self.addCleanup, self.endpoint)
+        scan = self.folder / "scan.png"
+        scan.write_bytes(DOUBTFUL.read_bytes())
+        node.run("submit", scan, "--batch", "b", "--reader", "r", "--outputs", "pdf")
+        node.run("wait", "--batch", "b")
+        scan.unlink()
+        job = json.loads(node.run("export", "--batch", "b"))["job"]
+        stored = node.call("GET", f"/v1/jobs/{job}/document", params={"format": "pdf"}).content
+        self.assertCountEqual(tool("pdftotext", "-", "-", given=stored).decode().split(), self.answer.split())
+
     def test_a_file_that_is_no_image_is_named_and_not_sent(self) -> None:
         (self.folder / "notes.png").write_text("no image")
         for name in ("notes.png", "missing.png"):

@@ -36,7 +36,7 @@ extension JobResult {
     /// The lines of `PageLayer`. Nil if the result has a self-contained PDF instead, which needs no original.
     package var textLayers: [UInt8]? { output(.pdfLayer) ?? (output(.pdf) == nil ? written(as: .pdfLayer) : nil) }
 
-    /// Writes the outputs that were asked for again, after a page has changed. A self-contained PDF stays as it is.
+    /// Writes the outputs that were asked for again, after a page has changed. A self-contained PDF needs its file.
     package mutating func rewriteOutputs() {
         for index in outputs.indices {
             guard let format = PageFormat(rawValue: outputs[index].kind.rawValue) else { continue }

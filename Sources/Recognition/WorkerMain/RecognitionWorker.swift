@@ -62,6 +62,7 @@ package struct RecognitionWorker: WorkerRecogniser {
     package mutating func recognise(
         image: UnsafeRawBufferPointer, request: WorkerRequest
     ) throws(Failure) -> StoredResult {
+        guard request.revisedResult.isEmpty else { return try revise(image, request) }
         guard engine.isFast else { return try read(image, request) }
         let use: EngineUse = FastEngine.isVerified(with: request.profile) ? request.engine : .library
         FastEngine.use(use != .library)
@@ -111,6 +112,21 @@ package struct RecognitionWorker: WorkerRecogniser {
             milliseconds: Int(clamping: (ContinuousClock.now - started).nanoseconds / 1_000_000),
             filePageCount: recognition.pages.count < recognition.pageCount ? recognition.pageCount : nil,
             outputs: recognition.outputs, candidates: recognition.candidates)
+        return try stored(result)
+    }
+
+    private func revise(_ image: UnsafeRawBufferPointer, _ request: WorkerRequest) throws(Failure) -> StoredResult {
+        guard var result = try? ResultCodec.decode(request.revisedResult) else {
+            throw Failure(.workerProtocol, "the result of the fallback engine is malformed")
+        }
+        if result.fallbackPageCount > 0 {
+            try result.rewritePDF(
+                from: image, firstPage: request.pages.firstPage, limits: RecognitionLimits(request.limits))
+        }
+        return try stored(result)
+    }
+
+    private func stored(_ result: JobResult) throws(Failure) -> StoredResult {
         do throws(ResultCodecError) {
             return try ResultCodec.encode(result)
         } catch {

@@ -43,7 +43,8 @@ extension Frame {
         var longestPayload: UInt32 {
             switch self {
             case .hello, .ready, .languages, .engineDiffers: Frame.smallByteCount
-            case .job, .document: Frame.largeByteCount
+            case .job: Frame.largeByteCount + UInt32(Limits.resultByteCount)
+            case .document: Frame.largeByteCount
             case .page, .pageCount: 4
             case .picture: UInt32(Limits.pagePictureByteCount) + 4
             case .result: UInt32(Limits.resultByteCount) + 16

@@ -60,14 +60,15 @@ extension Slot {
             return .neverBegan
         }
         let answer = withExtendedLifetime(source) {
-            awaitAnswer(
+            let first = awaitAnswer(
                 worker, of: assignment, read: request.engine, image: descriptor, hasChanged: hasChanged, clock: clock)
+            guard assignment.profile.reader != nil, case .answered(let outcome) = first else { return first }
+            return complete(outcome, of: assignment, request, image: descriptor, on: worker)
         }
         switch answer {
         case .answered(let outcome):
             worker.jobs += 1
-            let whole = assignment.profile.reader == nil ? outcome : callbacks.complete(assignment, outcome)
-            finish(assignment, whole, began: began)
+            finish(assignment, outcome, began: began)
             return .survived
         case .died(let failure, let page):
             callbacks.onEvent(.died(slot: index, pid: worker.pid, job: assignment.key, failure: failure))
@@ -92,6 +93,27 @@ extension Slot {
         case refused(Failure)
         /// Cut off by a stop or an interruption.
         case givenBack
+    }
+
+    /// Lets the fallback engine read. A self-contained PDF is then made again by the worker, which alone parses the file.
+    private func complete(
+        _ first: WorkOutcome, of assignment: Assignment, _ given: WorkerRequest, image: CInt, on worker: WorkerChild
+    ) -> Answer {
+        let whole = callbacks.complete(assignment, first)
+        guard assignment.profile.outputs.contains(.pdf), whole != first else { return .answered(whole) }
+        var (request, pageCount): (WorkerRequest, Int?) = (given, nil)
+        switch whole {
+        case .recognised(let result): request.revisedResult = result.body
+        case .recognisedFirstPart(let result, let count): (request.revisedResult, pageCount) = (result.body, count)
+        case .failed, .returned: return .answered(whole)
+        }
+        // A worker that is gone shows as its end.
+        _ = worker.send(
+            .job(request), descriptor: image, by: MonotonicClock.deadline(after: configuration.hardDeadline))
+        let clock = PageClock(configuration, pid: worker.pid)
+        let answer = awaitAnswer(worker, of: assignment, read: .fast, image: image, hasChanged: false, clock: clock)
+        guard let pageCount, case .answered(.recognised(let result)) = answer else { return answer }
+        return .answered(.recognisedFirstPart(result, pageCount: pageCount))
     }
 
     /// Returns with the worker idle (`answered`) or buried.

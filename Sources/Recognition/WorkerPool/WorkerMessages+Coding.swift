@@ -140,6 +140,7 @@ extension WorkerRequest {
             writer.integer(page.failure.code.rawValue)
             writer.string(page.failure.detail)
         }
+        writer.bytes += revisedResult
     }
 
     init?(from reader: inout ByteReader) {
@@ -163,6 +164,6 @@ extension WorkerRequest {
             key: JobKey(Bits128(high: high, low: low)), language: language, profile: profile,
             pages: first == 0 ? .all : .pages(first: Int(first), last: Int(last)), limits: limits,
             engine: engine, isRepeated: isRepeated, lostPages: lostPages, pictureSidePixels: Int(pictureSide))
-        self.step = AssemblyStep(rawValue: step)
+        (self.step, revisedResult) = (AssemblyStep(rawValue: step), Array(reader.rest()))
     }
 }

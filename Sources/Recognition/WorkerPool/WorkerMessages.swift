@@ -129,6 +129,9 @@ package struct WorkerRequest: Hashable, Sendable {
     package var fileVersion: [Int64]?
     /// Set where the worker puts a PDF together.
     package var step: AssemblyStep?
+    /// The job's encoded result after a fallback engine, whose self-contained PDF is to get the new words. Empty for a
+    /// job that is to be recognised.
+    package var revisedResult: [UInt8] = []
 
     package init(
         key: JobKey, language: String, profile: Profile, pages: PageRange, limits: ImageLimits,

@@ -34,11 +34,29 @@ struct OutputCollector {
     /// - Parameter document: makes the self-contained PDF, of at most so many bytes.
     func finish(document: (Int) throws(Failure) -> [UInt8]) throws(Failure) -> [OutputBody] {
         var bytes: [Profile.Output: [UInt8]] = bytes
-        if kinds.contains(.pdf) {
-            // The others are stored at less than a quarter of their size, and the text as it is.
-            let others: Int = bytes.values.reduce(0) { $0 + $1.count } / 4 + Limits.resultByteCount / 16
-            bytes[.pdf] = try document(Limits.resultByteCount - others)
-        }
+        if kinds.contains(.pdf) { bytes[.pdf] = try document(Self.pdfByteLimit(beside: bytes.values)) }
         return kinds.map { OutputBody(kind: $0, bytes: bytes[$0] ?? []) }
+    }
+
+    /// The other outputs are stored at less than a quarter of their size, and the text as it is.
+    fileprivate static func pdfByteLimit(beside others: some Sequence<[UInt8]>) -> Int {
+        Limits.resultByteCount - others.reduce(0) { $0 + $1.count } / 4 - Limits.resultByteCount / 16
+    }
+}
+
+extension JobResult {
+    /// Makes the self-contained PDF again from the file, with the words that the pages have now.
+    ///
+    /// - Parameter firstPage: of this result in the file, from 1.
+    package mutating func rewritePDF(from file: UnsafeRawBufferPointer, firstPage: Int, limits: RecognitionLimits)
+        throws(Failure)
+    {
+        let layers = pages.compactMap { $0.stored?.textLayer }
+        guard let index = outputs.firstIndex(where: { $0.kind == .pdf }), layers.count == pages.count else { return }
+        let byteLimit = OutputCollector.pdfByteLimit(beside: outputs.filter { $0.kind != .pdf }.map(\.bytes))
+        outputs[index].bytes = try SearchablePDF.selfContained(
+            file, pages: firstPage...firstPage + pages.count - 1, layers, index: nil, limits: limits,
+            byteLimit: byteLimit
+        ).bytes
     }
 }
