@@ -4,18 +4,16 @@
 
 #include <cmath>
 
+#include "measures.h"
+
 using namespace ocr;
 
 namespace {
 
-// Between rules, columns of digits leave narrow gutters inside a cell.
-constexpr double least_gutter = 0.9, least_ruled_gutter = 1.8;
 // Of the rows, so many may cross a gutter: headers and overlong entries.
 constexpr double crossing_share = 0.1;
 // Rules closer together are one double rule.
 constexpr double narrowest_column = 1.2;
-// A rule separates columns if it runs along this share of the rows.
-constexpr double least_rule_share = 0.25;
 
 Area extent_of(const std::vector<Row> &rows) {
     Area extent = rows[0].phrases[0];
@@ -33,7 +31,7 @@ std::vector<Separator> drawn_separators(const Area &extent, const Ink &ink) {
         const double top = std::max(rule.begin, extent.top), bottom = std::min(rule.end, extent.bottom), x = rule.at((top + bottom) / 2);
         if (bottom - top < ink.size || x < extent.left || x > extent.right) continue;
         // The slope of a short part says little about the rest.
-        parts.emplace_back(2 * rule.length() > extent.height() ? rule : Rule{top, bottom, x, x}, bottom - top);
+        parts.emplace_back(rule.length() > most * extent.height() ? rule : Rule{top, bottom, x, x}, bottom - top);
     }
     std::sort(parts.begin(), parts.end(), [&](const auto &a, const auto &b) { return a.first.at(y) < b.first.at(y); });
     std::vector<Separator> separators;
@@ -41,7 +39,7 @@ std::vector<Separator> drawn_separators(const Area &extent, const Ink &ink) {
         double length = 0;
         for (; end != parts.end() && end->first.at(y) - first->first.at(y) < narrowest_column * ink.size; ++end) length += end->second;
         const auto longest = std::max_element(first, end, [](const auto &a, const auto &b) { return a.second < b.second; });
-        if (length >= least_rule_share * extent.height()) separators.push_back({longest->first, true});
+        if (length >= few * extent.height()) separators.push_back({longest->first, true});
     }
     return separators;
 }
@@ -50,7 +48,7 @@ std::vector<Separator> drawn_separators(const Area &extent, const Ink &ink) {
 std::vector<int> coverage_of(const std::vector<Row> &rows, const Area &extent, double step) {
     std::vector<int> coverage(static_cast<size_t>(extent.width() / step) + 1);
     for (const Row &row : rows) {
-        if (row.phrases.size() < 2) continue;
+        if (row.phrases.size() <= 1) continue;
         for (const Phrase &phrase : row.phrases) {
             const auto last = static_cast<size_t>((phrase.right - extent.left) / step);
             for (auto index = static_cast<size_t>((phrase.left - extent.left) / step); index <= last; index++) coverage[index] += 1;
@@ -83,7 +81,8 @@ std::vector<Separator> ocr::separators_of(const std::vector<Row> &rows, const In
     const std::vector<int> coverage = coverage_of(rows, extent, step);
     const auto split_count = std::count_if(rows.begin(), rows.end(), [](const Row &row) { return row.phrases.size() > 1; });
     const int allowed = static_cast<int>(crossing_share * static_cast<double>(split_count) + 0.4);
-    const int least_width = static_cast<int>((separators.size() >= 2 ? least_ruled_gutter : least_gutter) * ink.size / step);
+    // Between rules, columns of digits leave narrow gutters inside a cell.
+    const int least_width = static_cast<int>((separators.size() > 1 ? 2 * least_gutter : least_gutter) * ink.size / step);
     // Gutters are sought between the rules, so that a rule's own gutter does not count again.
     std::vector<int> bounds{0}, places;
     const int count = static_cast<int>(coverage.size());
@@ -122,8 +121,8 @@ std::vector<Phrase> ocr::cells_of(const Row &row, const std::vector<Separator> &
         return static_cast<size_t>(std::count_if(separators.begin(), separators.end(), [&](const Separator &one) { return one.line.at(row.middle) < x; }));
     };
     const auto is_rule_fragment = [&](const Piece &piece) {
-        return piece.width() < 0.3 * size && std::any_of(separators.begin(), separators.end(), [&](const Separator &one) {
-            return one.is_drawn && std::fabs(one.line.at(row.middle) - piece.middle().x) < 0.2 * size;
+        return piece.width() < thickest_rule * size && std::any_of(separators.begin(), separators.end(), [&](const Separator &one) {
+            return one.is_drawn && std::fabs(one.line.at(row.middle) - piece.middle().x) < rule_margin * size;
         });
     };
     for (const Phrase &phrase : row.phrases) {
@@ -132,10 +131,9 @@ std::vector<Phrase> ocr::cells_of(const Row &row, const std::vector<Separator> &
         for (const Piece &piece : phrase.pieces) {
             if (is_rule_fragment(piece)) continue;
             const size_t column = column_at(piece.middle().x);
-            if (parts.empty() || (column > column_at(parts.back().pieces.back().middle().x)
-                    && piece.left - parts.back().right > (separators[column - 1].is_drawn ? 0.2 : 0.7) * size)) {
-                parts.emplace_back();
-            }
+            const bool enters_column = !parts.empty() && column > column_at(parts.back().pieces.back().middle().x);
+            const double least_space = (column > 0 && separators[column - 1].is_drawn ? rule_margin : widest_space) * size;
+            if (parts.empty() || (enters_column && piece.left - parts.back().right > least_space)) parts.emplace_back();
             parts.back().add(piece);
         }
         for (const Phrase &part : parts) {

@@ -11,10 +11,10 @@ using namespace ocr;
 
 namespace {
 
+// Pixels each way in a cell of the small copy.
 constexpr int reduction = 8;
-// The closing spans this share of the page's longer side.
-constexpr int closing_share = 50;
-constexpr int least_closing = 5;
+// The closing spans this share of the page's longer side, and at least so many cells.
+constexpr int closing_share = 50, least_closing = 5;
 // Darker paper is not brightened further: its noise would become ink.
 constexpr float darkest_paper = 100;
 // Grey levels: a darker ground may carry light letters, which lean their cells by at least so much.
@@ -24,7 +24,7 @@ constexpr int darkest_light_ground = 128, least_leaning = 20;
 constexpr int even_span = 32, ground_tolerance = 12;
 // In cells: wider than the strokes of a headline.
 constexpr int banner_reach = 9;
-// About three words.
+// Cells with light letters that count: about three words.
 constexpr int least_light_cells = 80;
 
 // Leptonica keeps the first pixel of a row in the highest byte of a word.

@@ -3,33 +3,48 @@
 #include "layout/ink.h"
 
 #include <cmath>
-#include <numeric>
+
+#include "measures.h"
 
 using namespace ocr;
 
 namespace {
 
+// Fewer letters show no size.
 constexpr size_t least_letter_count = 12;
 // Halftones and noise beyond this make the analysis too slow to be worth it.
 constexpr size_t piece_limit = 150'000;
 // Letters that vote on direction and skew.
 constexpr size_t voter_limit = 1'200;
+// Of those votes. A level page is more likely, and its tables have close neighbours above and below too.
 constexpr double sideways_share = 0.6;
+// Degrees. `--deskew` corrects more.
 constexpr double skew_limit_degrees = 6;
-// Paper grain on a flattened page is lighter than this.
+// A grey level. Paper grain on a flattened page is lighter.
 constexpr int lightest_ink = 215;
-constexpr double least_vertical_rule = 3.5, least_horizontal_rule = 5, thickest_rule = 0.35;
-// Long rules may be twice as thick.
-constexpr double long_rule = 12;
-// Of the length of a rule, so much has ink, and so much has paper next to it on one side. Stems that line up have less.
-constexpr double least_inked_share = 0.92, least_clear_share = 0.7;
-// Parts of one broken rule are at most this far apart along it, and across it.
-constexpr double rule_gap = 3, rule_offset = 0.35;
-// Strokes are at least this long and at most this thick, a horizontal one twice. A part of a vertical one has this length.
+// Letters of the body are no larger than this share of the page, or than so many pixels.
+constexpr int largest_body_share = 30, largest_body_letter = 60;
+// Their longer side is less than so many times the shorter, and between these multiples of the usual one.
+constexpr double letter_slenderness = 3, smallest_typical = 0.6, largest_typical = 2;
+// Pixels. From these heights of capitals, rules are sought in a copy of half and of a quarter the size, which is faster.
+constexpr double half_copy_size = 20, quarter_copy_size = 48;
+// Smaller pieces are dust, and wider ones are frames or pictures.
+constexpr double smallest_piece = 0.09, widest_piece = 14;
+// Shorter lines may be the serifs of a word, or a dash.
+constexpr double least_horizontal_rule = 5;
+// A thin line of this length is a rule, even if it bends away from a straight one.
+constexpr double surest_rule = 36;
+// Of the length of a rule, so much has ink, and so much paper on one side and on both. Stems that line up have less.
+constexpr double inked_share = 0.92, clear_side_share = 0.7, clear_share = 0.6;
+// Parts of one broken rule are at most this far apart.
+constexpr double rule_gap = 3;
+// Strokes are longer than letters that touch, and at most this thick, a horizontal one twice. A part of this length is straight.
 constexpr double least_stroke = 8, thickest_stroke = 0.6, stroke_part = 4;
-constexpr double least_solid_share = 0.98;
+// Of their length, so much is black.
+constexpr double solid_share = 0.98;
 
 int threshold_of(Pix *grey) {
+    if (pixGetDepth(grey) == 1) return 0;
     int threshold = 0;
     // An odd step, because dithering patterns are even.
     const int step = 5;
@@ -59,36 +74,24 @@ std::vector<Rectangle> typical_letters(const std::vector<Rectangle> &boxes, int 
     std::vector<int> sizes;
     for (const Rectangle &box : boxes) {
         const int side = longer_side(box);
-        if (side >= 5 && side <= std::max(page_side / 30, 60) && side < 3 * shorter_side(box)) sizes.push_back(side);
+        const bool has_body_size = side >= least_letter && side <= std::max(page_side / largest_body_share, largest_body_letter);
+        if (has_body_size && side < letter_slenderness * shorter_side(box)) sizes.push_back(side);
     }
     const double size = weighted_size(std::move(sizes), 2, 0.4);
     std::vector<Rectangle> letters;
     for (const Rectangle &box : boxes) {
-        if (longer_side(box) > 0.6 * size && longer_side(box) < 2 * size && shorter_side(box) > 0.25 * size) letters.push_back(box);
+        const bool has_typical_size = longer_side(box) > smallest_typical * size && longer_side(box) < largest_typical * size;
+        if (has_typical_size && shorter_side(box) > few * size) letters.push_back(box);
     }
     return letters;
 }
 
-// Letters are closest to their neighbours along the line. `letters` are sorted by their top edge.
 bool is_sideways(const std::vector<Rectangle> &letters) {
-    int vertical = 0, votes = 0;
+    std::vector<Axis> votes;
     for (size_t index = 0; index < letters.size(); index += letters.size() / voter_limit + 1) {
-        const Rectangle &letter = letters[index];
-        const int reach = longer_side(letter);
-        int nearest = reach;
-        bool is_vertical = false;
-        auto other = std::lower_bound(letters.begin(), letters.end(), letter.top - 2 * reach, [](const Rectangle &box, int top) { return box.top < top; });
-        for (; other != letters.end() && other->top < letter.bottom + reach; ++other) {
-            const int across = std::max(other->left - letter.right, letter.left - other->right);
-            const int down = std::max(other->top - letter.bottom, letter.top - other->bottom);
-            if (&*other == &letter || std::min(across, down) >= 0 || std::max(across, down) >= nearest) continue;
-            nearest = std::max(across, down);
-            is_vertical = down > across;
-        }
-        votes += nearest < reach ? 1 : 0;
-        vertical += nearest < reach && is_vertical ? 1 : 0;
+        if (const Axis axis = axis_of(letters[index], letters); axis != Axis::none) votes.push_back(axis);
     }
-    return vertical > sideways_share * votes;
+    return std::count(votes.begin(), votes.end(), Axis::vertical) > sideways_share * votes.size();
 }
 
 // The direction in which the upper and lower edges of letters line up best.
@@ -126,7 +129,7 @@ Rule fitted(Pix *pixels, const Rectangle &box, int factor, bool is_vertical, con
     for (int y = 0; y < box.height(); y++) {
         for (int x = 0; x < box.width(); x++) {
             if (!GET_DATA_BIT(row_of(pixels, y), x)) continue;
-            const int half = is_vertical ? 2 * y >= box.height() : 2 * x >= box.width();
+            const int half = is_vertical ? 2 * y / box.height() : 2 * x / box.width();
             sums[half] = {sums[half].x + box.left + x + 0.5, sums[half].y + box.top + y + 0.5};
             counts[half] += 1;
         }
@@ -143,7 +146,7 @@ Rule fitted(Pix *pixels, const Rectangle &box, int factor, bool is_vertical, con
 
 // Whether a line of a thickness in pixels is drawn as such, and is no chance alignment of letters or hatching.
 bool is_drawn(const Rule &rule, double thickness, bool is_vertical, Pix *faint, const Ink &ink) {
-    const int core = static_cast<int>(thickness / 2 + 1), flank = core + std::max(static_cast<int>(0.2 * ink.size), 2);
+    const int core = static_cast<int>(thickness / 2 + 1), flank = core + std::max(static_cast<int>(rule_margin * ink.size), 2);
     const auto has_ink = [&](Pix *pix, Point middle, int from, int to) {
         for (int offset = from; offset <= to; offset++) {
             const int x = static_cast<int>(middle.x) + (is_vertical ? offset : 0), y = static_cast<int>(middle.y) + (is_vertical ? 0 : offset);
@@ -151,8 +154,7 @@ bool is_drawn(const Rule &rule, double thickness, bool is_vertical, Pix *faint, 
         }
         return false;
     };
-    // A long rule may bend away from its line.
-    if (rule.length() > 3 * long_rule * ink.size && thickness < thickest_rule * ink.size / 2) return true;
+    if (rule.length() > surest_rule * ink.size && thickness < thickest_rule * ink.size / 2) return true;
     double inked = 0, clear[2] = {};
     for (double along = rule.begin; along < rule.end; along++) {
         const Point middle = ink.on_page(is_vertical ? Point{rule.at(along), along} : Point{along, rule.at(along)});
@@ -160,8 +162,9 @@ bool is_drawn(const Rule &rule, double thickness, bool is_vertical, Pix *faint, 
         clear[0] += !has_ink(ink.black.get(), middle, -flank, -core - 1);
         clear[1] += !has_ink(ink.black.get(), middle, core + 1, flank);
     }
-    return inked >= least_inked_share * rule.length() && std::max(clear[0], clear[1]) >= least_clear_share * rule.length()
-        && clear[0] + clear[1] >= 1.2 * rule.length();
+    const bool has_clear_side = std::max(clear[0], clear[1]) >= clear_side_share * rule.length();
+    const bool is_clear = has_clear_side && (clear[0] + clear[1]) / 2 >= clear_share * rule.length();
+    return is_clear && inked >= inked_share * rule.length();
 }
 
 std::vector<Rule> merged(std::vector<Rule> parts, double size) {
@@ -170,7 +173,7 @@ std::vector<Rule> merged(std::vector<Rule> parts, double size) {
     for (const Rule &part : parts) {
         const auto continued = std::find_if(rules.begin(), rules.end(), [&](const Rule &rule) {
             return part.begin - rule.end < rule_gap * size
-                && std::fabs(rule.at(std::min(part.begin, rule.end)) - part.at_begin) < rule_offset * size;
+                && std::fabs(rule.at(std::min(part.begin, rule.end)) - part.at_begin) < level_tolerance * size;
         });
         if (continued == rules.end()) {
             rules.push_back(part);
@@ -192,7 +195,7 @@ bool is_solid(Pix *pixels, const Rectangle &box, int factor, bool is_vertical, c
             if (GET_DATA_BIT(row_of(black.get(), y), x)) inked[is_vertical ? y : x] = true;
         }
     }
-    return static_cast<double>(std::count(inked.begin(), inked.end(), true)) >= least_solid_share * static_cast<double>(inked.size());
+    return std::count(inked.begin(), inked.end(), true) >= solid_share * inked.size();
 }
 
 void add_vertical_stroke(Pix *pixels, const Rectangle &box, int factor, Ink &ink) {
@@ -209,10 +212,10 @@ void add_vertical_stroke(Pix *pixels, const Rectangle &box, int factor, Ink &ink
 // Adds the strokes to `ink`.
 std::vector<Rule> rules_in(Pix *faint, Pix *small, int factor, bool is_vertical, Ink &ink, Pix *mask) {
     const double size = ink.size / factor;
-    const int length = static_cast<int>((is_vertical ? least_vertical_rule : least_horizontal_rule) * size);
+    const int length = static_cast<int>((is_vertical ? highest_letter : least_horizontal_rule) * size);
     const auto sheared = [&](Pix *pix, double sign) {
         const auto radians = static_cast<float>(sign * std::asin(ink.along.y));
-        if (std::fabs(radians) * length < 0.5) return owned(pixClone(pix));
+        if (std::lround(radians * length) == 0) return owned(pixClone(pix));
         return owned((is_vertical ? pixHShearCenter : pixVShearCenter)(nullptr, pix, radians, L_BRING_IN_WHITE));
     };
     // Widening bridges dropouts, and lets a rule that is not quite straight contain a straight run.
@@ -232,9 +235,10 @@ std::vector<Rule> rules_in(Pix *faint, Pix *small, int factor, bool is_vertical,
         pixCountPixels(pixels.get(), &count, nullptr);
         const int extent = is_vertical ? down : across;
         const double thickness = std::max(static_cast<double>(count) / extent - (width - 1), 1.0);
-        const bool is_thin = thickness <= (extent > long_rule * size ? 2 : 1) * thickest_rule * size;
-        const bool may_be_stroke = extent >= least_stroke * size && thickness <= (is_vertical ? 1 : 2) * thickest_stroke * size;
-        if (2 * extent < length || !(is_thin || may_be_stroke)) continue;
+        // Long rules may be twice as thick.
+        const bool is_thin = thickness <= (extent > longest_word * size ? 2 * thickest_rule : thickest_rule) * size;
+        const bool may_be_stroke = extent >= least_stroke * size && thickness <= (is_vertical ? thickest_stroke : 2 * thickest_stroke) * size;
+        if (extent < most * length || !(is_thin || may_be_stroke)) continue;
         const Rectangle box{x, y, x + across, y + down};
         const Rule rule = fitted(pixels.get(), box, factor, is_vertical, ink);
         if (rule.length() < 1) continue;
@@ -252,8 +256,14 @@ std::vector<Rule> rules_in(Pix *faint, Pix *small, int factor, bool is_vertical,
     return merged(std::move(parts), ink.size);
 }
 
+int copy_factor(double size) {
+    if (size < half_copy_size) return 1;
+    if (size < quarter_copy_size) return 2;
+    return 4;
+}
+
 void find_rules(Pix *faint, Ink &ink) {
-    const int factor = ink.size >= 48 ? 4 : ink.size >= 20 ? 2 : 1;
+    const int factor = copy_factor(ink.size);
     const PixOwner small = owned(factor == 1 ? pixClone(faint) : pixReduceRankBinaryCascade(faint, 1, factor == 4 ? 1 : 0, 0, 0));
     const PixOwner mask = owned(pixCreateTemplate(small.get()));
     ink.vertical_rules = rules_in(faint, small.get(), factor, true, ink, mask.get());
@@ -267,13 +277,13 @@ void find_rules(Pix *faint, Ink &ink) {
 void add_pieces(const std::vector<Rectangle> &boxes, Ink &ink) {
     for (const Rectangle &box : boxes) {
         const double width = box.width(), height = box.height();
-        if (std::max(width, height) < 0.09 * ink.size) continue;
+        if (std::max(width, height) < smallest_piece * ink.size) continue;
         const Point middle = ink.level(box.middle());
         const Area area{middle.x - width / 2, middle.y - height / 2, middle.x + width / 2, middle.y + height / 2};
-        if (height > 3.5 * ink.size || width > 14 * ink.size) {
+        if (height > highest_letter * ink.size || width > widest_piece * ink.size) {
             ink.large_pieces.push_back(area);
         } else {
-            ink.pieces.push_back({area, box, height < 0.42 * ink.size});
+            ink.pieces.push_back({area, box, height < lowest_letter * ink.size});
         }
     }
 }
@@ -288,14 +298,31 @@ std::vector<Rectangle> ocr::components(Pix *black) {
     for (int index = 0; index < boxaGetCount(found); index++) {
         int x = 0, y = 0, width = 0, height = 0;
         boxaGetBoxGeometry(found, index, &x, &y, &width, &height);
-        if (width + height > 2) boxes.push_back({x, y, x + width, y + height});
+        if (width * height > 1) boxes.push_back({x, y, x + width, y + height});
     }
     return boxes;
 }
 
+Axis ocr::axis_of(const Rectangle &letter, const std::vector<Rectangle> &letters) {
+    const int reach = longer_side(letter);
+    int nearest = reach;
+    Axis axis = Axis::none;
+    const auto is_above = [](const Rectangle &box, int top) { return box.top < top; };
+    auto other = std::lower_bound(letters.begin(), letters.end(), letter.top - 2 * reach, is_above);
+    for (; other != letters.end() && other->top < letter.bottom + reach; ++other) {
+        const int across = std::max(other->left - letter.right, letter.left - other->right);
+        const int down = std::max(other->top - letter.bottom, letter.top - other->bottom);
+        const bool is_itself = other->left == letter.left && other->top == letter.top;
+        if (is_itself || std::min(across, down) >= 0 || std::max(across, down) >= nearest) continue;
+        nearest = std::max(across, down);
+        axis = down > across ? Axis::vertical : Axis::horizontal;
+    }
+    return axis;
+}
+
 Ink ocr::ink_of(Pix *flat) {
     Ink ink;
-    const int threshold = pixGetDepth(flat) == 1 ? 0 : threshold_of(flat);
+    const int threshold = threshold_of(flat);
     const int page_side = std::max(pixGetWidth(flat), pixGetHeight(flat));
     ink.black = darker_than(flat, threshold);
     std::vector<Rectangle> boxes = components(ink.black.get());
@@ -304,7 +331,7 @@ Ink ocr::ink_of(Pix *flat) {
     ink.is_sideways = is_sideways(letters);
     std::vector<int> heights;
     for (const Rectangle &letter : letters) heights.push_back(ink.is_sideways ? letter.width() : letter.height());
-    ink.size = std::max(weighted_size(std::move(heights), 1, 0.72), 5.0);
+    ink.size = std::max<double>(weighted_size(std::move(heights), 1, 0.72), least_letter);
     if (!ink.is_sideways) {
         ink.along = line_direction(letters, ink.size, page_side);
         // Rules are often thinner, and therefore lighter, than letters.

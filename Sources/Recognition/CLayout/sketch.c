@@ -13,10 +13,14 @@ struct ocr_sketch {
     int reduction;
 };
 
-enum {
-    // Longer side of a sketch: print of 10 points on A4 is about 10 pixels high then.
-    SKETCH_SIDE = 1400,
-};
+// Pixels of the longer side of a sketch: print of 10 points on A4 is about 10 pixels high then.
+static const int sketch_side = 1400;
+// The grey level below which a pixel is ink. Strokes are greyer where several pixels became one.
+static const int lightest_ink = 170, lightest_reduced_ink = 190;
+// Per cent of the width on each side in which no gutter is sought.
+static const int outer_percent = 35;
+// An average column of pixels has at least so many times the ink of a gutter.
+static const int gutter_contrast = 5;
 
 static int longer_side(PIX *pix) {
     const int width = pixGetWidth(pix), height = pixGetHeight(pix);
@@ -66,12 +70,11 @@ ocr_image *ocr_image_straightened(ocr_image *image, float degrees) {
 ocr_sketch *ocr_sketch_create(const ocr_image *image) {
     ocr_sketch *sketch = calloc(1, sizeof *sketch);
     if (sketch == NULL) return NULL;
-    PIX *grey = reduced_grey((PIX *)image, SKETCH_SIDE, &sketch->reduction);
+    PIX *grey = reduced_grey((PIX *)image, sketch_side, &sketch->reduction);
     if (grey != NULL) {
         // Paper that is dark at an edge would hide the lines there. Too small an image has no background to speak of.
         PIX *even = pixBackgroundNormSimple(grey, NULL, NULL);
-        // Strokes are greyer where several pixels became one.
-        sketch->pix = pixThresholdToBinary(even != NULL ? even : grey, sketch->reduction > 1 ? 190 : 170);
+        sketch->pix = pixThresholdToBinary(even != NULL ? even : grey, sketch->reduction > 1 ? lightest_reduced_ink : lightest_ink);
         pixDestroy(&even);
         pixDestroy(&grey);
     }
@@ -110,15 +113,15 @@ int ocr_sketch_gutter(const ocr_sketch *sketch) {
     }
     int best = 0;
     long long least = -1;
-    for (int x = width * 35 / 100 + reach; x + reach < width * 65 / 100; x++) {
+    for (int x = width * outer_percent / 100 + reach; x + reach < width * (100 - outer_percent) / 100; x++) {
         long long count = 0;
         for (int near = x - reach; near <= x + reach; near++) count += starts[near];
-        if (least < 0 || count < least || (count == least && abs(2 * x - width) < abs(2 * best - width))) {
+        if (least < 0 || count < least || (count == least && abs(x - width / 2) < abs(best - width / 2))) {
             best = x;
             least = count;
         }
     }
     free(starts);
-    // At most a fifth of what an average column has.
-    return least >= 0 && 5 * least * width <= sum * (2 * reach + 1) ? best * sketch->reduction : 0;
+    const int window = 2 * reach + 1;
+    return least >= 0 && gutter_contrast * least * width <= sum * window ? best * sketch->reduction : 0;
 }

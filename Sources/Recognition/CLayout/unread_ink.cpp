@@ -7,17 +7,28 @@
 #include <cmath>
 #include <vector>
 
-#include "layout/ink.h"
+#include "layout/rows.h"
+#include "measures.h"
+
+using namespace ocr;
 
 namespace {
 
-// Fewer unread letters, or a smaller share of those that were read, are a stamp, a signature or a caption.
+// Fewer unread letters, or a smaller share of the letters or edges that were read, are a stamp, a signature or a caption.
 constexpr int least_letter_count = 80;
 constexpr double least_share = 0.3;
-// Handwriting counts from this share of the print's edges, and from edges twice as long as the page: more than a signature.
-constexpr double least_written_share = 0.35, least_written_length = 2;
+// Heights of a word. Letters are no higher, and their feet are level within the second.
+constexpr double highest_print = 1.5, foot_tolerance = 0.125;
+// Handwriting has edges so many times as long as the page: more than a signature.
+constexpr double least_written_length = 2;
 // Fewer pieces are the curves of a chart.
 constexpr int least_written_count = 8;
+// Shares of the page: the height of a line of print, and the greatest of a handwritten word.
+constexpr double usual_line = 0.0125, highest_written = 0.125;
+// Pixels of ink for each of its edges: the grain of a picture has fewer.
+constexpr double thinnest_stroke = 0.65;
+// Its edges in each row, and all of them over its diagonal: rules have fewer of the first, and pictures more of the second.
+constexpr double least_row_edges = 3, longest_outline = 16;
 // Text that lies the wrong way is read as words of less confidence than the first, and handwriting than the second.
 constexpr float legible_confidence = 35, print_confidence = 45;
 // A page below this confidence is reviewed anyway, and its print would pass for handwriting.
@@ -38,19 +49,18 @@ long long edge_count(Pix *black) {
 }
 
 // Pieces that are as high as letters and stand in a row with the next one. Dots of a photograph are smaller, or scattered.
-int letter_count(const std::vector<ocr::Rectangle> &pieces, int word_height) {
-    std::vector<ocr::Rectangle> letters;
-    for (const ocr::Rectangle &piece : pieces) {
+int letter_count(const std::vector<Rectangle> &pieces, int word_height) {
+    std::vector<Rectangle> letters;
+    for (const Rectangle &piece : pieces) {
         const int width = piece.width(), height = piece.height();
-        if (5 * height >= 2 * word_height && 2 * height <= 3 * word_height && width <= 3 * height && 8 * width >= height) {
-            letters.push_back(piece);
-        }
+        const bool has_letter_height = height >= lowest_letter * word_height && height <= highest_print * word_height;
+        if (has_letter_height && width <= height_ratio * height && height <= longest_word * width) letters.push_back(piece);
     }
     std::sort(letters.begin(), letters.end(), [](const auto &a, const auto &b) { return a.left < b.left; });
     int count = 0;
     for (auto letter = letters.begin(); letter != letters.end(); ++letter) {
         for (auto next = letter + 1; next != letters.end() && next->left <= letter->right + word_height / 2; ++next) {
-            if (next->left < letter->right - 1 || 8 * std::abs(next->bottom - letter->bottom) > word_height) continue;
+            if (next->left < letter->right - 1 || std::abs(next->bottom - letter->bottom) > foot_tolerance * word_height) continue;
             count += 1;
             break;
         }
@@ -58,15 +68,15 @@ int letter_count(const std::vector<ocr::Rectangle> &pieces, int word_height) {
     return count;
 }
 
-// The edges along the rows of a piece if it may be a handwritten word, and else 0. Such a word has thin strokes, several in
-// each row. Shadows and large type are solid, the grain of a picture has far more edges, and rules have fewer.
-double written_edges(Pix *black, const ocr::Rectangle &piece, int word_height) {
+// The edges along the rows of a piece if it may be a handwritten word, and else 0.
+double written_edges(Pix *black, const Rectangle &piece, int word_height) {
     const int width = piece.width(), height = piece.height(), side = std::max(pixGetWidth(black), pixGetHeight(black));
-    if (2 * height < std::min(word_height, side / 80) || 8 * height > side || width > 12 * height || 4 * width < height) return 0;
+    if (height < most * std::min<double>(word_height, usual_line * side) || height > highest_written * side) return 0;
+    if (width > longest_word * height || width < few * height) return 0;
     if (piece.left == 0 || piece.top == 0 || piece.right == pixGetWidth(black) || piece.bottom == pixGetHeight(black)) return 0;
     double area = 0, across = 0, down = 0;
     for (int y = piece.top; y < piece.bottom; y++) {
-        const l_uint32 *row = ocr::row_of(black, y), *above = ocr::row_of(black, y - 1);
+        const l_uint32 *row = row_of(black, y), *above = row_of(black, y - 1);
         for (int x = piece.left; x < piece.right; x++) {
             if (!GET_DATA_BIT(row, x)) continue;
             area += 1;
@@ -74,26 +84,27 @@ double written_edges(Pix *black, const ocr::Rectangle &piece, int word_height) {
             down += GET_DATA_BIT(above, x) ? 0 : 2;
         }
     }
-    const bool has_strokes = area < 0.45 * width * height && area >= 0.65 * (across + down);
-    return has_strokes && across >= 3 * height && across + down < 16 * std::hypot(width, height) ? across : 0;
+    const bool is_solid = area >= most * width * height;
+    const bool is_grain = area < thinnest_stroke * (across + down) || across + down >= longest_outline * std::hypot(width, height);
+    return !is_solid && !is_grain && across >= least_row_edges * height ? across : 0;
 }
 
 // The ink outside the words that were read with some confidence.
 struct Rest {
-    ocr::PixOwner black;
+    PixOwner black;
     // None where the rest has few edges: finding its pieces would add a tenth to the time of every page.
-    std::vector<ocr::Rectangle> pieces;
+    std::vector<Rectangle> pieces;
     // Of those words.
     int word_height = 0;
     double letter_count = 0, edge_count = 0;
 };
 
-Rest rest_of(Pix *black, const ocr::PageText &text, float least_confidence) {
-    Rest rest{ocr::owned(pixCopy(nullptr, black))};
+Rest rest_of(Pix *black, const PageText &text, float least_confidence) {
+    Rest rest{owned(pixCopy(nullptr, black))};
     std::vector<double> heights;
-    text.each_line([&](const ocr::Line &line, const ocr::Block &) {
-        if (ocr::sureness(line.words).confidence() < least_confidence) return;
-        for (const ocr::Word &word : line.words) {
+    text.each_line([&](const Line &line, const Block &) {
+        if (sureness(line.words).confidence() < least_confidence) return;
+        for (const Word &word : line.words) {
             const int width = word.box.width(), height = word.box.height();
             if (width <= 0 || height <= 0) continue;
             heights.push_back(std::min(width, height));
@@ -104,27 +115,27 @@ Rest rest_of(Pix *black, const ocr::PageText &text, float least_confidence) {
     const auto unread_edges = static_cast<double>(edge_count(rest.black.get()));
     rest.edge_count = static_cast<double>(edge_count(black)) - unread_edges;
     if (heights.empty() || unread_edges < least_share * rest.edge_count) return rest;
-    rest.word_height = static_cast<int>(ocr::quantile(std::move(heights), 0.5));
-    rest.pieces = ocr::components(rest.black.get());
+    rest.word_height = static_cast<int>(quantile(std::move(heights), most));
+    rest.pieces = components(rest.black.get());
     return rest;
 }
 
 bool has_handwriting(const Rest &rest) {
     double written = 0;
     int count = 0;
-    for (const ocr::Rectangle &piece : rest.pieces) {
+    for (const Rectangle &piece : rest.pieces) {
         const double edges = written_edges(rest.black.get(), piece, rest.word_height);
         written += edges;
         count += edges > 0 ? 1 : 0;
     }
     const int side = std::max(pixGetWidth(rest.black.get()), pixGetHeight(rest.black.get()));
-    return count >= least_written_count && written >= std::max(least_written_share * row_step * rest.edge_count, least_written_length * side);
+    return count >= least_written_count && written >= std::max(least_share * row_step * rest.edge_count, least_written_length * side);
 }
 
 bool has_print(Rest rest) {
     int count = letter_count(rest.pieces, rest.word_height);
     // The body of a page may be sideways beside an upright running head.
-    for (ocr::Rectangle &piece : rest.pieces) piece = {piece.top, piece.left, piece.bottom, piece.right};
+    for (Rectangle &piece : rest.pieces) piece = {piece.top, piece.left, piece.bottom, piece.right};
     count = std::max(count, letter_count(rest.pieces, rest.word_height));
     return count >= least_letter_count && count >= least_share * rest.letter_count;
 }

@@ -82,6 +82,11 @@ struct RegionGrid {
 // The boxes of the connected components of more than one pixel, in the order of their top edges.
 std::vector<Rectangle> components(Pix *black);
 
+enum class Axis { none, horizontal, vertical };
+
+// On which axis a letter has its nearest neighbour among `letters`, which are sorted by their top edge. That is along its line.
+Axis axis_of(const Rectangle &letter, const std::vector<Rectangle> &letters);
+
 // `flat` has 1 or 8 bits and no colour map.
 Ink ink_of(Pix *flat);
 
