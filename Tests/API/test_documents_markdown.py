@@ -5,7 +5,7 @@ from __future__ import annotations
 import io
 import tarfile
 
-from documents import DocumentTest, pdf, png
+from documents import DocumentTest, pdf, png, stream, tool
 
 PAGE = pdf(
     "BT /F 22 Tf 20 150 Td (Harbour Report) Tj /F 11 Tf 14 TL 0 -16 Td "
@@ -35,6 +35,16 @@ class Markdown(DocumentTest):
             self.assertIn("--quality better", ran.stderr)
         self.assertEqual(self.ocr("run", "a.pdf", "--format", "md", "--omit-running-heads").stdout, WITHOUT_NUMBER)
         self.ocr("run", "a.pdf", "--omit-running-heads", status=64)
+
+    def test_the_label_of_a_picture_is_no_heading(self) -> None:
+        label = pdf("BT /F 22 Tf 20 28 Td (Northern Pier) Tj ET", size="288 72")
+        keys = "/Subtype/Image/Width 800/Height 200/ColorSpace/DeviceRGB/BitsPerComponent 8/Filter/DCTDecode"
+        picture = stream(keys, tool("pdftoppm", "-r", "200", "-jpeg", "-", given=label))
+        text = "BT /F 22 Tf 20 260 Td (Harbour Report) Tj /F 11 Tf 14 TL 0 -16 Td "
+        text += 6 * "(The pier remained closed for three more weeks.) ' "
+        page = pdf(f"{text} ET 288 0 0 72 0 20 cm /I Do", picture, resources="/XObject<</I 5 0 R>>", size="300 300")
+        lines = self.ocr("run", self.write("a.pdf", page), "--format", "md").stdout.splitlines()
+        self.assertLessEqual({"# Harbour Report", "Northern Pier"}, set(lines))
 
     def test_a_sink_and_the_api_give_the_same_document(self) -> None:
         sink = self.folder / "sink"

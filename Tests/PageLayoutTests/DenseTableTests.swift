@@ -26,7 +26,7 @@ import Testing
         }
         let rules = DenseTable.rules(in: page.ink).all.sorted { $0.atBegin < $1.atBegin }
         #expect(rules.count == columnCount - 1)
-        #expect(DenseTable.rules(in: page.ink).dense.count == (gap < 1.1 * DrawnPage.size ? rules.count : 0))
+        #expect(DenseTable.rules(in: page.ink).dense.count == (gap < DrawnPage.size ? rules.count : 0))
         for (column, rule) in rules.enumerated() {
             let middle = 100 + Double(column + 1) * (width + gap) - gap / 2
             #expect(abs(rule.atBegin - slant * rule.begin - middle) < gap / 2)

@@ -76,6 +76,17 @@ import Testing
         #expect(page.arranged(.structured).tables == [rows])
     }
 
+    @Test(arguments: [Word.Source.nativeText, .tesseract])
+    mutating func `a grid that is mostly empty is a table, unless its text was recognised in a picture`(
+        source: Word.Source
+    ) {
+        let rows = (0..<4).map { row in (0..<5).map { $0 == 0 || $0 == row + 1 ? "1\(row)" : "" } }
+        page.draw(rows: rows, at: [2, 10, 18, 26, 34], 7)
+        page.grid(xs: [1, 9, 17, 25, 33, 41], ys: (0...4).map { 5.9 + 1.5 * Double($0) })
+        for index in page.phrases.indices { page.phrases[index].words[0].source = source }
+        #expect(page.arranged(.structured).tables == (source == .nativeText ? [rows] : []))
+    }
+
     @Test mutating func `a numbered list is no table`() {
         page.draw(rows: (1...5).map { ["\($0).", "Repairs to the pier"] }, at: [2, 5], 5)
         #expect(page.arranged(.structured).tables.isEmpty)

@@ -1,6 +1,7 @@
 // From the order in which the characters of a line stand to the order in which they are read, by FriBidi.
 
 import CFriBidi
+import PageModel
 
 enum BidiOrder {
     /// Stands for a gap that is wider than a space, as between the cells of a row.

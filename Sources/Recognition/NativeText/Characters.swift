@@ -1,4 +1,4 @@
-// What the stages of this target need to know of characters and sequences.
+// What the stages of this target need to know of characters.
 
 import SystemSupport
 
@@ -38,19 +38,6 @@ extension String {
     var isNumeral: Bool {
         unicodeScalars.contains(where: \.isASCIIDigit) && !unicodeScalars.contains(where: \.isLetter)
     }
-}
-
-extension Array {
-    /// Divides the elements wherever one does not continue the one before it.
-    func runs(continuing continues: (Element, Element) -> Bool) -> [ArraySlice<Element>] {
-        let starts = indices.filter { $0 == 0 || !continues(self[$0 - 1], self[$0]) }
-        return zip(starts, starts.dropFirst() + [count]).map { self[$0..<$1] }
-    }
-}
-
-extension [Double] {
-    /// The lower of two middle values, and 0 of none.
-    var median: Double { isEmpty ? 0 : sorted()[(count - 1) / 2] }
 }
 
 /// What the models of a job can read.

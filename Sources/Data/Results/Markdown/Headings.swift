@@ -36,6 +36,8 @@ struct BodyType {
 enum Headings {
     private static let lineLimit: Int = 3
     private static let leastConfidence: Double = 75
+    /// Bytes of a key in a map or a chart, such as "A1".
+    private static let longestCode: Int = 2
     /// Relative to the body.
     private static let leastSize: Double = 1.12
     /// Fonts of one size differ in height, so the characters must also be wider.
@@ -52,23 +54,35 @@ enum Headings {
             guard let shape = line.shape, shape.advance >= leastAdvance * body.advance else { return nil }
             return shape.size >= body.size * leastSize ? shape : nil
         }
-        let runs: [Range<Int>] = lines.indices.runs { index in
-            guard let above = large[index - 1], let own = large[index] else { return true }
+        let runs: [Range<Int>] = lines.indices.runs { last, index in
+            guard let above = large[last], let own = large[index] else { return false }
             let isNear: Bool = abs(own.box.top - above.box.bottom) < own.size / 2 && own.box.gap(to: above.box) < 0
-            return max(own.size, above.size) > sizeTolerance * min(own.size, above.size)
-                || lines[index].beginsParagraph && !isNear
+            return max(own.size, above.size) <= sizeTolerance * min(own.size, above.size)
+                && (isNear || !lines[index].beginsParagraph)
         }
+        let isNative: Bool = 2 * page.shapes.count(where: \.isNative) > page.shapes.count
         return runs.compactMap { run in
             guard let shape = large[run.lowerBound], readsAsHeading(lines[run]) else { return nil }
+            if isNative, isLabel(run, in: lines) { return nil }
             let isOpened: Bool = lines[run.lowerBound].beginsParagraph || large[run.lowerBound - 1] != nil
             guard isOpened || shape.isNative else { return nil }
             return (run, 1 + levelSizes.count { shape.size < $0 * body.size })
         }
     }
 
+    /// Whether lines among a PDF's own text belong to a picture or a diagram: they were recognised, or have the next line
+    /// beside or above them.
+    private static func isLabel(_ run: Range<Int>, in lines: [PrintedLine]) -> Bool {
+        let shapes: [LineShape] = lines[run].compactMap(\.shape)
+        guard shapes.contains(where: \.isNative) else { return true }
+        guard let next = lines[run.upperBound...].first?.shape else { return false }
+        return next.box.top < shapes[0].box.bottom
+    }
+
     private static func readsAsHeading(_ lines: ArraySlice<PrintedLine>) -> Bool {
         let shapes: [LineShape] = lines.compactMap(\.shape)
         let (count, letters) = (shapes.reduce(0) { $0 + $1.characterCount }, lines.reduce(0) { $0 + $1.letterCount })
+        guard lines.reduce(0, { $0 + $1.text.utf8.count }) > longestCode else { return false }
         return lines.count <= lineLimit && letters > 1 && 2 * letters > count && lines.first?.beginsInLowerCase == false
             // Wide gaps separate the labels of a figure or a form.
             && shapes.allSatisfy { $0.confidence >= leastConfidence && $0.gaps.dropFirst().max() ?? 0 < 2 * $0.size }

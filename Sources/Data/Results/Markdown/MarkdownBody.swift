@@ -71,7 +71,7 @@ struct MarkdownBody {
             keepsLines =
                 4 * entries.count { Self.endsEarly(lines[$0 - 1], before: lines[$0], width: width) } >= entries.count
         }
-        let rows: [Range<Int>] = lines.indices.runs { keepsLines && isEntry($0) }
+        let rows: [Range<Int>] = lines.indices.runs { !keepsLines || !isEntry($1) }
         blocks.append(
             rows.map { MarkdownText.line(reflow.joined(lines[$0].map(\.text))) }.joined(separator: "\n"))
         open = []

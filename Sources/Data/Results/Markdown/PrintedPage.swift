@@ -44,7 +44,7 @@ struct LineShape {
         confidence = line.words.reduce(0) { $0 + Double($1.confidence) } / Double(words.count)
         isNative = line.words.allSatisfy { $0.source == .nativeText }
         // The height of a native line includes its superscripts and drop capitals.
-        size = max(0, isNative ? words.map(\.height).sorted()[(words.count - 1) / 2] : line.height)
+        size = max(0, isNative ? words.map(\.height).median : line.height)
     }
 }
 
@@ -96,15 +96,13 @@ struct PrintedPage {
     }
 
     /// The lines of each paragraph. A table is a paragraph of its own.
-    var paragraphs: [Range<Int>] { lines.indices.runs { lines[$0].beginsParagraph } }
+    var paragraphs: [Range<Int>] { lines.indices.runs { !lines[$1].beginsParagraph } }
 
     /// Takes the numbers that a draft or a transcript has in its margin out of their lines. They then stand before the
     /// paragraph that they count, as one of their own.
     mutating func separateLineNumbers() {
         let numbers: [Int?] = lines.map(\.marginNumber)
-        let runs: [Range<Int>] = lines.indices.runs {
-            numbers[$0] == nil || numbers[$0] != numbers[$0 - 1].map { $0 + 1 }
-        }
+        let runs: [Range<Int>] = lines.indices.runs { numbers[$1] != nil && numbers[$1] == numbers[$0].map { $0 + 1 } }
         for run in runs.reversed() where run.count >= Self.leastNumberedLineCount {
             var own: [PrintedLine] = lines[run].map(\.withoutFirstWord)
             // The rows of a numbered table do not continue each other's sentences.
@@ -142,12 +140,4 @@ extension Region {
 extension PageBox {
     /// The horizontal distance; negative if one is above the other.
     func gap(to other: PageBox) -> Double { max(left, other.left) - min(right, other.right) }
-}
-
-extension Range<Int> {
-    /// Splits the range before each index, other than the first, that begins a run.
-    func runs(beginningWhere begins: (Int) -> Bool) -> [Range<Int>] {
-        let starts: [Int] = filter { $0 == lowerBound || begins($0) }
-        return zip(starts, starts.dropFirst() + [upperBound]).map { $0..<$1 }
-    }
 }

@@ -95,7 +95,7 @@ extension PDFReading {
         -> ReadPage
     {
         if !keepsLayer { remarks.text.concealed += layer.reduce(0) { $0 + $1.words.count } }
-        let pictured = added.filter { $0.kind == .text }.flatMap { $0.paragraphs.flatMap(\.lines) }
+        let pictured = added.filter { !$0.isCredibleTable }.flatMap { $0.paragraphs.flatMap(\.lines) }
         let lines = shown + (keepsLayer ? layer.map(\.asInPDF) : []) + pictured
         let turns = lines.uprightTurns
         var page = drawn.sheet(number: job.number, lines: lines)
@@ -117,7 +117,7 @@ extension PDFReading {
         }
         let rules = drawn.drawing.rules.map { $0.mapped(turn) }
         page = PageLayout.arrange(nativeText: page, rules: rules, mode: engine.layoutMode(job.profile))
-        for table in added where table.kind == .table { page.insert(table.mapped(turn)) }
+        for table in added where table.isCredibleTable { page.insert(table.mapped(turn)) }
         var notes = given
         remarks.compareAnnotations(ofPage: number, in: document, with: page)
         remarks.apply(to: &page, &notes)

@@ -3,21 +3,10 @@
 import PageModel
 
 extension Collection {
-    /// Of the elements, those that pass a test; 0 without any.
-    func share(where test: (Element) -> Bool) -> Double { Double(count(where: test)) / Double(Swift.max(count, 1)) }
-
-    /// Divides the elements wherever one does not continue the run before it.
-    package func runs(while continues: ([Element], Element) -> Bool) -> [[Element]] {
-        reduce(into: []) { runs, next in
-            if runs.last.map({ continues($0, next) }) != true { runs.append([]) }
-            runs[runs.count - 1].append(next)
-        }
-    }
-
     /// The elements whose extents on one axis overlap, directly or through others, in ascending order of the groups.
     func overlapping(from low: (Element) -> Double, to high: (Element) -> Double) -> [[Element]] {
         var edge: Double = -.infinity
-        return sorted { low($0) < low($1) }.runs { group, next in
+        return sorted { low($0) < low($1) }.groups { group, next in
             edge = Swift.max(edge, high(group[group.count - 1]))
             return low(next) < edge
         }
@@ -34,15 +23,6 @@ extension RandomAccessCollection where Index == Int {
         }
         return low
     }
-}
-
-extension [Double] {
-    /// The value that has a share (0...1) of the others below it; 0 without values.
-    package func quantile(_ share: Double) -> Double {
-        isEmpty ? 0 : sorted()[Int((share * Double(count - 1)).rounded())]
-    }
-
-    var median: Double { quantile(0.5) }
 }
 
 extension [PageBox] {

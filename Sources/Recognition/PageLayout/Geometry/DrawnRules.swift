@@ -24,7 +24,7 @@ struct DrawnRules {
 
     private static func joined(_ pieces: [PageBox]) -> [PageBox] {
         let levels: [[PageBox]] = pieces.sorted { $0.middle.y < $1.middle.y }
-            .runs { $1.middle.y - $0[0].middle.y < tolerance }
+            .groups { $1.middle.y - $0[0].middle.y < tolerance }
         return levels.flatMap { level in
             level.overlapping(from: \.left, to: { $0.right + tolerance }).map { pieces in
                 let (y, right): (Double, Double) = (level[0].middle.y, pieces.map(\.right).max() ?? 0)

@@ -56,6 +56,18 @@ extension Region {
         columnCount = rows[0].count
     }
 
+    /// Whether it is a table, and not the labels of a chart or a diagram, which line up too but leave most cells empty.
+    package var isCredibleTable: Bool {
+        guard kind == .table else { return false }
+        let words: [Word] = paragraphs.flatMap { $0.lines.flatMap(\.words) }
+        let isRecognised: Bool = words.share { $0.source == .tesseract || $0.source == .lineModel } > Share.most
+        let rows: [[Paragraph?]] = rows
+        let filled: Double = rows.joined().share { $0 != nil }
+        // A form or a roster may have little but its keys.
+        let hasKeys: Bool = (0..<columnCount).contains { column in rows.share { $0[column] != nil } > Share.nearlyAll }
+        return isRecognised ? filled > Share.most : hasKeys || filled > Share.few
+    }
+
     func phrases(in frame: TextFrame) -> [Phrase] { paragraphs.flatMap { $0.lines.map { Phrase($0, in: frame) } } }
 }
 

@@ -4,6 +4,13 @@ import PageModel
 
 /// A line or a part of one, with its position in a `TextFrame`.
 struct Phrase {
+    /// Ems. A wider gap is more than a space, and a line that misses its margin by more is indented.
+    static let space: Double = 0.5
+    /// Ems of white above a line of the same block. Double spacing has less, and so has the space between most paragraphs.
+    static let widestLeading: Double = 2
+    /// Rows whose gaps or baselines line up. Fewer do so by chance.
+    static let leastRows: Int = 3
+
     private enum Limits {
         /// Ems above the baseline that `box` covers. Even lines without leading stay apart then.
         static let ascent: Double = 0.7
@@ -11,8 +18,6 @@ struct Phrase {
         static let candidates: Int = 100
         /// Ems. A narrower column holds too few words for sentences.
         static let narrowestProse: Double = 8
-        /// Of the lines of running text, at least this share begins within a sentence. In German it is two thirds.
-        static let continuedShare: Double = 0.4
     }
 
     let line: Line
@@ -47,9 +52,9 @@ struct Phrase {
         return first.properties.isAlphabetic && !first.properties.isUppercase
     }
 
-    /// Whether lines are sentences that wrap, and so no fields of a table.
+    /// Whether lines are sentences that wrap, and so no fields of a table. In German, two thirds begin in lower case.
     static func areRunningText(_ lines: [Phrase]) -> Bool {
-        lines.share(where: \.continuesSentence) >= Limits.continuedShare
+        lines.share(where: \.continuesSentence) >= Share.most
     }
 
     /// For each phrase, the index of the nearest one in its row that begins before it.
@@ -77,7 +82,7 @@ extension [Phrase] {
     /// Divided wherever one leaves the row of those before it.
     var consecutiveRows: [[Phrase]] {
         var widest: Phrase?
-        return runs { row, next in
+        return groups { row, next in
             // Not the last one, which may be a subscript that reaches into the next line.
             let main: Phrase = widest ?? row[0]
             let continues: Bool = next.sharesRow(with: main)

@@ -2,6 +2,8 @@
 // broken rules. It gains on white space and vertical rules that have long runs of text on both sides, loses on text and
 // dot leaders, and ends at horizontal rules and at headings that run across it.
 
+import PageModel
+
 /// A part of the grid with one span of columns in each of its rows.
 struct Zone {
     var top: Int
@@ -34,40 +36,33 @@ struct GutterSearch {
     /// In cells.
     private enum Lengths {
         private static let unit: Int = InkMasks.unit
-        /// Shorter runs are table cells, house numbers or specks.
+        /// Shorter runs are table cells, house numbers or specks. No title is higher, and no gutter lower.
         static let run: Int = 5 * unit
+        /// Between words.
         static let space: Int = unit / 2
-        /// Dot leaders join the cells of a row.
-        static let leader: Int = 3 * unit
-        /// Of white between two lines of one column, also if they are double-spaced.
-        static let leading: Int = 3 * unit
-        /// A path that is so deep inside a run would cut a heading.
-        static let crossing: Int = 5 * unit / 2
-        /// Neighbouring lines touch only across a narrower gutter.
-        static let wideGutter: Int = unit
-        /// A heading has so much white above or below it.
-        static let headingSpace: Int = 3 * unit / 2
-        /// Of the columns beside a centred heading, and of its lines.
-        static let pause: Int = 3 * unit
-        static let highestTitle: Int = 6 * unit
-        /// The ends of a lower gutter would pass each other if they moved to the nearest white row.
-        static let lowestGutter: Int = 4 * unit
-        /// A running head or a page number is at most so high, and so far from the columns.
-        static let margin: (height: Int, distance: Int) = (5 * unit / 2, 2 * unit)
+        /// Two lines, or a short word. Longer white is no leading, longer dots are a leader, and deeper in a run is a heading.
+        static let stretch: Int = 3 * unit
+        /// A running head or a page number is so far from the columns, and a title has no shorter runs.
+        static let margin: Int = 2 * unit
     }
 
-    /// Per row.
+    /// Per row, where clear white gains 1.
     private enum Gains {
+        /// A path follows a rule rather than the white beside it.
         static let rule: Float = 1.5
+        /// A path survives lines that touch, but fewer that it cuts deep inside a run.
         static let text: Float = -5
         static let crossing: Float = -8
-        static let barrier: Float = -10_000
         /// Carries a path on through blank space, up to whatever ends the columns.
         static let blank: Float = 0.02
+        /// To the side. It keeps a path out of the spaces between words.
         static let step: Float = -2
         /// Of a whole gutter: about five lines beside clear white.
         static let least: Float = Float(7 * InkMasks.unit)
     }
+
+    /// Of the ink by which a line exceeds the clearest row near it. A row between lines has only descenders.
+    private static let clearShare: Double = 0.125
 
     let masks: InkMasks
     /// What a path gains in each cell if it has text on both sides.
@@ -76,7 +71,7 @@ struct GutterSearch {
     init(_ masks: InkMasks) {
         self.masks = masks
         let (width, height, reach) = (masks.text.width, masks.text.height, InkMasks.unit)
-        let solid: Grid<Bool> = Self.closingGaps(of: masks.text, upTo: Lengths.leading)
+        let solid: Grid<Bool> = Self.closingGaps(of: masks.text, upTo: Lengths.stretch)
         gains = Grid(width: width, height: height, repeating: 0)
         var sums = [Int](repeating: 0, count: width + 1)
         for y in 0..<height {
@@ -85,16 +80,16 @@ struct GutterSearch {
                 let near: Int = sums[min(x + reach + 1, width)] - sums[max(x - reach, 0)]
                 gains[x, y] = solid[x, y] ? Gains.text : 1 - Float(near) / Float(2 * reach + 1)
             }
-            for leader in (0..<width).split(whereSeparator: { !masks.dots[$0, y] }) where leader.count > Lengths.leader
+            for leader in (0..<width).split(whereSeparator: { !masks.dots[$0, y] }) where leader.count > Lengths.stretch
             {
                 gains.fill(leader, y..<y + 1, with: Gains.text)
             }
-            for run in masks.runs(in: 0..<width, row: y, gap: 0) where run.count > 2 * Lengths.crossing {
-                gains.fill(run.dropFirst(Lengths.crossing).dropLast(Lengths.crossing), y..<y + 1, with: Gains.crossing)
+            for run in masks.runs(in: 0..<width, row: y, gap: 0) where run.count > 2 * Lengths.stretch {
+                gains.fill(run.dropFirst(Lengths.stretch).dropLast(Lengths.stretch), y..<y + 1, with: Gains.crossing)
             }
             for x in 0..<width {
                 if masks.vertical[x, y], gains[x, y] != Gains.crossing { gains[x, y] = Gains.rule }
-                if masks.horizontal[x, y] { gains[x, y] = Gains.barrier }
+                if masks.horizontal[x, y] { gains[x, y] = -.infinity }
             }
         }
     }
@@ -120,7 +115,7 @@ struct GutterSearch {
         let filled: [Int] = longest.filter { inner[$0 - zone.top] != nil }
         let top: Int = Self.pastMargin(filled) ?? longest.lowerBound
         let bottom: Int = Self.pastMargin(filled.reversed()) ?? longest.upperBound
-        guard bottom - top > Lengths.lowestGutter else { return path.part(longest) }
+        guard bottom - top > Lengths.run else { return path.part(longest) }
         let rows: Range<Int> =
             clearRow(near: top, outward: -1, in: zone)..<clearRow(near: bottom - 1, outward: 1, in: zone) + 1
         let columns: [Int] = rows.map { row in
@@ -136,7 +131,7 @@ struct GutterSearch {
             .filter(zone.rows.contains)
         let inks: [Int] = rows.map { row in zone[row].count { masks.letters[$0, row] } }
         let (least, most) = (inks.min() ?? 0, inks.max() ?? 0)
-        return zip(rows, inks).first { 8 * ($1 - least) <= most - least }?.0 ?? row
+        return zip(rows, inks).first { ($1 - least).share(of: most - least) <= Self.clearShare }?.0 ?? row
     }
 
     /// For each row, from the first of its runs of at least some length to the last.
@@ -152,61 +147,49 @@ struct GutterSearch {
 
     /// The rows of each centred heading beside which all columns pause. It ends also those that it does not reach.
     private func titles(in zone: Zone) -> [Range<Int>] {
-        let extents: [Range<Int>?] = extents(in: zone, ofRunsFrom: 2 * InkMasks.unit)
-        let (lefts, rights) = (extents.compactMap(\.?.lowerBound).sorted(), extents.compactMap(\.?.upperBound).sorted())
-        guard !lefts.isEmpty else { return [] }
-        let (left, right) = (lefts[lefts.count / 4], rights[rights.count * 3 / 4])
+        let extents: [Range<Int>?] = extents(in: zone, ofRunsFrom: Lengths.margin)
+        let left: Int = extents.compactMap(\.?.lowerBound).quantile(Share.few)
+        let right: Int = extents.compactMap(\.?.upperBound).quantile(Share.nearlyAll)
         let pauses: [Range<Int>] = extents.indices.split { index in
             extents[index].map { $0.lowerBound < left + Lengths.run || $0.upperBound > right - Lengths.run } ?? false
         }
-        return pauses.filter { $0.count >= Lengths.pause }.compactMap { whole in
+        return pauses.filter { $0.count >= Lengths.stretch }.compactMap { whole in
             // Its first and last rows have the descenders and ascenders of the columns.
             let pause: Range<Int> = whole.dropFirst(Lengths.space + 1).dropLast(Lengths.space + 1)
             let rows: [Int] = pause.filter { extents[$0] != nil }
             let title: Range<Int> = extents[pause].joinedBounds
-            guard let first = rows.first, let last = rows.last, last - first < Lengths.highestTitle,
-                10 * abs(title.lowerBound + title.upperBound - left - right) < right - left
-            else { return nil }
+            let isCentred: Bool = abs(title.lowerBound + title.upperBound - left - right) < Lengths.run
+            guard isCentred, let first = rows.first, let last = rows.last, last - first < Lengths.run else {
+                return nil
+            }
             return zone.top + first..<zone.top + last + 1
         }
     }
 
     /// The rows of the longest part of a path that no heading crosses.
     private func betweenHeadings(_ path: Gutter, _ titles: [Range<Int>]) -> Range<Int>? {
-        let widths: [Int] = path.rows.map { whiteWidth(at: path[$0], $0) }
-        let usual: Int = widths.sorted()[widths.count / 5]
-        let space: Int = usual >= Lengths.wideGutter ? min(usual / 2, Lengths.wideGutter) : -1
         let open: [Range<Int>] = path.rows.split { row in
-            let cutsWord: Bool = gains[path[row], row] == Gains.crossing
-            // A path also finds its way through the spaces of a heading.
-            let isInSpace: Bool = widths[row - path.top] <= space && !masks.vertical[path[row], row]
-            return cutsWord || isInSpace || titles.contains { $0.contains(row) }
+            gains[path[row], row] == Gains.crossing || titles.contains { $0.contains(row) }
         }
-        let parts: [[Range<Int>]] = open.runs { part, below in
+        let parts: [[Range<Int>]] = open.groups { part, below in
             let above: Range<Int> = part[part.count - 1]
-            let whites: [Int] = [above.suffix(2 * Lengths.headingSpace), below.prefix(2 * Lengths.headingSpace)].map {
-                rows in
-                rows.split { whiteWidth(at: path[above.upperBound], $0) < 2 * Lengths.crossing }.map(\.count).max() ?? 0
-            }
             // Lines of two columns that touch have neighbours above and below.
-            let isSetOff: Bool =
-                whites.allSatisfy { $0 >= InkMasks.unit } && whites.contains { $0 >= Lengths.headingSpace }
+            let isSetOff: Bool = [above.suffix(Lengths.stretch), below.prefix(Lengths.stretch)].allSatisfy { rows in
+                rows.split { hasText(near: path[above.upperBound], $0) }.contains { $0.count >= InkMasks.unit }
+            }
             return !isSetOff && !titles.contains(where: (above.upperBound..<below.lowerBound).overlaps)
         }
         return parts.map { $0[0].lowerBound..<$0[$0.count - 1].upperBound }.max { $0.count < $1.count }
     }
 
-    /// The cells without text around one, as far as `Lengths.crossing` on each side.
-    private func whiteWidth(at x: Int, _ row: Int) -> Int {
-        let near: Range<Int> = (x - Lengths.crossing..<x + Lengths.crossing).clamped(to: 0..<masks.text.width)
-        let right: Int = (x..<near.upperBound).first { masks.text[$0, row] } ?? near.upperBound
-        return right - ((near.lowerBound..<x).last { masks.text[$0, row] }.map { $0 + 1 } ?? near.lowerBound)
+    private func hasText(near x: Int, _ row: Int) -> Bool {
+        (x - Lengths.stretch..<x + Lengths.stretch).clamped(to: 0..<masks.text.width).contains { masks.text[$0, row] }
     }
 
     /// The blank row that separates the first of these rows from the others, if they are a single line.
     private static func pastMargin(_ filled: [Int]) -> Int? {
-        zip(filled, filled.dropFirst()).prefix { abs($0.0 - filled[0]) <= Lengths.margin.height }
-            .first { abs($1 - $0) > Lengths.margin.distance }.map { ($0 + $1) / 2 }
+        zip(filled, filled.dropFirst()).prefix { abs($0.0 - filled[0]) <= Lengths.stretch }
+            .first { abs($1 - $0) > Lengths.margin }.map { ($0 + $1) / 2 }
     }
 
     /// - Parameter inner: for each row, from its first long run to its last.

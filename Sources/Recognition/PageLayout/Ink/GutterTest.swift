@@ -1,11 +1,6 @@
 // Keeps the gutters that run between the columns of a page, and drops those between the columns of a table.
 
 struct GutterTest {
-    private enum Limits {
-        /// Of the height at which a gutter has text on both sides, so much must show columns.
-        static let evidentShare: Double = 0.4
-    }
-
     /// The text of two zones that face each other across a gutter.
     private struct Pair {
         let left: TextShape
@@ -35,12 +30,9 @@ struct GutterTest {
         }
     }
 
-    /// All but those without a rule between two narrow strips, which may be the surnames and the trades of one column.
-    func withoutChannels(in masks: InkMasks) -> [Gutter] {
-        zip(gutters, pairs).filter { gutter, pairs in
-            let isRuled: Bool = 2 * gutter.rows.count { masks.vertical[gutter[$0], $0] } > gutter.rows.count
-            return isRuled || !pairs.allSatisfy { $0.left.isNarrow && $0.right.isNarrow }
-        }.map(\.0)
+    /// All but those between two narrow strips, which may be the surnames and the trades of one column.
+    var withoutChannels: [Gutter] {
+        zip(gutters, pairs).filter { !$1.allSatisfy { $0.left.isNarrow && $0.right.isNarrow } }.map(\.0)
     }
 
     /// The gutters between columns of the page.
@@ -49,12 +41,14 @@ struct GutterTest {
         let tableRows: [Range<Int>] = pairs.joined()
             .filter { $0.left.hasCells(beside: $0.right) || $0.right.hasCells(beside: $0.left) }.map(\.rows)
         func showsColumns(_ pair: Pair) -> Bool {
-            let isInTable: Bool = tableRows.contains { 2 * $0.clamped(to: pair.rows).count > pair.rows.count }
+            let isInTable: Bool = tableRows.contains {
+                $0.clamped(to: pair.rows).count.share(of: pair.rows.count) > Share.most
+            }
             return pair.left.matches(pair.right) && !isInTable
         }
-        func height(_ pairs: [Pair]) -> Double { Double(pairs.reduce(0) { $0 + $1.rows.count }) }
+        func height(_ pairs: [Pair]) -> Int { pairs.reduce(0) { $0 + $1.rows.count } }
         return zip(gutters, pairs).filter { _, pairs in
-            !pairs.isEmpty && height(pairs.filter(showsColumns)) >= Limits.evidentShare * height(pairs)
+            height(pairs.filter(showsColumns)).share(of: height(pairs)) >= Share.most
         }.map(\.0)
     }
 }

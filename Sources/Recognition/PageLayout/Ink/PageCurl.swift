@@ -20,15 +20,19 @@ package struct PageCurl: Sendable {
 
     /// In capital heights, unless they are slopes or counts.
     private enum Limits {
+        /// The width of a strip: a few letters, over which a line is straight.
         static let strip: Double = 3
+        /// From small letters to those with an ascender and a descender.
         static let letterHeights: ClosedRange<Double> = 0.5...1.5
-        /// Between two letters that are compared.
+        /// Between two letters that are compared. Closer ones give no exact slope, and further ones span a strip.
         static let distances: ClosedRange<Double> = 0.6...2.6
+        /// Letters whose heights differ by more have their middles at different levels.
         static let heightTolerance: Double = 0.13
-        static let steepestSlope: Double = 0.45
-        /// Each round of a fit ignores the slopes that are further from the round before.
-        static let tolerances: [Double] = [1, 0.25, 0.15, 0.1]
+        /// Each round of a fit ignores the slopes that are further from the round before, and the first from level.
+        static let tolerances: [Double] = [0.45, 0.25, 0.15, 0.1]
+        /// Slopes in a strip. Fewer are no line of text.
         static let leastSamples: Int = 12
+        /// Of them, so many must fit. Those of a picture are scattered.
         static let fittingShare: Double = 0.55
         /// Tesseract follows a line that bends by less over so many strips.
         static let leastBend: Double = 0.5
@@ -60,7 +64,7 @@ package struct PageCurl: Sendable {
         guard let first = known.first, let last = known.last else { return nil }
         // The slopes near the top and the bottom of each strip's text.
         let ends: [[Double]] = [0.1, 0.9].map { share in known.map { $1.at(strips[$0].map(\.y).quantile(share)) } }
-        let skew: Double = Array(ends.joined()).quantile(0.5)
+        let skew: Double = Array(ends.joined()).quantile(Share.most)
         let isBent: Bool = ends.contains { slopes in
             slopes.indices.contains {
                 abs(slopes[$0...].prefix(Limits.bendStrips).reduce(0) { $0 + $1 - skew }) * Limits.strip
@@ -81,7 +85,8 @@ package struct PageCurl: Sendable {
         let inner: ArraySlice<Linear> = edges[first.index...last.index + 1]
         guard edges.allSatisfy({ Limits.factors.contains($0.factor) }) else { return nil }
         // The flat part of the page stays in its place.
-        let flat = Linear(offset: inner.map(\.offset).quantile(0.5), factor: inner.map(\.factor).quantile(0.5))
+        let flat = Linear(
+            offset: inner.map(\.offset).quantile(Share.most), factor: inner.map(\.factor).quantile(Share.most))
         self.edges = edges.map { Linear(offset: $0.at(-flat.offset / flat.factor), factor: $0.factor / flat.factor) }
     }
 
@@ -107,7 +112,7 @@ package struct PageCurl: Sendable {
                 let distance: Double = other.middle.x - letter.middle.x
                 guard Limits.distances.contains(abs(distance) / size),
                     abs(other.height - letter.height) <= Limits.heightTolerance * size,
-                    case let slope = (other.middle.y - letter.middle.y) / distance, abs(slope) <= Limits.steepestSlope
+                    case let slope = (other.middle.y - letter.middle.y) / distance, abs(slope) <= Limits.tolerances[0]
                 else { continue }
                 strips[strip(letter.middle.x + distance / 2)].append((letter.middle.y, slope))
             }
@@ -120,7 +125,7 @@ package struct PageCurl: Sendable {
         var fit = Linear(offset: 0, factor: 0)
         for tolerance in Limits.tolerances {
             let near: [Sample] = samples.filter { abs($0.slope - fit.at($0.y)) <= tolerance }
-            guard near.count >= Limits.leastSamples, Double(near.count) >= Limits.fittingShare * Double(samples.count)
+            guard near.count >= Limits.leastSamples, near.count.share(of: samples.count) >= Limits.fittingShare
             else { return nil }
             func mean(_ value: (Sample) -> Double) -> Double { near.reduce(0) { $0 + value($1) } / Double(near.count) }
             let (y, slope) = (mean(\.y), mean(\.slope))

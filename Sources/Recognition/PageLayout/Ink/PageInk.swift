@@ -85,15 +85,10 @@ struct InkMasks {
     private enum Limits {
         /// Higher pieces are pictures, frames or the edge of the book.
         static let highestLetter: Double = 14
-        /// Pieces that are so many times as high as wide, and higher than a bracket, are remains of a rule.
-        static let ruleSlenderness: Double = 6
-        static let highestBracket: Double = 1.6
         /// Times its height. Letters that touch make no wider piece.
         static let widestWord: Double = 12
         /// Half of the widest gap between the dots of a leader.
         static let dotReach: Double = 0.4
-        /// A rule that ends at a gutter must not close it.
-        static let ruleOverhang: Double = 1
     }
 
     let frame: GridFrame
@@ -126,8 +121,7 @@ struct InkMasks {
             }
         }
         for rule in ink.horizontalRules {
-            let overhang: Double = Limits.ruleOverhang * ink.size
-            for x in stride(from: frame.column(rule.begin + overhang), to: frame.column(rule.end - overhang), by: 1) {
+            for x in stride(from: frame.column(rule.begin), to: frame.column(rule.end), by: 1) {
                 let y: Int = frame.row(rule.position(at: frame.left + Double(x) * frame.cell))
                 horizontal.fill(x..<x + 1, y..<y + 2, with: true)
             }
@@ -135,10 +129,8 @@ struct InkMasks {
     }
 
     private mutating func add(_ piece: PageBox, size: Double) {
-        let isVerticalRule: Bool =
-            piece.height > max(Limits.ruleSlenderness * piece.width, Limits.highestBracket * size)
-        let isHorizontalRule: Bool = piece.width > Limits.widestWord * piece.height
-        guard !isVerticalRule, !isHorizontalRule, piece.height <= Limits.highestLetter * size else { return }
+        let isRule: Bool = piece.width > Limits.widestWord * piece.height
+        guard !isRule, piece.height <= Limits.highestLetter * size else { return }
         let rows: Range<Int> = frame.row(piece.top)..<frame.row(piece.bottom) + 1
         letters.fill(frame.column(piece.left)..<frame.column(piece.right) + 1, rows, with: true)
         // In proportion to the letter, so that it closes the spaces of headlines too.

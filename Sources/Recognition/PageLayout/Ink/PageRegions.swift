@@ -25,8 +25,8 @@ indirect enum Division: Sendable {
 
 /// The regions of a page that is set in columns.
 package struct PageRegions: Sendable {
-    /// A page with more is divided no further.
-    package static let regionLimit: Int = 200
+    /// A page with more is divided no further. Each adds up to three regions, whose numbers must fit into a byte.
+    static let gutterLimit: Int = 66
 
     /// Where the cells of `labels` are.
     package let frame: GridFrame
@@ -39,18 +39,17 @@ package struct PageRegions: Sendable {
     /// Nil for a page with one column, or with only the columns of tables.
     package init?(_ ink: PageInk) {
         guard let masks = InkMasks(ink) else { return nil }
-        let search = GutterSearch(masks)
-        var trial = Divider(search, choose: search.best)
+        var trial = Divider(masks, choose: GutterSearch(masks).best)
         _ = trial.divide(trial.page)
         var test = GutterTest(trial.gutters, between: trial.zones, in: masks)
-        if case let fewer = test.withoutChannels(in: masks), fewer.count < trial.gutters.count {
-            trial = Divider(search) { zone in Self.longest(of: fewer, in: zone) }
+        if case let fewer = test.withoutChannels, fewer.count < trial.gutters.count {
+            trial = Divider(masks) { zone in Self.longest(of: fewer, in: zone) }
             _ = trial.divide(trial.page)
             test = GutterTest(trial.gutters, between: trial.zones, in: masks)
         }
         let gutters: [Gutter] = test.accepted
         guard !gutters.isEmpty else { return nil }
-        var divider = Divider(search) { zone in Self.longest(of: gutters, in: zone) }
+        var divider = Divider(masks) { zone in Self.longest(of: gutters, in: zone) }
         division = divider.divide(divider.page)
         var grid = Grid<UInt8>(width: masks.text.width, height: masks.text.height, repeating: 0)
         for (number, zone) in divider.zones.enumerated() {
@@ -81,21 +80,18 @@ package struct PageRegions: Sendable {
 
 /// Divides zones at the gutters that `choose` gives.
 private struct Divider {
-    let search: GutterSearch
+    let masks: InkMasks
     let choose: (Zone) -> Gutter?
     /// By the numbers of their regions.
     private(set) var zones: [Zone] = []
     private(set) var gutters: [Gutter] = []
 
-    init(_ search: GutterSearch, choose: @escaping (Zone) -> Gutter?) { (self.search, self.choose) = (search, choose) }
-
-    private var masks: InkMasks { search.masks }
+    init(_ masks: InkMasks, choose: @escaping (Zone) -> Gutter?) { (self.masks, self.choose) = (masks, choose) }
 
     var page: Zone { Zone(top: 0, spans: Array(repeating: 0..<masks.text.width, count: masks.text.height)) }
 
     mutating func divide(_ zone: Zone) -> Division {
-        // Each gutter adds up to three regions.
-        guard 3 * gutters.count + 4 <= PageRegions.regionLimit, let gutter = choose(zone) else {
+        guard gutters.count < PageRegions.gutterLimit, let gutter = choose(zone) else {
             zones.append(zone)
             return .region(zones.count - 1)
         }

@@ -4,16 +4,10 @@ import PageModel
 
 struct AlignedTables: LayoutStage {
     private enum Limits {
-        /// Rows with several cells. The gaps of fewer line up by chance.
-        static let leastRows: Int = 3
         /// Ems by which the drawing returns upward for the next cell. It goes further for the next column of the page.
         static let tallestCell: Double = 12
-        /// Ems of white between two rows.
+        /// Ems of white between two rows. A cell of one line has those of its neighbours below it.
         static let widestRowGap: Double = 3
-        /// Lines in a row with one cell, such as a subheading or the rest of a wrapped cell.
-        static let loneLines: Int = 4
-        /// Of the rows, at most this share runs across the gap between two columns, as headings do.
-        static let spanningShare: Double = 0.2
         /// Characters. A first column with no longer entries holds the bullets or numbers of a list.
         static let longestMarker: Int = 3
     }
@@ -23,7 +17,7 @@ struct AlignedTables: LayoutStage {
         var phrases: [Phrase]
         var box: PageBox
 
-        var cells: [[Phrase]] { phrases.overlapping(from: \.box.left, to: { $0.box.right + $0.size / 2 }) }
+        var cells: [[Phrase]] { phrases.overlapping(from: \.box.left, to: { $0.box.right + Phrase.space * $0.size }) }
     }
 
     func apply(to page: Page, _ context: LayoutContext) -> Page {
@@ -61,11 +55,12 @@ struct AlignedTables: LayoutStage {
     }
 
     private func tables(in tiers: ArraySlice<Tier>) -> [(range: Range<Int>, table: Region)] {
-        let candidates: [[Int]] = tiers.indices.filter { tiers[$0].cells.count > 1 }.runs { run, next in
+        let candidates: [[Int]] = tiers.indices.filter { tiers[$0].cells.count > 1 }.groups { run, next in
             let last: Int = run[run.count - 1]
-            return next - last <= Limits.loneLines + 1 && (last..<next).allSatisfy { follows(tiers[$0], tiers[$0 + 1]) }
+            // A few lone lines are a subheading, or the rest of a wrapped cell.
+            return next - last - 1 <= Phrase.leastRows && (last..<next).allSatisfy { follows(tiers[$0], tiers[$0 + 1]) }
         }
-        return candidates.filter { $0.count >= Limits.leastRows }.flatMap { split -> [(Range<Int>, Region)] in
+        return candidates.filter { $0.count >= Phrase.leastRows }.flatMap { split -> [(Range<Int>, Region)] in
             let edges: [Double] = columnEdges(of: split.map { tiers[$0] })
             let range: Range<Int> = split[0]..<split[split.count - 1] + 1
             // A line of text across the columns divides two tables, whose columns may differ.
@@ -75,7 +70,8 @@ struct AlignedTables: LayoutStage {
             guard parts.count == 1 else { return parts.flatMap(tables) }
             let whole: Range<Int> = addingWrappedLines(to: range, of: tiers, edges: edges)
             let rows: [[[Phrase]]] = rows(of: tiers[whole], edges: edges)
-            return isTable(rows) ? [(whole, Region(rows: rows))] : []
+            guard isTable(rows), case let table = Region(rows: rows), table.isCredibleTable else { return [] }
+            return [(whole, table)]
         }
     }
 
@@ -106,7 +102,7 @@ struct AlignedTables: LayoutStage {
     private func columnEdges(of tiers: [Tier]) -> [Double] {
         let cells: [PageBox] = tiers.flatMap { $0.cells.map(\.box) }
         let events: [(x: Double, step: Int)] = cells.flatMap { [($0.left, 1), ($0.right, -1)] }.sorted { $0 < $1 }
-        let allowed = Int(Limits.spanningShare * Double(tiers.count))
+        let allowed = Int(Share.few * Double(tiers.count))
         var (edges, depth, peak): ([Double], Int, Int) = ([], 0, 0)
         var valley: (x: Double, depth: Int)?
         for (event, next) in zip(events, events.dropFirst()) {
@@ -138,11 +134,12 @@ struct AlignedTables: LayoutStage {
 
     private func isTable(_ rows: [[[Phrase]]]) -> Bool {
         let full: [[[Phrase]]] = rows.filter { $0.count { !$0.isEmpty } > 1 }
-        guard full.count >= Limits.leastRows, 2 * full.count > rows.count else { return false }
+        guard full.count >= Phrase.leastRows, full.count.share(of: rows.count) > Share.most else { return false }
         let markers: Double = full.share {
             $0[0].flatMap(\.line.words).reduce(0) { $0 + $1.characterCount } <= Limits.longestMarker
         }
-        let isList: Bool = rows[0].count == 2 && markers > 0.5
+        let hasOneGap: Bool = rows[0].count == 2
+        let isList: Bool = hasOneGap && markers > Share.most
         return !isList
     }
 }

@@ -6,13 +6,8 @@
 import PageModel
 
 struct BlockOrder: LayoutStage {
-    private enum Limits {
-        /// Blocks. A page with more is a map or a chart, which has no reading order, and keeps that of its drawing.
-        static let blockCount: Int = 500
-    }
-
     func apply(to page: Page, _ context: LayoutContext) -> Page {
-        guard page.regions.count <= Limits.blockCount else { return page }
+        guard page.regions.count <= Blocks.countLimit else { return page }
         let boxes: [PageBox] = page.regions.map { $0.phrases(in: context.frame).box }
         let areTall: [Bool] = page.regions.map { $0.phrases(in: context.frame).consecutiveRows.count > 1 }
         var ordered: Page = page
@@ -49,6 +44,6 @@ struct BlockOrder: LayoutStage {
             }
             for strip in stripOf[block]..<stripOf[blocks[last]] { continues[strip + 1] = true }
         }
-        return strips.indices.runs { continues[$1] }.map { $0.flatMap { strips[$0] } }
+        return strips.indices.groups { continues[$1] }.map { $0.flatMap { strips[$0] } }
     }
 }

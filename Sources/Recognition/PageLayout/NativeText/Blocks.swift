@@ -3,12 +3,8 @@
 import PageModel
 
 struct Blocks: LayoutStage {
-    private enum Limits {
-        /// Ems of white above a line. Double spacing has less, and so has the space between most paragraphs.
-        static let widestGap: Double = 2
-        /// Ems by which a phrase may stand above the one before it, as in a formula.
-        static let highestRise: Double = 1.5
-    }
+    /// A page with more blocks is a map or a chart, which has no reading order, and keeps that of its drawing.
+    static let countLimit: Int = 500
 
     func apply(to page: Page, _ context: LayoutContext) -> Page {
         page.replacingText(in: context.frame) { phrases in Self.ranges(in: phrases).map { Region(phrases[$0]) } }
@@ -31,12 +27,13 @@ struct Blocks: LayoutStage {
 
     private static func continuesRow(_ last: Phrase, with next: Phrase) -> Bool {
         if next.sharesRow(with: last) { return !last.isOverprinted(by: next) }
-        let isNear: Bool = last.box.grown(last.size, Limits.highestRise * last.size).intersection(next.box).area > 0
-        return isNear && next.box.bottom < last.box.bottom
+        let isNear: Bool = last.box.grown(last.size, Phrase.widestLeading * last.size).intersection(next.box).area > 0
+        // A formula rises as it runs on, unlike a title that is drawn after the line below it.
+        return isNear && next.box.bottom < last.box.bottom && next.box.left >= last.box.left
     }
 
     private static func isNextLine(_ next: Phrase, below row: PageBox) -> Bool {
-        let isBeneath: Bool = next.box.grown(Limits.widestGap * next.size, 0).intersection(row).width > 0
-        return isBeneath && next.box.top > row.top && next.box.top - row.bottom < Limits.widestGap * next.size
+        let isBeneath: Bool = next.box.grown(Phrase.widestLeading * next.size, 0).intersection(row).width > 0
+        return isBeneath && next.box.top > row.top && next.box.top - row.bottom < Phrase.widestLeading * next.size
     }
 }

@@ -11,7 +11,7 @@ struct ColumnNumbers: LayoutStage {
     func apply(to page: Page, _ context: LayoutContext) -> Page {
         let phrases: [[Phrase]] = page.regions.map { $0.phrases(in: context.frame) }
         let boxes: [PageBox] = phrases.map(\.box)
-        let columns: [[Int]] = boxes.indices.runs { column, next in
+        let columns: [[Int]] = boxes.indices.groups { column, next in
             let above: PageBox = boxes[column[column.count - 1]]
             return boxes[next].top >= above.bottom && !spansColumns(boxes[next], above)
         }

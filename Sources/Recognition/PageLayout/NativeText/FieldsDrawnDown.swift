@@ -7,10 +7,6 @@ import PageModel
 
 struct FieldsDrawnDown: LayoutStage {
     private enum Limits {
-        /// Rows. Fewer pair off by chance.
-        static let leastRows: Int = 3
-        /// Of the rows of a column of fields, at least this share has a neighbour, and is of the column's kind.
-        static let usualShare: Double = 0.8
         /// Ems by which the baselines of one row differ at most.
         static let baselineOffset: Double = 0.2
     }
@@ -53,7 +49,7 @@ struct FieldsDrawnDown: LayoutStage {
         if pairs.count == rowCount, pairs.allSatisfy({ isLabel($0.left) }) { return .field }
         let level: [(left: Phrase, right: Phrase)] = pairs.filter(areLevel)
         let (left, right): ([Phrase], [Phrase]) = (level.map(\.left), level.map(\.right))
-        guard Double(level.count) >= Limits.usualShare * Double(rowCount) else { return .unrelated }
+        guard level.count.share(of: rowCount) >= Share.nearlyAll else { return .unrelated }
         if Phrase.areRunningText(left) || Phrase.areRunningText(right) { return .unrelated }
         return areValues(left) || areValues(right) ? .field : .level
     }
@@ -66,7 +62,7 @@ struct FieldsDrawnDown: LayoutStage {
 
     /// Whether they are amounts, dates or the like.
     private func areValues(_ column: [Phrase]) -> Bool {
-        let values: Int = column.count { $0.line.words.share(where: \.hasDigit) > 0.5 }
-        return values >= Limits.leastRows && Double(values) >= Limits.usualShare * Double(column.count)
+        let values: Int = column.count { $0.line.words.share(where: \.hasDigit) > Share.most }
+        return values >= Phrase.leastRows && values.share(of: column.count) >= Share.nearlyAll
     }
 }

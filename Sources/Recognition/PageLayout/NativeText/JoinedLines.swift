@@ -6,7 +6,7 @@ struct JoinedLines: LayoutStage {
     func apply(to page: Page, _ context: LayoutContext) -> Page {
         page.replacingLines { lines in
             lines.map { Phrase($0, in: context.frame) }.consecutiveRows
-                .flatMap { $0.runs { !$0[$0.count - 1].isOverprinted(by: $1) } }
+                .flatMap { $0.groups { !$0[$0.count - 1].isOverprinted(by: $1) } }
                 .map { line(of: $0, context.frame) }
         }
     }
@@ -33,7 +33,7 @@ extension Phrase {
     func isOverprinted(by other: Phrase) -> Bool {
         guard box.intersection(other.box).width > min(size, other.size) else { return false }
         func boxes(_ phrase: Phrase) -> [PageBox] {
-            phrase.line.words.filter { 2 * $0.characterCount > $0.text.count }.map(\.box)
+            phrase.line.words.filter { $0.characterCount.share(of: $0.text.count) > Share.most }.map(\.box)
         }
         let others: [PageBox] = boxes(other)
         return boxes(self).contains { own in

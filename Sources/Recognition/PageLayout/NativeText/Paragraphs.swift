@@ -6,12 +6,8 @@ struct Paragraphs: LayoutStage {
     private enum Limits {
         /// Times the usual distance between baselines, from which a line begins a paragraph.
         static let widerPitch: Double = 1.3
-        /// The quantile of those distances that is usual. Most lines of a list may begin a paragraph.
-        static let usualPitch: Double = 0.25
         /// Of the size of a line. A heading differs by more.
         static let sizeTolerance: Double = 0.15
-        /// Ems. The lines of an OCR layer miss their margin by less.
-        static let leastIndent: Double = 0.5
         /// Lines above and below one that show its right margin. A heading further away may be wider.
         static let marginReach: Int = 3
         /// Times as many lines must speak for one kind of indent as for the other.
@@ -39,7 +35,7 @@ struct Paragraphs: LayoutStage {
         page.replacingText(in: context.frame) { lines in
             let steps: [Step] = [Step()] + steps(between: lines, context.frame) + [Step()]
             let indents: Indents = indents(of: steps)
-            let paragraphs: [[Int]] = lines.indices.runs { paragraph, next in
+            let paragraphs: [[Int]] = lines.indices.groups { paragraph, next in
                 !begins(steps[next], before: steps[next + 1], isSecondLine: paragraph.count == 1, indents)
             }
             return [Region(around: paragraphs.map { Paragraph(lines: $0.map { lines[$0].line }) })]
@@ -69,13 +65,13 @@ struct Paragraphs: LayoutStage {
 
     private func steps(between lines: [Phrase], _ frame: TextFrame) -> [Step] {
         let pitches: [Double] = zip(lines, lines.dropFirst()).map { $1.box.bottom - $0.box.bottom }
-        // The parts of a formula are closer than any lines.
-        let usual: Double = zip(pitches, lines).filter { $0 >= $1.box.height }.map(\.0).quantile(Limits.usualPitch)
+        // The parts of a formula are closer than any lines, and most lines of a list may begin a paragraph.
+        let usual: Double = zip(pitches, lines).filter { $0 >= $1.box.height }.map(\.0).quantile(Share.few)
         return pitches.indices.map { index in
             let (upper, lower): (Phrase, Phrase) = (lines[index], lines[index + 1])
             let near: Range<Int> = index + 1 - Limits.marginReach..<index + 1 + Limits.marginReach
             let margin: Double = lines[near.clamped(to: lines.indices)].map(\.box.right).max() ?? upper.box.right
-            let (indent, least): (Double, Double) = (lower.box.left - upper.box.left, Limits.leastIndent * lower.size)
+            let (indent, least): (Double, Double) = (lower.box.left - upper.box.left, Phrase.space * lower.size)
             let isCentred: Bool = abs(lower.box.middle.x - upper.box.middle.x) < least / 4
             let changesSize: Bool = abs(lower.size - upper.size) > Limits.sizeTolerance * lower.size
             return Step(

@@ -9,7 +9,7 @@ struct RuleCuts: LayoutStage {
     }
 
     private func parts(of line: Line, _ context: LayoutContext) -> [Line] {
-        let parts: [[Word]] = line.words.runs { part, next in
+        let parts: [[Word]] = line.words.groups { part, next in
             let (one, other): (PageBox, PageBox) = (
                 context.frame.box(part[part.count - 1].box), context.frame.box(next.box)
             )

@@ -4,18 +4,10 @@ import PageModel
 
 struct RuledTables: LayoutStage {
     private enum Limits {
-        /// Rules of one direction. A page with more is a drawing, and crossing them all would take quadratic time.
-        static let ruleCount: Int = 1_000
-        /// Gaps that are tried as the edge of a column. Each costs a pass over all phrases.
-        static let gapCount: Int = 500
-        /// Rows with text in several cells. One is a frame with a divider.
-        static let leastRows: Int = 2
+        /// Rules of one direction, and gaps that are tried as edges. The time is quadratic, and a page with more is a drawing.
+        static let lineCount: Int = 1_000
         /// Lines. A cell with more is a column of the page, or the body of a table without rules between its rows.
         static let tallestCell: Int = 25
-        /// Sentences that run on into another cell, from which a grid is no table. One may only seem to.
-        static let tornSentences: Int = 2
-        /// Rows between two rules. A heading of two lines seems to be as many.
-        static let leastStackedRows: Int = 3
     }
 
     private typealias Entry = (phrase: Phrase, column: Int)
@@ -29,7 +21,7 @@ struct RuledTables: LayoutStage {
                     continue
                 }
                 let isInside: (Phrase) -> Bool = { grid.contains(middleOf: $0.box) }
-                let runs: [[Phrase]] = region.phrases(in: context.frame).runs { isInside($0[0]) == isInside($1) }
+                let runs: [[Phrase]] = region.phrases(in: context.frame).groups { isInside($0[0]) == isInside($1) }
                 for (index, run) in runs.enumerated() {
                     // What is drawn between its cells, and stands beside them, is a column without rules.
                     let isBetween: Bool = index > 0 && index + 1 < runs.count
@@ -42,7 +34,9 @@ struct RuledTables: LayoutStage {
                     }
                 }
             }
-            guard let position, let table = table(of: members, in: grid, context.rules) else { return page }
+            guard let position, let table = table(of: members, in: grid, context.rules), table.isCredibleTable else {
+                return page
+            }
             var changed: Page = page
             changed.regions = regions[..<position] + [table] + regions[position...]
             return changed
@@ -52,7 +46,7 @@ struct RuledTables: LayoutStage {
     /// The boxes around rules that cross or touch. The smallest first, so that a table within a frame is found before the frame.
     private func grids(of rules: DrawnRules) -> [PageBox] {
         let (horizontal, vertical): ([PageBox], [PageBox]) = (rules.horizontal, rules.vertical)
-        guard max(horizontal.count, vertical.count) <= Limits.ruleCount else { return [] }
+        guard max(horizontal.count, vertical.count) <= Limits.lineCount else { return [] }
         var sets = DisjointSets(count: horizontal.count + vertical.count)
         for (row, rule) in horizontal.enumerated() {
             let reach: PageBox = rule.grown(DrawnRules.tolerance, DrawnRules.tolerance)
@@ -95,12 +89,12 @@ struct RuledTables: LayoutStage {
             guard let neighbour, case let next = edges.partitionPoint(where: { $0 > phrases[index].box.left }),
                 next > 0,
                 edges[next - 1] > phrases[neighbour].box.right,
-                phrases[index].box.left - phrases[neighbour].box.right > phrases[index].size / 2
+                phrases[index].box.left - phrases[neighbour].box.right > Phrase.space * phrases[index].size
             else { continue }
             corners[index].x = max(corners[index].x, edges[next - 1])
         }
         // So does one that a column lacks, for phrases that were drawn as one line.
-        for line in phrases.indices.runs(while: { phrases[$1].sharesRow(with: phrases[$1 - 1]) }) {
+        for line in phrases.indices.groups(while: { phrases[$1].sharesRow(with: phrases[$1 - 1]) }) {
             let top: Double = line.map { corners[$0].y }.max() ?? grid.top
             for index in line { corners[index].y = top }
         }
@@ -110,10 +104,10 @@ struct RuledTables: LayoutStage {
             bands[tops.partitionPoint { $0 >= corner.y }].append((phrase, lefts.partitionPoint { $0 >= corner.x }))
         }
         let rows: [[[Phrase]]] = bands.flatMap { records(in: $0, columnCount: lefts.count) }
-        guard rows.count(where: { $0.count { !$0.isEmpty } > 1 }) >= Limits.leastRows,
-            rows.joined().allSatisfy({ $0.count <= Limits.tallestCell }), !tearsSentences(of: phrases, rows)
-        else { return nil }
-        return Region(rows: rows)
+        // One row is a frame with a divider.
+        let hasRows: Bool = rows.count { $0.count { !$0.isEmpty } > 1 } > 1
+        let hasLowCells: Bool = rows.joined().allSatisfy { $0.count <= Limits.tallestCell }
+        return hasRows && hasLowCells && !tearsSentences(of: phrases, rows) ? Region(rows: rows) : nil
     }
 
     /// Where gaps divide most rows although no rule does. Many tables have rules only between groups of columns.
@@ -125,11 +119,11 @@ struct RuledTables: LayoutStage {
         var edges: [Double] = []
         // The narrowest gap of a column lies within the others.
         gaps.sort { $0.upperBound - $0.lowerBound < $1.upperBound - $1.lowerBound }
-        for gap in gaps.prefix(Limits.gapCount) where !edges.contains(where: gap.contains) {
+        for gap in gaps.prefix(Limits.lineCount) where !edges.contains(where: gap.contains) {
             let x: Double = (gap.lowerBound + gap.upperBound) / 2
             let divided: Int = gaps.count { $0.contains(x) && !edges.contains(where: $0.contains) }
             let crossing: Int = phrases.count { $0.box.left < x && x < $0.box.right }
-            if divided >= Limits.leastStackedRows, divided > 2 * crossing { edges.append(x) }
+            if divided >= Phrase.leastRows, crossing.share(of: divided) < Share.most { edges.append(x) }
         }
         return edges
     }
@@ -142,7 +136,8 @@ struct RuledTables: LayoutStage {
             let isBeneath: Bool = line.box.intersection(above.box).width > 0
             return wraps && isBeneath && line.continuesSentence && firsts.contains(line.box)
         }
-        return torn >= Limits.tornSentences
+        // One may only seem to run on.
+        return torn > 1
     }
 
     /// The rows between two rules. They are several if they were drawn so, or if numbers stand below each other.
@@ -155,7 +150,7 @@ struct RuledTables: LayoutStage {
         let returns: Int = zip(band, band.dropFirst()).count {
             $1.column < $0.column && $1.phrase.box.top > $0.phrase.box.bottom
         }
-        guard stacked.count > 1, !numbers.isEmpty || returns + 1 >= Limits.leastStackedRows else { return [cells] }
+        guard stacked.count > 1, !numbers.isEmpty || returns + 1 >= Phrase.leastRows else { return [cells] }
         let keys: [[Phrase]] = lines[0].filter { !$0[0].beginsInLowerCase }
         let starts: [[Phrase]] = Array((numbers + keys).joined()).sortedRows
         var rows = [[[Phrase]]](repeating: cells.map { _ in [] }, count: max(starts.count, 1))
@@ -169,6 +164,6 @@ struct RuledTables: LayoutStage {
 
     private func areNumbers(_ lines: [[Phrase]]) -> Bool {
         let numbers: Int = lines.count { $0[0].line.words.allSatisfy { !$0.beginsWithLetter } }
-        return numbers >= Limits.leastStackedRows && 2 * numbers > lines.count
+        return numbers >= Phrase.leastRows && numbers.share(of: lines.count) > Share.most
     }
 }

@@ -4,12 +4,8 @@
 import PageModel
 
 struct StrayFragments: LayoutStage {
-    private enum Limits {
-        /// Ems. A space is narrower, and a gutter without a rule wider.
-        static let widestGap: Double = 0.6
-        /// The larger size over the smaller. A superscript differs by less, a drop capital or a watermark by more.
-        static let sizeRatio: Double = 2
-    }
+    /// The larger size over the smaller. A superscript differs by less, a drop capital or a watermark by more.
+    private static let sizeRatio: Double = 2
 
     func apply(to page: Page, _ context: LayoutContext) -> Page {
         page.replacingText(in: context.frame) { phrases in
@@ -23,8 +19,8 @@ struct StrayFragments: LayoutStage {
 
     private func touches(_ left: Phrase, _ right: Phrase, _ rules: DrawnRules) -> Bool {
         let (smaller, larger): (Double, Double) = (min(left.size, right.size), max(left.size, right.size))
-        guard larger < Limits.sizeRatio * smaller else { return false }
-        guard right.box.left - left.box.right < Limits.widestGap * smaller else { return false }
+        guard larger < Self.sizeRatio * smaller else { return false }
+        guard right.box.left - left.box.right < Phrase.space * smaller else { return false }
         let isAcrossGutter: Bool = rules.divide(left.box.right, from: right.box.left, at: right.box.middle.y)
         return !isAcrossGutter && !left.isOverprinted(by: right)
     }

@@ -24,7 +24,7 @@ struct ColumnOrder: LayoutStage {
         }
         var ordered: Page = page
         ordered.regions = filled.enumerated().flatMap { number, column in
-            column.map(\.box).downward.map { column[$0] }.runs { $0[0].source.region == $1.source.region }.map {
+            column.map(\.box).downward.map { column[$0] }.groups { $0[0].source.region == $1.source.region }.map {
                 items in
                 var region: Region = region(of: items, from: page.regions[items[0].source.region])
                 region.pageColumn = number + 1
@@ -58,7 +58,7 @@ struct ColumnOrder: LayoutStage {
 
     private func region(of items: [Item], from source: Region) -> Region {
         guard source.kind != .table else { return source }
-        let paragraphs: [Paragraph] = items.runs { $0[0].source == $1.source }.map { items in
+        let paragraphs: [Paragraph] = items.groups { $0[0].source == $1.source }.map { items in
             var paragraph: Paragraph = source.paragraphs[items[0].source.paragraph]
             paragraph.lines = items.compactMap(\.line)
             return paragraph

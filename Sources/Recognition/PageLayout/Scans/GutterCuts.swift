@@ -17,7 +17,7 @@ struct GutterCuts: LayoutStage {
         let filled: Set<Int> = Set(zip(regions, line.words).filter { $1.isSubstantial }.map(\.0))
         guard filled.count > 1 else { return [line] }
         var current: Int? = regions.first(where: filled.contains)
-        let parts: [[Int]] = regions.indices.runs { _, next in
+        let parts: [[Int]] = regions.indices.groups { _, next in
             guard filled.contains(regions[next]), regions[next] != current else { return true }
             current = regions[next]
             return false
