@@ -57,13 +57,6 @@ import Testing
         #expect(page.arranged().lineTexts == left + rows.map { $0.joined(separator: " ") })
     }
 
-    @Test mutating func `a cell that is drawn after its table returns to its row`() {
-        let rows = (1...6).map { ["\($0)", "Abbott", "\($0) May"] }
-        page.draw(rows: rows.map { $0[0] == "2" ? [$0[0], "", $0[2]] : $0 }, at: [2, 8, 18], 5)
-        page.draw("Abbott", 8, 6.5)
-        #expect(page.arranged().lineTexts == rows.map { $0.joined(separator: " ") })
-    }
-
     @Test mutating func `a title that is drawn after the line below it comes first`() {
         page.draw("for the year 1851", 6, 6.2)
         page.draw("Register of the parish of Elmstead", 2, 5)

@@ -37,7 +37,7 @@ package enum PageLayout {
 
     /// The order of drawing is right on most pages, so each of these changes it only where the page contradicts it.
     private static func stages(_ mode: Mode) -> [any LayoutStage] {
-        let repairs: [any LayoutStage] = [StrayFragments(), FieldsDrawnDown(), LateCells()]
+        let repairs: [any LayoutStage] = [StrayFragments(), FieldsDrawnDown()]
         let lines: [any LayoutStage] = [JoinedLines(), Paragraphs(), DropCapitals()]
         return switch mode {
         case .automatic: repairs + [Blocks(), BlockOrder()] + lines
