@@ -52,7 +52,8 @@ import Testing
     @Test func `repeated formats accumulate`() throws {
         let flags: [String] = ["--outputs", "hocr", "--format", "alto,txt"]
         #expect(try ProfileFlags<AllFlags>.parse(flags).asked == ["outputs": "hocr,alto,text"])
-        #expect(try RunOutput.parse(flags + ["--to", "a/"]).resolved(isOneFile: true).kinds == [.hocr, .alto, .text])
+        #expect(
+            try RunOutput.parse(flags + ["--to", "a/"]).resolved(isOneFile: true).formats == [.hocr, .alto, .text])
     }
 
     @Test func `an export has the format that its name promises, or warns`() throws {
