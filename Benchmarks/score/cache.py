@@ -40,6 +40,9 @@ class Reading:
     cpu_seconds: float = 0
     has_failed: bool = False
     remark: str = ""
+    # The estimated word error rate and the model's inputs. Releases up to 0.4 have neither.
+    estimate: float | None = None
+    evidence: list[float] = field(default_factory=list)
 
 
 def digest_of(*values: object) -> str:

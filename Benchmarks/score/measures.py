@@ -54,10 +54,17 @@ class PageScore:
     cells: Share
 
     @property
-    def deserves_review(self) -> bool:
-        """Whether too many words are wrong or out of order. A misread word is both lost and noise, and counts once."""
+    def word_errors(self) -> Share:
+        """The words that are wrong or out of order. A misread word is both lost and noise, and counts once."""
         wrong = max(self.found.rest, len(self.noise)) + max(self.order.rest, self.tag_order.rest)
-        return wrong > REVIEW_SHARE * self.found.whole or self.visible.part < LEAST_VISIBLE_SHARE * self.visible.whole
+        whole = max(self.found.whole, min(wrong, 1))
+        return Share(min(wrong, whole), whole)
+
+    @property
+    def deserves_review(self) -> bool:
+        """Whether it has too many word errors."""
+        return (self.word_errors.part > REVIEW_SHARE * self.word_errors.whole
+                or self.visible.part < LEAST_VISIBLE_SHARE * self.visible.whole)
 
 
 def noise(text: str, allowed: frozenset[str]) -> list[str]:

@@ -19,8 +19,8 @@ from score.pages import Page
 RUN_FINISHED = (0, 1)
 LIMIT_SECONDS_PER_PAGE = 600
 COMMAND_LIMIT_SECONDS = 120
-# The threshold of the dashboard's review and of the summary of `run`.
-REVIEW_CONFIDENCE = "60"
+# The threshold of the dashboard's review and of the summary of `run`, and that of a release without estimates.
+REVIEW, EARLIER_REVIEW = ("--below-accuracy", "90"), ("--below", "60")
 
 
 def children_cpu_seconds() -> float:
@@ -61,7 +61,9 @@ def read_pages(side: Side, setting: tuple[str, ...], pages: Sequence[Page], work
         milliseconds = sum(job["milliseconds"] or 0 for job in jobs.values()) or 1
         return {page: Reading(text=jobs[file]["text"] or "", table_rows=node.table_rows(file), is_listed=file in listed,
                               cpu_seconds=cpu_seconds * (jobs[file]["milliseconds"] or 0) / milliseconds,
-                              has_failed=jobs[file]["outcome"] != "done", remark=jobs[file].get("remark") or "")
+                              has_failed=jobs[file]["outcome"] != "done", remark=jobs[file].get("remark") or "",
+                              estimate=jobs[file].get("estimate", {}).get("word_errors"),
+                              evidence=jobs[file].get("estimate", {}).get("evidence", []))
                 for file, page in named.items()}
 
 
@@ -96,7 +98,8 @@ class ScratchNode:
         self.command("start", "--detach", "--listen", "127.0.0.1:0", "--workers", "1")
         try:
             self.command("export", "--batch", batch, "--format", "jsonl", "--allow-failed", "-o", "jobs.jsonl")
-            listed = self.command("jobs", "--batch", batch, "--below", REVIEW_CONFIDENCE, "--limit", "100000", "--json")
+            review = REVIEW if REVIEW[0] in self.command("jobs", "--help") else EARLIER_REVIEW
+            listed = self.command("jobs", "--batch", batch, *review, "--limit", "100000", "--json")
         finally:
             self.command("stop")
         jobs = map(json.loads, (self.folder / "jobs.jsonl").read_bytes().splitlines())

@@ -1,6 +1,7 @@
 """Sums up page scores as the rows of the scoreboard, and prints them as one Markdown table."""
 
 from collections.abc import Mapping, Sequence
+from statistics import fmean
 
 from score.measures import PageScore
 from score.pages import Page
@@ -26,6 +27,7 @@ def summary(scores: Sequence[PageScore], pdftotext_seconds: float | None) -> dic
         return percent(Share(count, len(scores)).ratio)
 
     seconds = [score.reading.cpu_seconds for score in scores]
+    estimates = [score.reading.estimate for score in scores if score.reading.estimate is not None]
     is_pdf = pdftotext_seconds is not None
     return {
         "words %": percent(mean(score.found for score in scores), 2),
@@ -36,6 +38,8 @@ def summary(scores: Sequence[PageScore], pdftotext_seconds: float | None) -> dic
         "cells %": percent(mean(score.cells for score in scores)),
         "lose %": pages_with(sum(bool(score.lost) for score in scores)) if is_pdf else NOT_MEASURED,
         "noise %": pages_with(sum(bool(score.noise) for score in scores)) if is_pdf else NOT_MEASURED,
+        "errors %": percent(mean(score.word_errors for score in scores)),
+        "estimated %": percent(fmean(estimates) if estimates else None),
         "listed %": pages_with(sum(score.reading.is_listed for score in scores)),
         "precision": fraction([score.deserves_review for score in scores if score.reading.is_listed]),
         "recall": fraction([score.reading.is_listed for score in scores if score.deserves_review]),

@@ -17,6 +17,7 @@ from harness import Unavailable  # noqa: E402
 from score import runner  # noqa: E402
 from score.cache import Cache, Reading, Side  # noqa: E402
 from score.comparison import compared, losses  # noqa: E402
+from score.fit import Sample, fit  # noqa: E402
 from score.measures import PageScore, score_page  # noqa: E402
 from score.pages import PDF_KINDS, SCAN_KINDS, SPLITS, Page, find_pages  # noqa: E402
 from score.references import from_transcription  # noqa: E402
@@ -133,6 +134,17 @@ class Comparing(unittest.TestCase):
         row = summary([self.score("", True), self.score(self.TEXT, True), self.score(""), self.score("")], 0.5)
         self.assertEqual([row[name] for name in ("lose %", "listed %", "precision", "recall", "CPU s", "× pdftotext")],
                          ["75.0", "50.0", "1/2", "1/3", "8.0", "16.0"])
+
+    def test_a_row_has_estimated_and_true_word_errors(self) -> None:
+        reference = from_transcription(self.TEXT, False)
+        row = summary([score_page(Reading(text, estimate=0.4), reference) for text in ("", self.TEXT)], None)
+        self.assertEqual((row["errors %"], row["estimated %"]), ("50.0", "40.0"))
+
+    def test_the_fit_recovers_weights_and_makes_none_negative(self) -> None:
+        data = [Sample(self.OPEN, (), [x / 20, y / 20, 1 - x / 20], 0.5 * x / 20 + 0.2 * y / 20)
+                for x in range(20) for y in range(20)]
+        for found, expected in zip(fit(data), (0.5, 0.2, 0), strict=True):
+            self.assertAlmostEqual(found, expected, places=2)
 
 
 if __name__ == "__main__":

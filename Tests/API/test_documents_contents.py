@@ -150,18 +150,19 @@ class ArchiveContentTests(DocumentTest):
             "e.tar": cut.ljust(-(-len(cut) // 10_240) * 10_240 + 20_480, b"\0"),
         }.items():
             self.write(f"in/{name}", content)
-        self.assertEqual(["end marker" in json.dumps(row) for row in self.rows("in")], [False, True, False, True, True])
+        rows = self.rows("in", status=1)
+        self.assertEqual(["end marker" in json.dumps(row) for row in rows], [False, True, False, True, True])
 
     def test_the_further_frames_of_a_jpeg_xl_file_are_named(self) -> None:
         frames = [Image.open(io.BytesIO(image(word))) for word in WORDS[:2]]
         frames[0].save(self.folder / "two.png", save_all=True, append_images=frames[1:], duration=100)
         tool("cjxl", self.folder / "two.png", self.folder / "two.jxl")
-        (row,) = self.rows("two.jxl")
+        (row,) = self.rows("two.jxl", status=1)
         self.assertEqual((words_in(row["text"]), "first" in row["damage"]), (["anchor"], True))
 
     def test_a_zip_file_before_another_is_named(self) -> None:
         (row,) = self.rows(
-            self.write("in.zip", archive({"1.png": image("anchor")}) + archive({"2.png": image("barrel")}))
+            self.write("in.zip", archive({"1.png": image("anchor")}) + archive({"2.png": image("barrel")})), status=1
         )
         self.assertIn("another archive", row["damage"])
 

@@ -170,11 +170,13 @@ class Tables(DocumentTest):
             batch = ["--batch", f"review-{quality}"]
             self.ocr("submit", self.scan, "--quality", quality, *batch)
             for said in self.ocr("wait", *batch).stderr, self.ocr("export", *batch).stderr:
-                self.assertIn(f"unrecognised areas or low confidence (try {advice}", said)
-            self.assertIn(f"(large unrecognised areas; try {advice})", self.ocr("jobs", "--below", "60", *batch).stdout)
+                self.assertIn(f"estimated word errors (try {advice}", said)
+            listed = self.ocr("jobs", "--below", "60", *batch).stdout
+            self.assertIn(f": large unrecognised areas; try {advice})", listed)
             [job] = self.node.json("GET", "/api/review", params={"batch": batch[1], "below": 60})["jobs"]
             self.assertEqual((job["unread_ink_pages"], job["advice"]), ([1], advice))
-            self.assertRegex(self.ocr("run", self.scan, "--quality", quality).stderr, f"to review: .* try {advice}\n")
+            said = self.ocr("run", self.scan, "--quality", quality).stderr
+            self.assertRegex(said, f"to review: .*\n.* try {advice}\n")
 
 
 class Truth(DocumentTest):

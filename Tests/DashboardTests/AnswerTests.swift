@@ -77,7 +77,8 @@ import Testing
         #expect(
             try change(#"{"kind":"redo","below":40,"batch":"b","rotates_pages":true,"quality":"better"}"#)
                 == .redoLowConfidence(
-                    batch: "b", below: 40, Change.Reading(options: ["quality": "better", "rotate_pages": "true"])))
+                    batch: "b", below: PageThreshold(40),
+                    Change.Reading(options: ["quality": "better", "rotate_pages": "true"])))
         #expect(try change(#"{"kind":"cancel","batch":"b"}"#) == .cancel(batch: "b"))
         #expect(try change(#"{"kind":"cancel","file":"ab"}"#) == .cancelFile(job: "ab"))
         for wrong in [

@@ -34,7 +34,8 @@ import Testing
             reader: LedgerReader(directory: directory.path), node: ledger.nodeID, layout: ledger.layout
         ) { body in
             PageRating(
-                pageCount: body.count, lowConfidenceCount: body.count { $0 < 60 }, lowest: body.min().map { Float($0) })
+                pageCount: body.count, lowConfidenceCount: body.count { $0 < 60 }, lowest: body.min().map { Float($0) },
+                accuracies: body.map { Float($0) / 2 })
         }
     }
 
@@ -44,7 +45,7 @@ import Testing
     }
 
     private func records(_ index: ConfidenceIndex, below limit: Float, batch: BatchID? = nil) throws -> [Int64] {
-        try index.records(below: limit, batch: batch, shards: .all(.standard), after: 0, limit: 10)
+        try index.records(below: PageThreshold(limit), batch: batch, shards: .all(.standard), after: 0, limit: 10)
     }
 
     @Test func `low-confidence pages are counted by batch, and found below any confidence`() throws {
@@ -61,7 +62,24 @@ import Testing
         #expect(try records(index, below: 60) == [1, 4])
         #expect(try records(index, below: 9) == [])
         #expect(try records(index, below: 100, batch: first) == [1, 2])
-        #expect(try index.records(below: 100, batch: nil, shards: .all(.standard), after: 1, limit: 1) == [2])
+        #expect(
+            try index.records(below: PageThreshold(100), batch: nil, shards: .all(.standard), after: 1, limit: 1) == [2]
+        )
+    }
+
+    @Test func `accuracies are summed and found apart from confidences, also after a restart`() throws {
+        let ledger = try SQLiteLedger(directory: directory.path)
+        try store(ledger, 1, [80, 20])
+        try store(ledger, 2, [90])
+        for _ in 0..<2 {
+            let index = try open(ledger)
+            #expect(try index.catchUp(within: .seconds(60)))
+            let tally = try #require(try index.pages(shards: .all(.standard))[Workload.batchIDs[0]])
+            #expect(tally.ratedCount == 3 && tally.accuracySum == 95_000)
+            let threshold = PageThreshold(15, isAccuracy: true)
+            #expect(try index.records(below: threshold, batch: nil, shards: .all(.standard), after: 0, limit: 9) == [1])
+            #expect(try index.distribution(batch: nil, shards: .all(.standard), isAccuracy: true)[45] == 1)
+        }
     }
 
     @Test func `every result is counted with its pages, also after a restart and when one has gone`() throws {

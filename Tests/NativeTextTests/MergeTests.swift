@@ -68,14 +68,6 @@ import Testing
         #expect(own.words.map { test.shows($0, in: own) } == [true, false, false, false, false])
     }
 
-    @Test func `many uncertain words call for a review although their mean is high`() {
-        func words(uncertain: Int) -> Page {
-            page(line((0..<80).map { $0 < uncertain ? "word:75" : "word" }.joined(separator: " ")))
-        }
-        #expect(words(uncertain: 12).hasUnreliableWords)
-        #expect(!words(uncertain: 11).hasUnreliableWords)
-    }
-
     @Test func `a picture keeps its words and loses its noise`() {
         var read = page(line("ee:40 Harbour:91 Trvst:50 dues:80 ~:20"), line("aa:70 Wie:45", y: 200))
         #expect(read.removeNoise(model: .model("dues")) == 1)

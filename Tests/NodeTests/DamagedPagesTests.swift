@@ -6,12 +6,12 @@ import Testing
 
 @Suite(.waits)
 struct DamagedPagesTests {
-    @Test func `a job whose page is damaged says so in every list`() throws {
+    @Test func `a job whose page is damaged counts as a failure, and says so in every list`() throws {
         let node = try RunningNode(workers: 1)
         let images = TestPaths.repository + "/Tests/Fixtures/formats"
         let damaged = images + "/eng_foot_damaged_g4.tif"
         #expect(node.command("submit", damaged, images + "/eng_harbour.jpg", "--batch", "d").exitCode == 0)
-        #expect(node.command("wait", "--batch", "d").exitCode == 0, "\(node.log)")
+        #expect(node.command("wait", "--batch", "d").exitCode == 1, "\(node.log)")
 
         let jobs = node.command("jobs", "--batch", "d", "--json").lines
         let words = jobs.compactMap { $0["damage"] as? String }

@@ -47,11 +47,10 @@ struct DamageTests {
         if case .failure(let failure) = Sheet.decode(bytes) { failure } else { nil }
     }
 
-    /// What is expected of a file that lost next to nothing, or of one that lost a part.
-    private func expectLoss(_ bytes: some Sequence<UInt8>, saying words: String) {
-        let failure = failure(bytes)
-        #expect(failure?.code == .undecodable)
-        #expect(failure?.detail.contains(words) == true, "\(failure?.detail ?? "was decoded")")
+    /// A file that lost a part keeps the rest, and says so.
+    private func expectLoss(_ bytes: some Sequence<UInt8>, saying words: String) throws {
+        let sheet = try Sheet.decode(bytes).get()
+        #expect(sheet.damage?.contains(words) == true, "\(sheet)")
     }
 
     @Test(
@@ -62,16 +61,16 @@ struct DamageTests {
         #expect(sheet.damage == nil && sheet.corner > 0xF0F0F0)
     }
 
-    @Test("as a fax with one flipped bit fails with libtiff's words")
+    @Test("as a fax with one flipped bit is marked with libtiff's words")
     func fax() throws {
         var bytes = [UInt8](try Samples.fixture("eng_report_g4.tif"))
         bytes[3_630] ^= 1
-        expectLoss(bytes, saying: "Bad code word")
+        try expectLoss(bytes, saying: "Bad code word")
     }
 
-    @Test("of which one strip in four cannot be unpacked fails")
+    @Test("of which one strip in four cannot be unpacked keeps the others")
     func strip() throws {
-        expectLoss(try Samples.fixture("eng_harbour_damaged_deflate.tif"), saying: "160 of the 640 rows")
+        try expectLoss(try Samples.fixture("eng_harbour_damaged_deflate.tif"), saying: "160 of 640 rows")
     }
 
     @Test("whose last rows alone are damaged is read, and says so")
@@ -84,17 +83,18 @@ struct DamageTests {
     }
 
     @Test(
-        "that was copied in part fails",
+        "that was copied in part is damaged or fails",
         arguments: [
             "eng_harbour.jpg", "eng_harbour.jp2", "eng_specks.png",
             "eng_harbour_transparent.webp", "eng_report_g4.tif", "eng_harbour_run_lengths.bmp",
         ])
     func half(name: String) throws {
         let bytes = try Samples.fixture(name)
-        #expect(failure(bytes.prefix(bytes.count / 2))?.code == .undecodable)
         // As a copy that was begun, of full length.
         let copy = bytes.prefix(bytes.count / 2) + Data(count: bytes.count - bytes.count / 2)
-        #expect(failure(copy)?.code == .undecodable, "zero bytes pass for pixels")
+        for file in [bytes.prefix(bytes.count / 2), copy] {
+            #expect(try failure(file)?.code == .undecodable || Sheet.decode(file).get().damage != nil)
+        }
     }
 
     @Test(
@@ -115,7 +115,8 @@ struct DamageTests {
         let head = Array("P5 100 100 255\n".utf8)
         let sheet = try Sheet.decode(head + [UInt8](repeating: 255, count: 9_650)).get()
         #expect(sheet.damage?.hasPrefix("4 of 100 rows") == true, "\(sheet)")
-        expectLoss(head + [UInt8](repeating: 255, count: 5_000), saying: "50 of the 100 rows")
+        try expectLoss(head + [UInt8](repeating: 255, count: 5_000), saying: "50 of 100 rows")
+        #expect(failure(head + [UInt8](repeating: 255, count: 400))?.code == .undecodable)
     }
 
     @Test(

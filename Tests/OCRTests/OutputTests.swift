@@ -120,7 +120,8 @@ struct OutputTests {
         let good = TIFFBuilder.Page(width: 200, height: 200, samples: [UInt8](repeating: 255, count: 40_000))
         var bad = good
         bad.samples = [1]
-        bad.samplesPerPixel = 3
+        // So high that the bytes of the next page fill next to none of its rows.
+        (bad.samplesPerPixel, bad.height) = (3, 5_000)
         let (recognition, bodies) = try bodies(Data(TIFFBuilder().file([good, bad, good])), language: "eng")
         #expect(recognition.pages.map(\.notes.isUnread) == [false, true, false])
         #expect(bodies[.hocr]?.matches(of: #/id='page_(\d)'/#).map(\.1) == ["1", "2", "3"])

@@ -103,20 +103,20 @@ struct PDFScanTests {
                 == sheet.darkShare)
     }
 
-    @Test("that is damaged fails the page as the image would")
+    @Test("that is damaged marks or fails the page as the image would")
     func damaged() throws {
         func failure(_ file: [UInt8]) -> Failure? {
             if case .failure(let failure) = Sheet.decode(file) { failure } else { nil }
         }
         var strip = try Self.strip()
         strip[3_622] ^= 1
-        let fax = failure(PDFBuilder.scan(strip, Self.fax, mediaBox: "0 0 383.4 324"))
-        #expect(fax?.code == .undecodable && fax?.detail.contains("Fax4Decode") == true, "\(fax?.text ?? "was read")")
+        let fax = try Sheet.decode(PDFBuilder.scan(strip, Self.fax, mediaBox: "0 0 383.4 324")).get()
+        #expect(fax.damage?.contains("Fax4Decode") == true, "\(fax)")
         let image = try Self.scan()
-        let cut = failure(PDFBuilder.scan(Array(image.prefix(image.count / 2)), Self.jpeg, mediaBox: "0 0 360 230.4"))
-        #expect(cut?.code == .undecodable, "\(cut?.text ?? "was read")")
+        let cut = PDFBuilder.scan(Array(image.prefix(image.count / 2)), Self.jpeg, mediaBox: "0 0 360 230.4")
+        #expect(try Sheet.decode(cut).get().damage != nil)
         let raw = "/Width 100 /Height 100 /ColorSpace /DeviceGray /BitsPerComponent 8"
-        let short = failure(PDFBuilder.scan([UInt8](repeating: 200, count: 5_000), raw, mediaBox: "0 0 72 72"))
+        let short = failure(PDFBuilder.scan([UInt8](repeating: 200, count: 400), raw, mediaBox: "0 0 72 72"))
         #expect(short?.code == .undecodable, "\(short?.text ?? "was read")")
         let missing = PDFBuilder.document([
             "<< /Type /Catalog /Pages 2 0 R >>", "<< /Type /Pages /Count 1 /Kids [3 0 R] >>",
@@ -127,7 +127,7 @@ struct PDFScanTests {
         #expect(failure(missing)?.detail.contains("missing") == true, "\(failure(missing)?.text ?? "was read")")
     }
 
-    @Test("that is damaged fails a page with other things on it, too, if it is more than a twentieth of the page")
+    @Test("that is damaged marks a page with other things on it, too")
     func damagedInPart() throws {
         let image = try Self.scan()
         let half = Array(image.prefix(image.count / 2))
@@ -140,13 +140,9 @@ struct PDFScanTests {
             return Sheet.decode(file[..<start] + Array("/MediaBox [\(mediaBox)]".utf8) + file[(start + small.count)...])
         }
         #expect(try decode(image, "0 0 360 230.4").get().damage == nil)
-        guard case .failure(let failure) = decode(half, "0 0 360 230.4") else {
-            Issue.record("half of the page is missing")
-            return
-        }
-        #expect(failure.detail.contains("Premature end of JPEG file"), "\(failure)")
+        #expect(try decode(half, "0 0 360 230.4").get().damage?.contains("Premature end of JPEG file") == true)
         let large = try decode(half, "0 0 1500 1200").get()
-        #expect(large.damage?.hasPrefix("an image is damaged: JPEG") == true, "\(large)")
+        #expect(large.damage?.hasPrefix("an image is damaged: 336 of 640 rows") == true, "\(large)")
     }
 
     @Test("of which the checksum is wrong is read, and says so", arguments: [false, true])

@@ -158,13 +158,8 @@ struct RecogniserTests {
     @Test("says what the decoder said about a damaged image")
     func decoderMessage() throws {
         let image = try Samples.fixture("deu_sign.png")
-        guard case .failure(let failure) = recognise(recogniser, image.prefix(image.count / 2)) else {
-            Issue.record("half an image was recognised")
-            return
-        }
-        #expect(failure.code == .undecodable)
-        #expect(failure.detail.hasPrefix("PNG: libpng error"), "\(failure.detail)")
-        #expect(!failure.detail.contains("\n"))
+        let damage = try #require(try recognise(recogniser, image.prefix(image.count / 2)).get().pages[0].notes.damage)
+        #expect(damage.contains("PNG: libpng error") && !damage.contains("\n"), "\(damage)")
     }
 }
 

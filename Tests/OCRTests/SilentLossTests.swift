@@ -60,7 +60,8 @@ struct SilentLossTests {
     @Test("the zeros of an unfinished WebP are told from those of empty paper")
     func webp() throws {
         let lossy = try fixture("zxx_lossy.webp")
-        #expect(refusal(lossy.dropLast(1_000) + [UInt8](repeating: 0, count: 1_000)) == .undecodable)
+        #expect(
+            try damage(lossy.dropLast(1_000) + [UInt8](repeating: 0, count: 1_000))?.contains("rows of pixels") == true)
         for count in stride(from: 200, to: 1_000, by: 50) {
             let zeroed = lossy.dropLast(count) + [UInt8](repeating: 0, count: count)
             #expect(try refusal(zeroed) == .undecodable || damage(zeroed) != nil, "\(count)")

@@ -62,7 +62,7 @@ enum SamplePages {
             return region
         }
         var page = Page(number: 1 + number(500), width: 2_480, height: 3_508, resolution: 300, regions: regions)
-        (page.warnings, page.isVerbatim, page.endsWithBlankLine) = ([.unreliableWords], number(2) == 0, number(2) == 0)
+        (page.warnings, page.isVerbatim, page.endsWithBlankLine) = ([.unreadInk], number(2) == 0, number(2) == 0)
         var file = PagePlacement(
             width: 3_508, height: 2_480, PageMap(a: 0, b: -1, c: 1, d: 0, x: 0, y: 2_480), degrees: 90)
         (file.right.x, file.side, file.rightDegrees) = (0.25, .shift(-1_200, 0), 91.5)

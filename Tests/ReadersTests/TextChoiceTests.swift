@@ -11,14 +11,6 @@ import Testing
         Page(text: text, source: .tesseract, confidence: confidence).words
     }
 
-    @Test func `a page is low-confidence by the confidence of its letters, not of its words`() {
-        let sure = Self.words("Gartenwirthschaft beschäftigung", 95)
-        #expect(!TextChoice.isLowConfidence(sure))
-        #expect(!TextChoice.isLowConfidence(sure + Self.words("— | .", 20)))
-        #expect(TextChoice.isLowConfidence(sure + Self.words("hochbedeutsame", 40)))
-        #expect(TextChoice.isLowConfidence([]))
-    }
-
     @Test func `long words of which the first reading was certain must be in the second text`() {
         let certain = TextChoice.certain(
             Self.words("Der Garten liegt hinter dem alten Schulhaus am Markte", 95) + Self.words("Nnmmer", 50))

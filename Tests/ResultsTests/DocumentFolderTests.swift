@@ -206,6 +206,8 @@ import Testing
         summary.add(lowConfidence)
         #expect(summary.counts == "1 done, 5 failed" && summary.lowConfidencePages == 1)
         #expect(summary.notes.first == "5 empty-file → copy it again: the file is empty")
-        #expect(summary.notes.contains("  … and 2 more") && summary.notes.last == "  /scans/poor.png page 1: 12")
+        #expect(
+            summary.notes.contains("  … and 2 more")
+                && summary.notes.last == "  /scans/poor.png page 1: accuracy 0%, uncertain words; try --quality better")
     }
 }

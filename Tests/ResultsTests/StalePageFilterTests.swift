@@ -8,7 +8,7 @@ import Testing
 @Suite(.computes) struct StalePageFilterTests {
     @Test(arguments: [
         ("/a.pdf", 12, FileVerdict.lacksPages), ("s3://b/a.pdf", 12, .lacksPages), ("http://h/a.pdf", 13, .lacksPages),
-        ("http://h/a.pdf", 12, .damaged),
+        ("http://h/a.pdf", 12, .whole),
     ])
     func `a part of other bytes fails its file, unless a web server may only have stamped it`(
         source: String, pageCount: Int, verdict: FileVerdict
@@ -26,6 +26,6 @@ import Testing
                 filePageCount: content == 1 ? 12 : pageCount)
             return filter.pass(row).outcome
         }
-        #expect(outcomes == [.done, verdict == .damaged ? .done : .failed, .done] && filter.file.verdict == verdict)
+        #expect(outcomes == [.done, verdict == .whole ? .done : .failed, .done] && filter.file.verdict == verdict)
     }
 }

@@ -64,9 +64,11 @@ import Testing
         summary.quality = level
         summary.add(try Self.result(confidence: 95, words: 3, hasUnreadInk: true))
         summary.add(try Self.result(confidence: 40, words: 90, hasUnreadInk: false))
-        #expect(summary.lowConfidencePages == 2 && summary.notes.count == 4, "\(summary.notes)")
-        #expect(summary.notes[0] == "to review: 1 page with large unrecognised areas → try \(option)")
-        #expect(summary.notes[2].hasPrefix("to review: 1 page below confidence 60 (try \(option)"))
+        #expect(summary.lowConfidencePages == 2 && summary.notes.count == 3, "\(summary.notes)")
+        #expect(summary.notes[0] == "to review: 2 pages")
+        #expect(summary.notes[1].hasSuffix("accuracy 17%, uncertain words; try \(option)"), "\(summary.notes)")
+        #expect(summary.notes[2].hasSuffix("accuracy 70%, large unrecognised areas; try \(option)"), "\(summary.notes)")
+        #expect(summary.reviewList.count == 3 && summary.accuracy == 43.6)
     }
 
     @Test func `a second pass that reads the body wins over a confident running head`() throws {

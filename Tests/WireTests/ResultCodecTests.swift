@@ -174,6 +174,7 @@ import Wire
         noted.pages[0].notes = PageNotes(
             damage: "5 of 940 rows of pixels are damaged", hasUnreadInk: true,
             enhancement: PageEnhancement(scale: 0.78125, readings: 3, droppedLines: 2))
+        noted.pages[0].notes.estimate = ErrorEstimate(rate: 0.25, cause: .order, evidence: [1, 0.5])
         let stored = try ResultCodec.encode(noted)
         #expect(try ResultCodec.decode(stored.body) == noted)
         #expect(stored.digest == ResultCodec.digest(of: Self.result))

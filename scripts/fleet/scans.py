@@ -24,9 +24,9 @@ def picture(word: int, kind: str) -> bytes:
 
 
 def png(word: int, is_sound: bool) -> bytes:
-    """A PNG, or its first third."""
+    """A PNG, or only its header."""
     whole = picture(word, "-png")
-    return whole if is_sound else whole[: len(whole) // 3]
+    return whole if is_sound else whole[:40]
 
 
 def pdf_page(word: int, is_sound: bool) -> bytes:

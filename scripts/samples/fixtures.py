@@ -141,7 +141,7 @@ def hostile() -> Iterator[tuple[str, str, bytes]]:
     # Tesseract takes a text file for a list of images and recognizes those.
     yield "filelist-attack-sibling.png", "error", b"absurd-dpi.png\n"
     yield "truncated-header.png", "error", good[:20]
-    yield "truncated-half.png", "error", good[:len(good) // 2]
+    yield "truncated-half.png", "either", good[:len(good) // 2]
     yield "truncated-strip.tif", "error", fax[:len(fax) // 2]
     frame = jpeg.index(b"\xff\xc0") + 5
     yield "huge-declared-65500.jpg", "error", jpeg[:frame] + struct.pack(">HH", 65_500, 65_500) + jpeg[frame + 4:]

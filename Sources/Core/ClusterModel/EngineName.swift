@@ -4,7 +4,8 @@
 package struct EngineName: Hashable, Sendable {
     /// The revision of what `better` and `best` do to a page. Raise it whenever their output changes: deduplication then
     /// ignores earlier results. Those of revision 1 do not name it.
-    private static let rulesRevision: Int = 6
+    private static let rulesRevision: Int = 7
+    private static let rulesPrefix: String = " rules-"
     private static let runtimePrefix: String = " onnxruntime-"
 
     /// The libraries and rules. Results are interchangeable only if these are equal.
@@ -14,7 +15,7 @@ package struct EngineName: Hashable, Sendable {
 
     /// - Parameter libraries: Tesseract and Leptonica with their versions.
     package init(libraries: String, quality: Profile.Quality, runtime: String? = nil) {
-        recogniser = quality == .plain ? libraries : "\(libraries) rules-\(Self.rulesRevision)"
+        recogniser = quality == .plain ? libraries : "\(libraries)\(Self.rulesPrefix)\(Self.rulesRevision)"
         self.runtime = runtime
     }
 
@@ -26,6 +27,9 @@ package struct EngineName: Hashable, Sendable {
         recogniser = String(text[..<(start ?? text.endIndex)])
         runtime = start.map { String(text[$0...].dropFirst(Self.runtimePrefix.count)) }
     }
+
+    /// Whether the text is Tesseract's as it is.
+    package var isPlain: Bool { !recogniser.contains(Self.rulesPrefix) }
 
     package var text: String { recogniser + (runtime.map { Self.runtimePrefix + $0 } ?? "") }
 }

@@ -23,8 +23,8 @@ public enum FileVerdict: Int, Hashable, Comparable, CaseIterable, Codable, Senda
     /// The kind of failure that an operation on such files ends with; nil for success.
     package var shortfall: OperationError.Kind? {
         switch self {
-        case .whole, .damaged: nil
-        case .lacksOutput, .lacksPages: .failed
+        case .whole: nil
+        case .damaged, .lacksOutput, .lacksPages: .failed
         case .unfinished: .incomplete
         }
     }
@@ -75,7 +75,8 @@ package struct FilePart: Hashable, Sendable {
         case .failed: .lacksPages
         case .cancelled: isWithdrawn || isBeyondEnd ? .whole : .lacksPages
         case .done where hasUnreadPages: .lacksPages
-        case .done: lacksPDF || isNotRelabelled ? .lacksOutput : damage == nil ? .whole : .damaged
+        case .done where lacksPDF || isNotRelabelled: .lacksOutput
+        case .done: damage == nil || damage == .stamped ? .whole : .damaged
         }
     }
 }
@@ -102,12 +103,12 @@ package struct FileResult: Hashable, Sendable {
     private var first: FilePart? { parts.first.flatMap { $0.pages == .all ? $0 : nil } }
 
     /// The next job as it counts. One that was read from other bytes than the first part has failed, because together they
-    /// may lack or repeat pages. It is only damaged if its server may have stamped the same document.
+    /// may lack or repeat pages. It only gets a note if its server may have stamped the same document.
     package func checked(_ part: FilePart) -> FilePart {
         guard hasOtherContent(part), missingParts.contains(part.pages) else { return part }
         var checked: FilePart = part
         if part.mayBeStamped, part.filePageCount == pageCount {
-            checked.damage = part.damage ?? JobDamage(stored: "the file had other bytes when its first page was read")
+            checked.damage = part.damage ?? JobDamage.stamped
         } else {
             (checked.outcome, checked.damage) = (.failed, nil)
             checked.failure = Failure(.sourceChanged, "the file changed while its pages were recognised")

@@ -16,6 +16,9 @@ package struct JobDamage: Hashable, Sendable {
 }
 
 extension JobDamage {
+    /// Of a part whose server may have stamped each download. Nothing is known to be lost.
+    static let stamped: JobDamage = JobDamage(stored: "the file had other bytes when its first page was read")
+
     /// Decodes `Record.damage`.
     package init(stored text: String) {
         self.init(

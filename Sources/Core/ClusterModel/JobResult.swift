@@ -74,8 +74,8 @@ package struct PageResult: Hashable, Sendable {
             notes: PageNotes(damage: PageNotes.unreadMark + failure.text, isUnread: true))
     }
 
-    /// What the review goes by: 0 if the page has a warning, however confident the words are. Nil
-    /// for an empty page.
+    /// What `--below-confidence` goes by: 0 if the page has a warning, however confident the words are. Nil for an empty
+    /// page.
     package var reviewConfidence: Float? { notes.needsReview ? 0 : confidence }
 
     /// Whether the page has neither text nor anything else on it.
@@ -194,16 +194,6 @@ package struct JobResult: Hashable, Sendable {
         return parts.isEmpty ? nil : parts.joined(separator: "; ")
     }
 
-    /// The pages whose `reviewConfidence` is below `limit`, each with its index in `pages` and that confidence.
-    package func lowConfidencePages(below limit: Float) -> [(index: Int, confidence: Float)] {
-        pages.enumerated().compactMap { index, page in
-            page.reviewConfidence.flatMap { $0 < limit ? (index: index, confidence: $0) : nil }
-        }
-    }
-
-    /// Pages on which much ink gave no words.
-    package var unreadInkPageCount: Int { pages.count { $0.notes.hasUnreadInk } }
-
     /// Mean confidence of all words, pages weighted by their words; nil where there is no word.
     package var confidence: Float? {
         var sum: Float = 0
@@ -218,10 +208,6 @@ package struct JobResult: Hashable, Sendable {
 }
 
 extension JobResult {
-    /// What a better result has at least of the first one's words, as one of so many: a page of which one word was read with
-    /// certainty is not better read than before.
-    private static let leastWordShare = 4
-
     /// Whether two results of one job are of the same document. Where a server may stamp each download, pages of the same
     /// number and size are enough. Those of a placeholder or an error image differ.
     package func isOfSameFile(as other: JobResult, at source: SourceReference) -> Bool {
@@ -232,18 +218,13 @@ extension JobResult {
     }
 
     /// Whether this result should replace an earlier one of the same file. It must have fewer unread pages, more pages
-    /// from a fallback engine, words where ink gave none, or a higher confidence. Compares only statistics, because the
-    /// texts may have left the cluster.
+    /// from a fallback engine, or fewer estimated word errors. Compares only statistics, because the texts may have left
+    /// the cluster.
     package func isBetter(than first: JobResult) -> Bool {
         guard unreadPageCount == first.unreadPageCount else { return unreadPageCount < first.unreadPageCount }
         // Its text was weighed against Tesseract's when it was read. Confidences of two engines cannot be compared.
         if fallbackPageCount != first.fallbackPageCount { return fallbackPageCount > first.fallbackPageCount }
-        // A running head alone is often read with more confidence than the whole page.
-        if unreadInkPageCount < first.unreadInkPageCount, wordCount > first.wordCount { return true }
-        if unreadInkPageCount > first.unreadInkPageCount, wordCount < first.wordCount { return false }
-        guard let confidence else { return false }
-        guard let before = first.confidence else { return true }
-        return confidence > before && wordCount * Self.leastWordShare >= first.wordCount
+        return wordCount > 0 && errorCount(beside: first) < first.errorCount(beside: self)
     }
 }
 

@@ -17,8 +17,6 @@ package enum Limits {
     package static let failureDetailByteCount = 500
     /// Largest encoded result of one job.
     package static let resultByteCount = 16 << 20
-    /// The mean word confidence (0...100) below which a page is reported as low-confidence.
-    package static let lowConfidenceThreshold: Float = 60
     /// Largest page image, as PNG or JPEG, that is sent to a fallback engine; a larger one is scaled down.
     package static let pagePictureByteCount = 64 << 20
     /// Fallback readings of one page that a result keeps; older ones are dropped.

@@ -23,7 +23,7 @@ package struct PageNotes: Hashable, Sendable {
     package var isUnread: Bool
     /// Whether there is something on a page of which no word was read, or much text outside of its words.
     package var hasUnreadInk: Bool
-    /// The names of its other warnings, each of which lists it for review: `PageWarning` has those of this release.
+    /// The names of its other warnings, each of which counts as confidence 0: `PageWarning` has those of this release.
     package var warnings: [String] = []
     /// How the page was enhanced for recognition; nil if it was recognised as scanned.
     package var enhancement: PageEnhancement?
@@ -39,6 +39,8 @@ package struct PageNotes: Hashable, Sendable {
     package var member: String?
     /// What else a user should know, although nothing is damaged.
     package var remark: String?
+    /// Nil in results of releases up to 0.4, and for a fallback engine's text. See `PageResult.estimate`.
+    package var estimate: ErrorEstimate?
 
     /// Text that a PDF had already.
     package enum TextOrigin: String, Hashable, Sendable {

@@ -40,6 +40,7 @@ extension BatchStatus {
         damaged = message.hasDamaged ? message.damaged : nil
         lowConfidencePages = message.hasPoorPages ? message.poorPages : nil
         completeness = CompletenessReport(message.completeness)
+        accuracy = message.hasAccuracy ? message.accuracy : nil
         selector = message.selector.isEmpty ? nil : message.selector
         files = message.hasFiles ? message.files : nil
         pages = message.hasPages ? message.pages : nil

@@ -10,7 +10,7 @@ extension Ocr_V1_JobsRequest {
         self.init()
         if let name = query.batch { batch = name }
         if let state = query.state { outcome = state.rawValue }
-        if let below = query.below { belowConfidence = below }
+        if let below = query.below { threshold = below }
         limit = UInt64(clamping: query.limit ?? 0)
     }
 }
@@ -51,6 +51,18 @@ extension PageReview {
         unreadInkPages = message.unreadInkPages.map { Int($0) }
         quality = message.hasQuality ? message.quality : nil
         ambiguousPages = message.ambiguousPages.map { Int($0) }
+        pages = message.reviewed.map {
+            let cause: ErrorEstimate.Cause = ErrorEstimate.Cause(rawValue: $0.cause) ?? .words
+            return ReviewedPage(number: Int($0.number), estimate: ErrorEstimate(rate: $0.errorRate, cause: cause))
+        }
+        guard pages.isEmpty else { return }
+        // A node of 0.4 tells only the confidence of the worst page.
+        pages = (lowConfidencePages.isEmpty ? [1] : lowConfidencePages).map {
+            let cause: ErrorEstimate.Cause =
+                unreadInkPages.contains($0) ? .ink : ambiguousPages.contains($0) ? .order : .words
+            let rate: Float = ErrorEstimate.rate(atConfidence: message.confidence)
+            return ReviewedPage(number: $0, estimate: ErrorEstimate(rate: rate, cause: cause))
+        }
     }
 }
 

@@ -177,6 +177,7 @@ extension WorkStatus {
         costToFinish = message.hasCostToFinish ? message.costToFinish : nil
         damaged = message.hasDamaged ? message.damaged : nil
         lowConfidencePages = message.hasPoorPages ? message.poorPages : nil
+        accuracy = message.hasAccuracy ? message.accuracy : nil
         hasAllConfidences = message.poorPagesComplete
         completeness = CompletenessReport(message.completeness)
         files = message.hasFiles ? message.files : nil

@@ -1,11 +1,11 @@
-// The notes and advice that commands give about pages that were recognised with low confidence.
+// The notes and advice that commands give about pages with many estimated errors.
 
 import ClusterModel
 import Results
 
 /// Builds the note about low-confidence pages, and chooses the option that is most likely to improve them.
 package enum LowConfidencePages {
-    /// Returns a note such as "12 pages to review for … (try --quality better, …): node jobs --below 60", or nil if
+    /// Returns a note such as "12 pages to review for … (try --quality better, …): node jobs --below-accuracy 90", or nil if
     /// `count` is 0.
     ///
     /// - Parameters:
@@ -18,23 +18,30 @@ package enum LowConfidencePages {
         _ count: UInt64, quality: String?, isComplete: Bool = true, batch: String? = nil, isListed: Bool = true
     ) -> String? {
         guard count > 0 else { return nil }
-        let limit = Int(Limits.lowConfidenceThreshold)
+        let limit = Int(PageThreshold.review.limit)
         let pages = "\(HumanText.count(count)) page\(count == 1 ? "" : "s")"
         let note: String =
-            "\(isComplete ? "" : "at least ")\(pages) to review for unrecognised areas or low confidence "
+            "\(isComplete ? "" : "at least ")\(pages) to review for over \(100 - limit)% estimated word errors "
             + "(\(advice(after: quality)))"
         guard isListed else { return note }
-        return note + ": node jobs" + (batch.map { " --batch \(ShellWord.quoted($0))" } ?? "") + " --below \(limit)"
+        return note + ": node jobs" + (batch.map { " --batch \(ShellWord.quoted($0))" } ?? "")
+            + " --below-accuracy \(limit)"
+    }
+
+    /// "estimated accuracy: 96.5% of words".
+    package static func note(accuracy: Double) -> String {
+        "estimated accuracy: \((accuracy * 10).rounded() / 10)% of words"
     }
 
     /// What to try for pages that had low confidence at a quality level. The higher levels rotate pages themselves.
-    static func advice(after quality: String?) -> String {
+    private static func advice(after quality: String?) -> String {
         "try \(nextOption(after: quality))\(rank(quality) == 0 ? ", --rotate-pages" : "") or another --language"
     }
 
     /// What to try after each quality level.
     private static let steps: [(quality: String, option: String)] = [
         ("plain", "--quality better"), ("better", "--quality best"), ("best", "--reader NAME"),
+        ("auto", "--reader NAME"),
     ]
 
     private static func rank(_ quality: String?) -> Int { steps.firstIndex { $0.quality == quality } ?? 0 }
@@ -48,31 +55,55 @@ package enum LowConfidencePages {
     }
 }
 
-extension PageReview {
+extension ReviewedPage {
+    /// The estimated share of its words that are right, 0...100, rounded down.
+    package var accuracy: Int { Int(100 - 100 * estimate.rate) }
 
-    /// The option to try. Nil from a node that does not tell the quality level, and if only the layout is in doubt.
-    package var advice: String? {
-        quality != nil && ambiguousPages.count < max(lowConfidencePages.count, 1)
-            ? LowConfidencePages.nextOption(after: quality) : nil
+    /// Why it is listed.
+    package var reason: String {
+        switch estimate.cause {
+        case .words: "uncertain words"
+        case .ink: "large unrecognised areas"
+        case .order: "columns or tables may be out of order"
+        case .language: "probably another language"
+        case .existingText: "unreliable text in the PDF"
+        case .unchecked: "unchecked text of a fallback engine"
+        }
     }
 
-    /// "confidence 41, pages 2, 3; try --quality better".
+    /// The option to try after a quality level; nil if only a person can help.
+    package func advice(after quality: String?) -> String? {
+        switch estimate.cause {
+        case .order where quality ?? "plain" != "plain": "--psm 6"
+        case .words, .ink, .order: LowConfidencePages.nextOption(after: quality)
+        case .language: "--language NAME"
+        case .existingText: "--existing-text ignore"
+        case .unchecked: nil
+        }
+    }
+
+    /// "uncertain words; try --quality better".
+    func text(after quality: String?) -> String {
+        "\(reason); " + (advice(after: quality).map { "try \($0)" } ?? "compare it with the scan")
+    }
+}
+
+extension PageReview {
+    /// The page with most estimated errors.
+    package var worst: ReviewedPage? { pages.max { $0.estimate.rate < $1.estimate.rate } }
+
+    /// The option to try for it. Nil from a node that does not tell the quality level.
+    package var advice: String? { quality == nil ? nil : worst?.advice(after: quality) }
+
+    /// "confidence 41, accuracy 30%, pages 2, 3: uncertain words; try --quality better".
     var text: String {
-        func listed(_ pages: [Int]) -> String {
-            pages.isEmpty
-                ? "" : (pages.count == 1 ? ", page " : ", pages ") + pages.map(String.init).joined(separator: ", ")
-        }
-        var parts: [String] = [
-            ("large unrecognised areas", unreadInkPages), ("ambiguous layout", ambiguousPages),
-        ]
-        .filter { !$1.isEmpty }.map { $0 + listed(lowConfidencePages.isEmpty ? [] : $1) }
-        if parts.isEmpty {
-            parts.append("confidence \(Int(confidence))" + listed(lowConfidencePages))
-        } else {
-            let others: [Int] = lowConfidencePages.filter { !(unreadInkPages + ambiguousPages).contains($0) }
-            if !others.isEmpty { parts.append("low confidence" + listed(others)) }
-        }
-        return (parts + [advice.map { "try \($0)" }].compactMap(\.self)).joined(separator: "; ")
+        let numbers: String =
+            lowConfidencePages.isEmpty
+            ? ""
+            : ", page\(lowConfidencePages.count == 1 ? "" : "s") "
+                + lowConfidencePages.map(String.init).joined(separator: ", ")
+        return "confidence \(Int(confidence))"
+            + (worst.map { ", accuracy \($0.accuracy)%\(numbers): \($0.text(after: quality))" } ?? "")
     }
 
     /// Members of the job's JSON.
@@ -81,7 +112,8 @@ extension PageReview {
         return [
             ("confidence", .float(confidence)), ("poor_pages", array(lowConfidencePages)),
             ("unread_ink_pages", array(unreadInkPages)), ("ambiguous_pages", array(ambiguousPages)),
-            ("advice", JSONValue(advice)),
+            ("advice", JSONValue(advice)), ("accuracy", JSONValue(worst?.accuracy)),
+            ("cause", JSONValue(worst?.estimate.cause.rawValue)),
         ]
     }
 }

@@ -3,7 +3,7 @@
 import ClusterModel
 import Results
 
-/// Gathers the rows of a batch. Memory does not grow with their number.
+/// Gathers the rows of a batch. Memory grows only with the number of pages to review.
 package struct RunSummary: Sendable {
     /// Failures of one reason.
     private struct Group {
@@ -25,14 +25,15 @@ package struct RunSummary: Sendable {
     package private(set) var cancelled: UInt64 = 0
     /// Jobs that have not ended.
     package private(set) var pending: UInt64 = 0
-    /// The number of low-confidence pages, including those with unread ink or an ambiguous layout.
-    package private(set) var lowConfidencePages: UInt64 = 0
+    /// The file that has `reviewList`, once it is written.
+    package var reviewListName: String?
     /// The quality level of the run, on which the advice for those pages depends.
     package var quality: String?
     package private(set) var damage = DamageTally()
     private var failures: [String: Group] = [:]
-    /// The worst, in order.
-    private var worst: [(confidence: Float, source: String, page: Int)] = []
+    private var reviewed: [(source: SourceReference, page: ReviewedPage)] = []
+    /// Of the pages that have an estimate.
+    private var accuracies: (count: Double, sum: Double) = (0, 0)
     private static let nodeLimit = 10_000
     private static let namedSourceCount = 3
     private static let namedPageCount = 10
@@ -76,19 +77,37 @@ package struct RunSummary: Sendable {
         case .pending: pending += 1
         }
         damage.add(record)
-        for page in record.result?.lowConfidencePages(below: Limits.lowConfidenceThreshold) ?? [] {
-            lowConfidencePages += 1
-            // `damage` names it.
-            if let notes = record.result?.pages[page.index].notes, notes.hasUnreadInk || notes.hasAmbiguousLayout {
-                continue
-            }
-            if worst.count == Self.namedPageCount, let last = worst.last, last.confidence <= page.confidence {
-                continue
-            }
-            let position = worst.firstIndex { $0.confidence > page.confidence } ?? worst.count
-            worst.insert((page.confidence, record.source.text, (record.page ?? 1) + page.index), at: position)
-            if worst.count > Self.namedPageCount { worst.removeLast() }
+        for (index, page) in (record.result?.pages ?? []).enumerated() {
+            guard let estimate = page.estimate else { continue }
+            accuracies = (accuracies.count + 1, accuracies.sum + Double(1 - estimate.rate))
+            guard PageThreshold.review.selects(page) else { continue }
+            let brief = ErrorEstimate(rate: estimate.rate, cause: estimate.cause)
+            reviewed.append((record.source, ReviewedPage(number: (record.page ?? 1) + index, estimate: brief)))
         }
+    }
+
+    /// The number of pages to review.
+    package var lowConfidencePages: Int { reviewed.count }
+
+    /// The mean estimated accuracy of the pages, 0...100.
+    package var accuracy: Double? {
+        accuracies.count > 0 ? (1_000 * accuracies.sum / accuracies.count).rounded() / 10 : nil
+    }
+
+    private var worstFirst: [(source: SourceReference, page: ReviewedPage)] {
+        reviewed.sorted { $0.page.estimate.rate > $1.page.estimate.rate }
+    }
+
+    /// A heading and a line for each page to review, with tabs between the fields.
+    package var reviewList: [String] {
+        ["source\tpage\taccuracy\treason\ttry"]
+            + worstFirst.map { source, page in
+                let fields: [String] = [
+                    HumanText.printable(source.text), String(page.number), String(page.accuracy), page.reason,
+                    page.advice(after: quality) ?? "",
+                ]
+                return fields.joined(separator: "\t")
+            }
     }
 
     /// "71 done, 7 failed".
@@ -121,22 +140,21 @@ package struct RunSummary: Sendable {
             return ["\(HumanText.count(group.count)) \(name)" + (fix.map { " → \($0)" } ?? "")]
                 + group.sources.map { "  \($0)" } + (more > 0 ? ["  … and \(HumanText.count(more)) more"] : [])
         }
-        return lines + damage.notes + damage.reviewNotes(advice: LowConfidencePages.nextOption(after: quality))
+        return lines + damage.notes
     }
 
-    /// `problems`, then the pages with the lowest confidence.
+    /// `problems`, then the worst pages to review.
     package var notes: [String] {
-        var lines: [String] = problems + [damage.existingTextNote].compactMap(\.self)
-        let count: UInt64 = lowConfidencePages - UInt64(damage.reviewCount)
-        if count > 0 {
-            lines.append(
-                "to review: \(HumanText.count(count)) page\(count == 1 ? "" : "s") below confidence "
-                    + "\(Int(Limits.lowConfidenceThreshold)) (\(LowConfidencePages.advice(after: quality)))")
-            lines += worst.map { "  \(HumanText.printable($0.source)) page \($0.page): \(Int($0.confidence))" }
-            let more = count - UInt64(worst.count)
-            if more > 0 { lines.append("  … and \(HumanText.count(more)) more") }
+        let lines: [String] = problems + [damage.existingTextNote].compactMap(\.self)
+        let count: Int = reviewed.count
+        guard count > 0 else { return lines }
+        let named: [String] = worstFirst.prefix(Self.namedPageCount).map { source, page in
+            "  \(HumanText.printable(source.text)) page \(page.number): accuracy \(page.accuracy)%, \(page.text(after: quality))"
         }
-        return lines
+        let heading: String = "to review: \(HumanText.count(UInt64(count))) page\(count == 1 ? "" : "s")"
+        let more: String = "  … and \(HumanText.count(UInt64(count - named.count))) more"
+        return lines + [heading + (reviewListName.map { ", listed in \(HumanText.printable($0))" } ?? "")] + named
+            + (count > named.count ? [more + (reviewListName == nil ? " (--to DIR lists them all)" : "")] : [])
     }
 
     /// Members of the JSON document.
@@ -152,7 +170,7 @@ package struct RunSummary: Sendable {
                         .object([("reason", .text($0.key)), ("jobs", .unsigned($0.value.count))])
                     })
             ),
-            ("poor_pages", .unsigned(lowConfidencePages)),
+            ("poor_pages", JSONValue(lowConfidencePages)), ("accuracy", JSONValue(accuracy)),
         ] + damage.members
     }
 }

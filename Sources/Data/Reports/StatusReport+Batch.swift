@@ -29,7 +29,7 @@ extension StatusReport {
         var work = WorkStatus()
         (work.jobs, work.total) = (batch.jobs, batch.total)
         (work.damaged, work.files, work.pages) = (batch.damaged, batch.files, batch.pages)
-        work.lowConfidencePages = batch.lowConfidencePages
+        (work.lowConfidencePages, work.accuracy) = (batch.lowConfidencePages, batch.accuracy)
         work.hasAllConfidences = all.hasAllConfidences
         work.unknownShards = all.unknownShards
         work.clusterPaused = all.clusterPaused

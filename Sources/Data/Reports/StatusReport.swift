@@ -51,7 +51,7 @@ extension StatusReport {
                 ("poor_pages", JSONValue(work.lowConfidencePages)),
                 ("poor_pages_complete", .bool(work.hasAllConfidences)), ("completeness", work.completeness.json),
                 ("files", JSONValue(work.files)), ("pages", JSONValue(work.pages)),
-                ("pages_per_second", JSONValue(work.pagesPerSecond)),
+                ("pages_per_second", JSONValue(work.pagesPerSecond)), ("accuracy", JSONValue(work.accuracy)),
             ])
     }
 
@@ -68,6 +68,7 @@ extension StatusReport {
             ("poor_pages", JSONValue(batch.lowConfidencePages)),
             ("completeness", batch.completeness.json), ("selector", .text(batch.label)),
             ("files", JSONValue(batch.files)), ("pages", JSONValue(batch.pages)),
+            ("accuracy", JSONValue(batch.accuracy)),
         ]
     }
 

@@ -13,10 +13,10 @@ package struct DamageTally: Sendable {
             if names.count < DamageTally.namedCount { names.append("  " + HumanText.printable(name)) }
         }
 
-        func lines(_ what: String, prefix: String = "") -> [String] {
+        func lines(_ what: String) -> [String] {
             guard count > 0 else { return [] }
             let more = count > names.count ? ["  … and \(HumanText.count(UInt64(count - names.count))) more"] : []
-            return ["\(prefix)\(DamageTally.pages(count)) \(what)"] + names + more
+            return ["\(DamageTally.pages(count)) \(what)"] + names + more
         }
     }
 
@@ -25,8 +25,6 @@ package struct DamageTally: Sendable {
     private var readInPart = Group()
     private var wordless = Group()
     private var partlyRead = Group()
-    private var ambiguous = Group()
-    private var unreliable: Group = Group()
     private var remarks = Group()
     private var extractedCount: Int = 0
     private var keptCount: Int = 0
@@ -39,12 +37,9 @@ package struct DamageTally: Sendable {
             if page.notes.textOrigin == .extracted { extractedCount += 1 }
             if page.notes.textOrigin == .kept { keptCount += 1 }
             if let remark = page.notes.remark { remarks.add("\(record.source.text): \(remark)") }
-            guard page.notes.damage != nil || page.notes.needsReview else { continue }
+            guard page.notes.damage != nil || page.notes.hasUnreadInk else { continue }
             let name = "\(record.source.text) page \((record.page ?? 1) + index)"
             if page.notes.hasUnreadInk { if page.isBlank { wordless.add(name) } else { partlyRead.add(name) } }
-            if page.notes.needsReview, !page.notes.hasUnreadInk {
-                if page.notes.hasAmbiguousLayout { ambiguous.add(name) } else { unreliable.add(name) }
-            }
             guard let damage = page.notes.damage else { continue }
             if page.notes.isUnread {
                 unread.add("\(name): \(damage.trimmingPrefix(PageNotes.unreadMark))")
@@ -75,18 +70,6 @@ package struct DamageTally: Sendable {
 
     /// Pages on which much ink gave no words.
     private var unreadInkCount: Int { wordless.count + partlyRead.count }
-
-    /// Pages that are to be reviewed whatever their confidence.
-    package var reviewCount: Int { unreadInkCount + ambiguous.count + unreliable.count }
-
-    /// Lines that name those pages for review, with the option to try.
-    package func reviewNotes(advice option: String) -> [String] {
-        partlyRead.lines("with large unrecognised areas → try \(option)", prefix: "to review: ")
-            + wordless.lines(
-                "with content but no recognised text (a picture? handwriting?) → try \(option)", prefix: "to review: ")
-            + unreliable.lines("with many uncertain words → try \(option)", prefix: "to review: ")
-            + ambiguous.lines("with an ambiguous layout → if it is a table, try --psm 6", prefix: "to review: ")
-    }
 
     /// Says how many pages were not recognised, because they had their text; nil if there are none.
     package var existingTextNote: String? {

@@ -107,7 +107,7 @@ package struct ExportRecord: Hashable, Sendable {
         if !remarks.isEmpty { notes.remark = remarks.joined(separator: "; ") }
         if result.pages.count == 1 {
             (notes.textOrigin, notes.member) = (result.pages[0].notes.textOrigin, result.pages[0].notes.member)
-            notes.warnings = result.pages[0].notes.warnings
+            (notes.warnings, notes.estimate) = (result.pages[0].notes.warnings, result.pages[0].notes.estimate)
         }
         return [reused, ("blank", .bool(result.isEmpty))] + Self.members(result.pages.first?.findings)
             + Self.members(notes) + (pages.count > 1 ? Self.spent(result.pages.flatMap(\.notes.readings)) : [])
@@ -125,6 +125,13 @@ package struct ExportRecord: Hashable, Sendable {
         if let member = notes.member { members.append(("member", .text(member))) }
         if let remark = notes.remark { members.append(("remark", .text(remark))) }
         if !notes.warnings.isEmpty { members.append(("warnings", .array(notes.warnings.map(JSONValue.text)))) }
+        if let estimate = notes.estimate {
+            let parts: [(String, JSONValue)] = [
+                ("word_errors", .float(estimate.rate)), ("cause", .text(estimate.cause.rawValue)),
+                ("evidence", .array(estimate.evidence.map(JSONValue.float))),
+            ]
+            members.append(("estimate", .object(parts)))
+        }
         if let enhancement = notes.enhancement { members += Self.members(enhancement) }
         return members + Self.readings(of: notes)
     }

@@ -26,8 +26,7 @@ package struct ExportTally: Codable, Hashable, Sendable {
     /// change.
     private var unprinted: Int?
     private var worst: FileVerdict? = .whole
-    /// The number of pages below `Limits.lowConfidenceThreshold`. The name is a key in saved export state, so it must
-    /// not change.
+    /// The number of pages to review. The name is a key in saved export state, so it must not change.
     private var poor: Int? = 0
     /// Counted only by an export of tables.
     private var tables: Int?
@@ -43,7 +42,7 @@ package struct ExportTally: Codable, Hashable, Sendable {
 
     package init() {}
 
-    /// The number of exported pages below `Limits.lowConfidenceThreshold`.
+    /// The number of exported pages to review.
     package var lowConfidencePageCount: Int { poor ?? 0 }
     /// Pages with a remark, such as that something in their file was not read.
     package var remarkPageCount: Int { remarked ?? 0 }
@@ -88,7 +87,7 @@ package struct ExportTally: Codable, Hashable, Sendable {
         if case let count = result.pages.count(where: { $0.notes.remark != nil }), count > 0 {
             remarked = remarkPageCount + count
         }
-        poor = (poor ?? 0) + result.lowConfidencePages(below: Limits.lowConfidenceThreshold).count
+        poor = (poor ?? 0) + result.pageIndices(below: .review).count
         let readings = result.pages.flatMap(\.notes.readings)
         if !readings.isEmpty {
             var counts = readers ?? [:]

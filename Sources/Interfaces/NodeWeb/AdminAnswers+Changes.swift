@@ -66,7 +66,7 @@ extension AdminAnswers {
             ([done] + gap + changed.warnings.map { "Warning: \($0)." }).joined(separator: " "), count: changed.count)
     }
 
-    private func redo(_ reading: Change.Reading, batch: String? = nil, below: Float = 0, ids: [String] = [])
+    private func redo(_ reading: Change.Reading, batch: String? = nil, below: PageThreshold? = nil, ids: [String] = [])
         async throws -> ChangeAnswer
     {
         // No deadline: scanning the results of a million jobs takes a long time.

@@ -135,28 +135,27 @@ struct AdminAnswers: Answers {
 
     func review(_ question: ReviewQuestion) async throws(OperationError) -> ReviewAnswer {
         try await Self.asking {
-            let confidences = try await client.confidences(of: question.batch)
+            let confidences = try await client.confidences(of: question.batch, byAccuracy: question.below.isAccuracy)
             // As low a limit as gives enough of them: what is found first is not the worst.
             let wanted = question.offset + question.limit
             var (enough, limit) = (UInt64(0), question.below)
             for (step, count) in confidences.enumerated() where enough < wanted {
                 enough += count
-                if enough >= wanted { limit = min(limit, Float(step + 1)) }
+                if enough >= wanted { limit.limit = min(limit.limit, Float(step + 1)) }
             }
             var query = JobQuery(batch: question.batch, below: limit, limit: Self.reviewedCount)
             var found: [JobRow] = try await client.collect(query, JobRow.init)
             // The distribution also counts superseded jobs, which are not listed.
-            if found.count < wanted, limit < question.below {
+            if found.count < wanted, limit != question.below {
                 query.below = question.below
                 found = try await client.collect(query, JobRow.init)
             }
-            found.sort {
-                ($0.confidence ?? 0, $0.source, $0.job) < ($1.confidence ?? 0, $1.source, $1.job)
-            }
+            let score: KeyPath<JobRow, Float?> = limit.isAccuracy ? \.accuracy : \.confidence
+            found.sort { ($0[keyPath: score] ?? 0, $0.source, $0.job) < ($1[keyPath: score] ?? 0, $1.source, $1.job) }
             let worst = Array(found.dropFirst(question.offset).prefix(question.limit))
             let seen = UInt64(min(question.offset, found.count) + worst.count)
             let isAll: Bool = query.below == question.below && found.count < Self.reviewedCount
-            let total = isAll ? 0 : confidences.prefix(Int(question.below.rounded(.up))).reduce(0, +)
+            let total = isAll ? 0 : confidences.prefix(Int(question.below.limit.rounded(.up))).reduce(0, +)
             return ReviewAnswer(
                 jobs: worst, moreCount: max(total, UInt64(found.count)) - seen, confidences: confidences)
         }

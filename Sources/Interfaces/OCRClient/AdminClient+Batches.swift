@@ -65,17 +65,18 @@ package struct BatchGaps: Sendable {
 }
 
 extension AdminClient {
-    /// Starts a second pass for the jobs below a confidence, or for those with `ids`. Returns the counts of each batch.
+    /// Starts a second pass for the jobs below a threshold, or for those with `ids`. Returns the counts of each batch.
     ///
     /// - Parameter asked: the recognition options that change.
     package func redo(
-        batch: String?, below: Float, ids: [String] = [], language: String?, asked: [String: String],
+        batch: String?, below: PageThreshold?, ids: [String] = [], language: String?, asked: [String: String],
         isDryRun: Bool = false, show: @escaping @Sendable (RedoProgress) -> Void = { _ in }
     ) async throws -> [RedoProgress] {
         var request = Ocr_V1_RedoRequest()
         if let batch { request.batch = batch }
         if let language { request.language = language }
-        (request.belowConfidence, request.jobs, request.dryRun) = (below, ids, isDryRun)
+        if let below { request.threshold = below }
+        (request.jobs, request.dryRun) = (ids, isDryRun)
         request.options = .init(asked)
         return try await stub.redo(request, options: options) { response in
             var passes: [RedoProgress] = []

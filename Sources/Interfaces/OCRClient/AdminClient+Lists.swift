@@ -54,9 +54,9 @@ extension AdminClient {
     }
 
     /// The number of done jobs whose worst page has a confidence of 0 to 1, of 1 to 2, and so on.
-    package func confidences(of batch: String?) async throws -> [UInt64] {
+    package func confidences(of batch: String?, byAccuracy: Bool = false) async throws -> [UInt64] {
         var request = Ocr_V1_JobsRequest(JobQuery(batch: batch))
-        request.distribution = true
+        (request.distribution, request.byAccuracy) = (true, byAccuracy)
         return try await stub.jobs(request, options: options) { response in
             var counts: [UInt64] = []
             for try await line in response.messages where !line.distribution.isEmpty { counts = line.distribution }

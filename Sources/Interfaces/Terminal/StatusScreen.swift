@@ -205,12 +205,13 @@ extension StatusReport {
         return table.lines
     }
 
-    /// An empty line and the note about low-confidence pages; no lines if there are no such pages.
+    /// An empty line, the estimated accuracy and the note about pages to review; no lines without results.
     private var lowConfidenceLines: [String] {
-        return LowConfidencePages.note(
+        let review: String? = LowConfidencePages.note(
             work.lowConfidencePages ?? 0, quality: LowConfidencePages.quality(of: batches),
-            isComplete: work.hasAllConfidences
-        ).map { ["", $0] } ?? []
+            isComplete: work.hasAllConfidences)
+        let lines: [String] = [work.accuracy.map(LowConfidencePages.note(accuracy:)), review].compactMap(\.self)
+        return lines.isEmpty ? [] : [""] + lines
     }
 
     /// Where the web page of several nodes is: at the one that answered, else at another. One alone says it with its machine.

@@ -246,6 +246,10 @@ package enum ResultCodec {
             message.notes.textOrigin = page.notes.textOrigin?.rawValue ?? ""
             message.notes.member = page.notes.member ?? ""
             message.notes.remark = page.notes.remark ?? ""
+            if let estimate = page.notes.estimate {
+                (message.notes.estimate.rate, message.notes.estimate.cause) = (estimate.rate, estimate.cause.rawValue)
+                message.notes.estimate.evidence = estimate.evidence
+            }
             if let enhancement = page.notes.enhancement {
                 message.notes.care.scale = enhancement.scale
                 message.notes.care.readings = UInt32(clamping: enhancement.readings)
@@ -281,6 +285,12 @@ package enum ResultCodec {
         page.notes.member = message.notes.member.isEmpty ? nil : message.notes.member
         page.notes.restore(
             remark: message.notes.remark.isEmpty ? nil : message.notes.remark, warnings: message.warnings)
+        if message.notes.hasEstimate {
+            let estimate: Ocr_V1_EstimateMessage = message.notes.estimate
+            page.notes.estimate = ErrorEstimate(
+                rate: estimate.rate, cause: ErrorEstimate.Cause(rawValue: estimate.cause) ?? .words,
+                evidence: estimate.evidence.prefix(ErrorEstimate.evidenceLimit).filter(\.isFinite))
+        }
         page.model = Array(message.model)
         return page
     }

@@ -47,8 +47,9 @@ extension ConfidenceIndex {
             guard let result = try? ResultCodec.decode(body, withOutputs: false) else { return nil }
             return PageRating(
                 pageCount: result.pages.count - result.unreadPageCount,
-                lowConfidenceCount: result.lowConfidencePages(below: Limits.lowConfidenceThreshold).count,
-                lowest: result.pages.compactMap(\.reviewConfidence).min())
+                lowConfidenceCount: result.pageIndices(below: .review).count,
+                lowest: result.pages.compactMap(\.reviewConfidence).min(),
+                accuracies: result.pages.compactMap(\.accuracy))
         }
     }
 }

@@ -5,6 +5,7 @@
 #include <tesseract/ocrclass.h>
 #include <tesseract/resultiterator.h>
 
+#include <algorithm>
 #include <cmath>
 #include <cstdio>
 #include <cstdlib>
@@ -74,6 +75,27 @@ double ink_share(Pix *grey) {
     return sum > 0 ? ink / sum : 0;
 }
 
+// Of the strokes that some rows of a page cross, those in stretches that thresholding has left white.
+double pale_share(Pix *page, Pix *black) {
+    constexpr int row_step = 8, stretch = 32, stroke_contrast = 30, stroke_reach = 3;
+    const int depth = pixGetDepth(page);
+    if (black == nullptr || (depth != 8 && depth != 32) || pixGetColormap(page) != nullptr) return 0;
+    const int width = std::min(pixGetWidth(page), pixGetWidth(black)), height = std::min(pixGetHeight(page), pixGetHeight(black));
+    double pale = 0, all = 0;
+    for (int y = 0; y < height; y += row_step) {
+        const l_uint32 *row = pixGetData(page) + static_cast<size_t>(y) * pixGetWpl(page);
+        const l_uint32 *bits = pixGetData(black) + static_cast<size_t>(y) * pixGetWpl(black);
+        const auto grey = [&](int x) { return static_cast<int>(depth == 8 ? GET_DATA_BYTE(row, x) : row[x] >> L_GREEN_SHIFT & 0xFF); };
+        for (int x = stroke_reach; x + stroke_reach < width; x++) {
+            if (std::min(grey(x - stroke_reach), grey(x + stroke_reach)) - grey(x) < stroke_contrast) continue;
+            all += 1;
+            pale += bits[x / stretch] == 0 ? 1 : 0;
+            x += stroke_reach;
+        }
+    }
+    return pale / std::max(all, 1.0);
+}
+
 // A page of which no word was read, without specks; null where it has few of them.
 PixOwner without_specks(Pix *grey) {
     // Of all pixels so many are specks on a page that hides its text behind them.
@@ -131,7 +153,10 @@ void recognise(tesseract::TessBaseAPI &api, PixOwner pix, const ocr_request &req
     ocr::PageText text = ocr::page_text(api, mends_fraktur);
     page.resolution = api.GetSourceYResolution();
     if (has_words(text)) {
-        page.has_ink = ocr::has_unread_letters(PixOwner(api.GetThresholdedImage()).get(), text);
+        const PixOwner black(api.GetThresholdedImage());
+        page.has_ink = ocr::has_unread_letters(black.get(), text);
+        page.pale_share = pale_share(api.GetInputImage(), black.get());
+        page.torn_character_count = ocr::torn_character_count(text);
     } else if (page.dropped_line_count > 0) {
         page.has_ink = true;
     } else if (!request.is_picture && (look == nullptr || look->tables == nullptr)) {

@@ -40,8 +40,7 @@ struct ScannedPage {
             layer.skewDegrees = Double(findings?.skewDegrees ?? 0)
         }
         var read = ReadPage(page, geometry: geometry, layer: layer, findings: findings, notes: notes)
-        // No fallback engine is asked about a page that has text of its own.
-        read.original = read.result.notes.textOrigin == nil ? original : nil
+        read.original = original
         return read
     }
 }
@@ -86,6 +85,8 @@ extension Recogniser {
         if keepsPicture, page.image != nil { original = OriginalPage(page) }
         var notes = PageNotes(damage: page.damage, enhancement: read.enhancement.isNone ? nil : read.enhancement)
         notes.remark = read.remark
+        notes.estimate = ErrorModel.estimate(
+            read.page, facts: read.reading.page, isPlain: read.survey == nil, engine: engine)
         if job.profile.quality == .best, !read.page.words.isEmpty || read.page.warnings.contains(.unreadInk),
             let unsuited = engine.namedModels.first(where: { !$0.properties.suitsLineModel })
         {
@@ -109,6 +110,6 @@ extension Recogniser {
         let image: OpaquePointer? = page.take()
         let reading: PageReading = try engine.read(
             image, of: page, number: job.number, profile: job.profile, remaining: context.remaining)
-        return (try reading.model(), PageEnhancement(), nil, nil)
+        return (try reading.model(), reading, PageEnhancement(), nil, nil)
     }
 }

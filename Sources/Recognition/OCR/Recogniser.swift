@@ -152,8 +152,7 @@ package final class Recogniser {
                     engine = used
                     models += used.models.split(separator: ",").map(String.init).filter { !models.contains($0) }
                 }
-                if OriginalPage.isWanted(page.result), let bytes = page.original?.encoded(sidePixels: pictureSidePixels)
-                {
+                if page.result.needsFallback, let bytes = page.original?.encoded(sidePixels: pictureSidePixels) {
                     picture?(number, bytes)
                 }
             } catch {

@@ -214,6 +214,4 @@ package struct PagePoint: Hashable, Sendable {
 package enum PageWarning: String, Hashable, Sendable {
     /// Much that resembles letters gave no words.
     case unreadInk = "unread-ink"
-    /// So many words have a low confidence that the page probably has many errors, whatever its mean.
-    case unreliableWords = "unreliable-words"
 }

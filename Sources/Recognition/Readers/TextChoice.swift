@@ -1,4 +1,4 @@
-// Which pages are read again, and which of the two texts is kept.
+// Which of the two texts of a page is kept.
 //
 // Tesseract is seldom wrong about long words of which it is certain. So a second text that lacks them is of a reader that does
 // not know the type or the script, has missed a part, or has made the text up: it is not kept, however good it looks.
@@ -6,9 +6,6 @@
 import PageModel
 
 package enum TextChoice {
-    /// The mean character confidence below which a page is worth sending to a fallback engine. Chosen on 106 public
-    /// pages.
-    package static let lowConfidenceThreshold: Float = 88
     /// Below this a first text may have nothing in common with the right one: handwriting, a turned page.
     package static let legibleConfidence: Float = 50
     /// Words of that confidence and length are certain.
@@ -19,18 +16,6 @@ package enum TextChoice {
     /// True texts of legible pages have over twice this share.
     private static let tripleShare = 0.25
     private static let leastTripleCount = 12
-
-    /// Whether the mean character confidence of a page's words is below `lowConfidenceThreshold`, so that a fallback
-    /// engine should reread it. Also true for a page without words.
-    package static func isLowConfidence(_ words: [Word]) -> Bool {
-        var (sum, count) = (0.0, 0)
-        for word in words {
-            let length = word.text.unicodeScalars.count
-            sum += Double(word.confidence) * Double(length)
-            count += length
-        }
-        return sum < Double(lowConfidenceThreshold) * Double(max(count, 1))
-    }
 
     /// The words that a second text must have: small letters alone, as often as they are on the page.
     package static func certain(_ words: [Word]) -> [String] {

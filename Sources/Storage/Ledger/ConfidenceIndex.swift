@@ -16,12 +16,15 @@ import Synchronization
 package struct PageRating: Hashable, Sendable {
     /// Pages that were read, blank ones included.
     package let pageCount: Int
-    /// The number of pages whose confidence is below `Limits.lowConfidenceThreshold`.
+    /// The number of pages that `PageThreshold.review` selects.
     package let lowConfidenceCount: Int
     /// The confidence of the worst page, 0...100; nil where no page has words.
     package let lowest: Float?
+    /// Of the pages that have one, 0...100.
+    package let accuracies: [Float]
 
-    package init(pageCount: Int, lowConfidenceCount: Int, lowest: Float?) {
+    package init(pageCount: Int, lowConfidenceCount: Int, lowest: Float?, accuracies: [Float] = []) {
+        self.accuracies = accuracies
         self.pageCount = pageCount
         self.lowConfidenceCount = lowConfidenceCount
         self.lowest = lowest
@@ -32,25 +35,33 @@ package struct PageRating: Hashable, Sendable {
 package struct PageTally: Hashable, Sendable {
     package var resultCount = 0
     package var pageCount = 0
-    /// The number of pages whose confidence is below `Limits.lowConfidenceThreshold`.
+    /// The number of pages that `PageThreshold.review` selects.
     package var lowConfidenceCount = 0
+    /// The pages that have an estimated accuracy, and the sum of those in thousandths of a per cent.
+    package var ratedCount: Int = 0
+    package var accuracySum: Int = 0
 
     package init() {}
 
-    /// From three columns, which may be damaged: any number may stand there.
+    /// From five columns, which may be damaged: any number may stand there.
     fileprivate init(_ row: SQLStatement, from column: Int32) {
-        func count(_ offset: Int32) -> Int { Int(min(max(row.integer(column + offset), 0), 1 << 40)) }
+        func count(_ offset: Int32) -> Int { Int(min(max(row.integer(column + offset), 0), 1 << 50)) }
         (resultCount, pageCount, lowConfidenceCount) = (count(0), count(1), count(2))
+        (ratedCount, accuracySum) = (count(3), count(4))
     }
 
     fileprivate init(_ rating: PageRating?) {
         (resultCount, pageCount, lowConfidenceCount) = (1, rating?.pageCount ?? 0, rating?.lowConfidenceCount ?? 0)
+        let accuracies: [Int] = rating?.accuracies.map(ConfidenceIndex.thousandths) ?? []
+        (ratedCount, accuracySum) = (accuracies.count, accuracies.reduce(0, +))
     }
 
     fileprivate mutating func add(_ other: PageTally, times sign: Int = 1) {
         resultCount = max(0, resultCount + sign * other.resultCount)
         pageCount = max(0, pageCount + sign * other.pageCount)
         lowConfidenceCount = max(0, lowConfidenceCount + sign * other.lowConfidenceCount)
+        ratedCount = max(0, ratedCount + sign * other.ratedCount)
+        accuracySum = max(0, accuracySum + sign * other.accuracySum)
     }
 }
 
@@ -83,7 +94,7 @@ package final class ConfidenceIndex: Sendable {
     }
 
     /// Shape and meaning of the tables: `PRAGMA user_version`. An index of another version is rebuilt.
-    private static let version = 4
+    private static let version = 5
     /// Bodies that one step has in memory.
     private static let stepByteCount = 8 << 20
     private static let stepCount = 200
@@ -124,10 +135,12 @@ package final class ConfidenceIndex: Sendable {
                 """
                 BEGIN IMMEDIATE;
                 CREATE TABLE source(node BLOB NOT NULL, last_result INTEGER NOT NULL) STRICT;
-                -- Pages, poor pages, and the confidence of the worst one in thousandths; null without words.
+                -- Pages, those to review, and the lowest confidence in thousandths; null without words. Then the pages with
+                -- an estimated accuracy, and the sum and the lowest of those in thousandths.
                 CREATE TABLE rated(
                     record INTEGER PRIMARY KEY, result INTEGER NOT NULL, batch INTEGER NOT NULL, shard INTEGER NOT NULL,
-                    pages INTEGER NOT NULL, poor INTEGER NOT NULL, lowest INTEGER) STRICT;
+                    pages INTEGER NOT NULL, poor INTEGER NOT NULL, lowest INTEGER,
+                    estimated INTEGER NOT NULL, accuracy INTEGER NOT NULL, lowest_accuracy INTEGER) STRICT;
                 PRAGMA user_version = \(version);
                 """)
             let insert = try connection.prepare("INSERT INTO source(node, last_result) VALUES (?, 0)")
@@ -147,7 +160,8 @@ package final class ConfidenceIndex: Sendable {
         query.reset()
         var counts = Tallies()
         let sums = try connection.prepare(
-            "SELECT batch, shard, count(*), sum(pages), sum(poor) FROM rated GROUP BY batch, shard")
+            "SELECT batch, shard, count(*), sum(pages), sum(poor), sum(estimated), sum(accuracy) FROM rated GROUP BY batch, shard"
+        )
         while try sums.step() {
             counts.add(PageTally(sums, from: 2), batch: Int(sums.integer(0)), shard: Int(sums.integer(1)))
         }
@@ -187,7 +201,7 @@ package final class ConfidenceIndex: Sendable {
         guard let end = results.last else { return 0 }
         var counts = state.counts
         try connection.transaction { () throws(LedgerError) in
-            let insert = try connection.prepare("INSERT INTO rated VALUES (?, ?, ?, ?, ?, ?, ?)")
+            let insert = try connection.prepare("INSERT INTO rated VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)")
             for result in results {
                 try Self.remove(record: result.sequence, connection, &counts)
                 let rating = rate(result.result.body)
@@ -200,6 +214,9 @@ package final class ConfidenceIndex: Sendable {
                 insert.bind(5, tally.pageCount)
                 insert.bind(6, tally.lowConfidenceCount)
                 insert.bind(7, rating?.lowest.map { Int64(Self.thousandths($0)) })
+                insert.bind(8, tally.ratedCount)
+                insert.bind(9, tally.accuracySum)
+                insert.bind(10, rating?.accuracies.min().map { Int64(Self.thousandths($0)) })
                 try insert.run()
                 counts.add(tally, batch: cell.batch, shard: cell.shard)
             }
@@ -217,14 +234,15 @@ package final class ConfidenceIndex: Sendable {
         record: Int64, _ connection: SQLConnection, _ counts: inout Tallies
     ) throws(LedgerError) {
         // Most records have no row yet, and a query costs far less than `DELETE … RETURNING`.
-        let row = try connection.query("SELECT batch, shard, 1, pages, poor FROM rated WHERE record = ?", [record])
+        let row = try connection.query(
+            "SELECT batch, shard, 1, pages, poor, estimated, accuracy FROM rated WHERE record = ?", [record])
         guard try row.step() else { return }
         counts.add(PageTally(row, from: 2), batch: Int(row.integer(0)), shard: Int(row.integer(1)), times: -1)
         row.reset()
         try connection.query("DELETE FROM rated WHERE record = ?", [record]).run()
     }
 
-    private static func thousandths(_ confidence: Float) -> Int {
+    fileprivate static func thousandths(_ confidence: Float) -> Int {
         Int((min(max(confidence, 0), 100) * 1_000).rounded())
     }
 
@@ -281,15 +299,21 @@ package final class ConfidenceIndex: Sendable {
         (0..<shards.layout.count).contains(number) && shards.contains(ShardIndex(number))
     }
 
-    /// Results with words by the confidence of their worst page: how many there are from 0 to 1, from 1 to 2, … from 99 to 100.
+    private static func column(isAccuracy: Bool) -> String { isAccuracy ? "lowest_accuracy" : "lowest" }
+
+    /// Results with words by the confidence or the accuracy of their worst page: how many there are from 0 to 1, from 1 to 2,
+    /// … from 99 to 100.
     ///
     /// - Parameter batch: nil: of all but second passes.
-    package func distribution(batch: BatchID?, shards: ShardSet) throws(LedgerError) -> [UInt64] {
+    package func distribution(batch: BatchID?, shards: ShardSet, isAccuracy: Bool = false) throws(LedgerError)
+        -> [UInt64]
+    {
+        let column: String = Self.column(isAccuracy: isAccuracy)
         let rows = Set(try reader.liveBatchRows(batch))
         let outcome = state.withLock { state in
             Result { () throws(LedgerError) -> [UInt64] in
                 let query = try state.connection.prepare(
-                    "SELECT batch, shard, lowest FROM rated WHERE lowest IS NOT NULL")
+                    "SELECT batch, shard, \(column) FROM rated WHERE \(column) IS NOT NULL")
                 var counts = [UInt64](repeating: 0, count: 100)
                 while try query.step() {
                     guard rows.contains(query.integer(0)), Self.has(shards, Int(query.integer(1))) else { continue }
@@ -301,20 +325,21 @@ package final class ConfidenceIndex: Sendable {
         return try outcome.get()
     }
 
-    /// The sequence numbers, after `position` and ascending, of records with a page below a confidence. A record may
+    /// The sequence numbers, after `position` and ascending, of records with a page below a threshold. A record may
     /// have another result by now, or none, or no page that is strictly below.
     ///
     /// - Parameter batch: nil: of all but second passes.
     package func records(
-        below confidence: Float, batch: BatchID?, shards: ShardSet, after position: Int64, limit: Int
+        below threshold: PageThreshold, batch: BatchID?, shards: ShardSet, after position: Int64, limit: Int
     ) throws(LedgerError) -> [Int64] {
+        let column: String = Self.column(isAccuracy: threshold.isAccuracy)
         let rows = Set(try reader.liveBatchRows(batch))
         let outcome = state.withLock { state in
             Result { () throws(LedgerError) -> [Int64] in
                 let query = try state.connection.prepare(
-                    "SELECT record, batch, shard FROM rated WHERE record > ? AND lowest <= ? ORDER BY record")
+                    "SELECT record, batch, shard FROM rated WHERE record > ? AND \(column) <= ? ORDER BY record")
                 query.bind(1, position)
-                query.bind(2, Self.thousandths(confidence))
+                query.bind(2, Self.thousandths(threshold.limit))
                 var found: [Int64] = []
                 while found.count < limit, try query.step() {
                     let isWanted = rows.contains(query.integer(1)) && Self.has(shards, Int(query.integer(2)))

@@ -53,6 +53,8 @@ package struct BatchStatus: JobCounting, Sendable {
     package var sinkProblem: String?
     package var damaged: UInt64?
     package var lowConfidencePages: UInt64?
+    /// The mean estimated accuracy of its pages, 0...100.
+    package var accuracy: Double?
     package var completeness: CompletenessReport = CompletenessReport()
     /// NAME#N, if several batches have this name.
     package var selector: String?

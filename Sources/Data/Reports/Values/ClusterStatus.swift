@@ -51,6 +51,8 @@ package struct WorkStatus: JobCounting, Sendable {
     package var costToFinish: Double?
     package var damaged: UInt64?
     package var lowConfidencePages: UInt64?
+    /// As in `BatchStatus`.
+    package var accuracy: Double?
     /// Whether `lowConfidencePages` covers every result.
     package var hasAllConfidences: Bool = false
     package var completeness: CompletenessReport = CompletenessReport()

@@ -10,11 +10,11 @@ package struct JobQuery: Sendable {
     /// Nil for all batches.
     package var batch: String?
     package var state: State?
-    /// Only done jobs with a page of lower confidence.
-    package var below: Float?
+    /// Only done jobs with a page that it selects.
+    package var below: PageThreshold?
     package var limit: Int?
 
-    package init(batch: String?, state: State? = nil, below: Float? = nil, limit: Int? = nil) {
+    package init(batch: String?, state: State? = nil, below: PageThreshold? = nil, limit: Int? = nil) {
         (self.batch, self.state, self.below, self.limit) = (batch, state, below, limit)
     }
 }
@@ -66,6 +66,17 @@ package struct PageReview: Sendable {
     package var unreadInkPages: [Int] = []
     package var quality: String?
     package var ambiguousPages: [Int] = []
+    /// The selected pages; at least one.
+    package var pages: [ReviewedPage] = []
 
     package init() {}
+}
+
+/// A page to review.
+package struct ReviewedPage: Sendable {
+    /// In its file, from 1.
+    package let number: Int
+    package let estimate: ErrorEstimate
+
+    package init(number: Int, estimate: ErrorEstimate) { (self.number, self.estimate) = (number, estimate) }
 }

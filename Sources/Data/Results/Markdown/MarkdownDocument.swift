@@ -18,6 +18,8 @@ struct MarkdownDocument {
     /// On each side. Left and right pages have different heads, and some pages have none.
     private static let neighbourCount: Int = 4
 
+    private static let nonsense: PageThreshold = PageThreshold(50, isAccuracy: true)
+
     private let omitsRunningHeads: Bool
     /// Consecutive pages, up to the latest.
     private var window: [Sheet] = []
@@ -57,7 +59,10 @@ struct MarkdownDocument {
         let hocr: [Page]? = result.hasModels ? nil : result.output(.hocr).map { HOCRReader.pages(in: $0) ?? [] }
         let isReadable: Bool = hocr?.count ?? result.pages.count == result.pages.count
         for (index, page) in result.pages.enumerated() {
-            let status: String? = page.notes.damage.map { (page.notes.isUnread ? "failed: " : "damaged: ") + $0 }
+            let isNonsense: Bool = !page.isBlank && Self.nonsense.selects(page)
+            let status: String? =
+                page.notes.damage.map { (page.notes.isUnread ? "failed: " : "damaged: ") + $0 }
+                ?? (isNonsense ? "unreliable: most of its words are probably wrong" : nil)
             let stored: Page? = page.stored?.page
             var printed = PrintedPage(
                 number: first + index, stored ?? page.content, measured: stored ?? (isReadable ? hocr?[index] : nil))

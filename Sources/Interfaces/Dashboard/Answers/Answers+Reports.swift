@@ -61,7 +61,7 @@ extension WorkRow {
         // It grows while nothing else changes: pages need not hear of less than a cent.
         costSoFar = work.costSoFar.map { ($0 * 100).rounded() / 100 }
         costToFinish = work.costToFinish
-        poorPages = work.lowConfidencePages
+        (poorPages, accuracy) = (work.lowConfidencePages, work.accuracy)
     }
 }
 
@@ -87,7 +87,7 @@ extension BatchRow {
             name: batch.label, jobs: CountsRow(jobs: batch.jobs, damaged: batch.damaged),
             poorPages: batch.lowConfidencePages)
         files = batch.files
-        pages = batch.pages
+        (pages, accuracy) = (batch.pages, batch.accuracy)
         incompleteReason = batch.completeness.problem ?? ""
     }
 }
@@ -179,6 +179,11 @@ extension JobRow {
             confidence: line.review?.confidence, poorPages: line.review?.lowConfidencePages ?? [])
         guard let review = line.review else { return }
         (unreadInkPages, ambiguousPages, advice) = (review.unreadInkPages, review.ambiguousPages, review.advice)
+        accuracy = review.worst.map { 100 - 100 * $0.estimate.rate }
+        reviewed = review.pages.map {
+            ReviewRow(
+                page: $0.number, accuracy: $0.accuracy, reason: $0.reason, advice: $0.advice(after: review.quality))
+        }
     }
 }
 

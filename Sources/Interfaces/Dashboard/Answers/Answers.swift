@@ -69,8 +69,7 @@ package struct SearchQuestion: Hashable, Sendable {
 package struct ReviewQuestion: Hashable, Sendable {
     /// All when nil.
     package let batch: String?
-    /// 0...100.
-    package let below: Float
+    package let below: PageThreshold
     /// How many of the least certain are left out, and how many are wanted then.
     package let offset: Int
     package let limit: Int

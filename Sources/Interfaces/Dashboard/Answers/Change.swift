@@ -15,9 +15,9 @@ package enum Change: Hashable, Sendable {
     case retry(job: String)
     /// Recognises one job in another way; the better result stays.
     case redo(job: String, Reading)
-    /// Recognises all jobs that have a page below the given confidence again, in another way. The better result stays.
+    /// Recognises all jobs that have a page below the threshold again, in another way. The better result stays.
     /// - Parameter batch: all when nil.
-    case redoLowConfidence(batch: String?, below: Float, Reading)
+    case redoLowConfidence(batch: String?, below: PageThreshold, Reading)
     /// Cancels the unfinished jobs of a batch.
     case cancel(batch: String)
     /// Cancels the unfinished jobs of the file that a job belongs to.
@@ -105,7 +105,8 @@ package enum Change: Hashable, Sendable {
             if let job = form.text("job") {
                 self = .redo(job: job, form.reading())
             } else if let below = form.take("below", { Float($0.line) }), below > 0, below <= 100 {
-                self = .redoLowConfidence(batch: form.text("batch"), below: below, form.reading())
+                let threshold = PageThreshold(below, isAccuracy: form.flag("by_accuracy") ?? false)
+                self = .redoLowConfidence(batch: form.text("batch"), below: threshold, form.reading())
             } else {
                 throw .badUsage("the change 'redo' is missing `job`, or `below` with a confidence")
             }

@@ -67,6 +67,17 @@ package struct JobRow: Encodable, Hashable, Sendable {
     package var unreadInkPages: [Int] = []
     package var ambiguousPages: [Int] = []
     package var advice: String?
+    /// Of a job to review: the estimated accuracy of its worst page, 0...100, and all pages that were selected.
+    package var accuracy: Float?
+    package var reviewed: [ReviewRow] = []
+}
+
+/// A page to review, with the reason and the option to try.
+package struct ReviewRow: Encodable, Hashable, Sendable {
+    package var page: Int
+    package var accuracy: Int
+    package var reason: String
+    package var advice: String?
 }
 
 package struct BatchAnswer: Encodable, Hashable, Sendable {

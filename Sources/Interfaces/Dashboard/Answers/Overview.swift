@@ -72,6 +72,8 @@ package struct WorkRow: Encodable, Hashable, Sendable {
     @Known package var costToFinish: Double?
     /// The number of low-confidence pages in all batches. The name is serialised as a JSON key, so it must not change.
     @Known package var poorPages: UInt64?
+    /// The mean estimated accuracy of the pages, 0...100.
+    @Known package var accuracy: Double?
 }
 
 /// A problem that needs an operator's attention, with its fix, as the dashboard shows it.
@@ -90,6 +92,7 @@ package struct BatchRow: Encodable, Hashable, Sendable {
     /// As in `WorkRow`.
     @Known package var files: UInt64?
     @Known package var pages: UInt64?
+    @Known package var accuracy: Double?
     package var incompleteReason = ""
 }
 

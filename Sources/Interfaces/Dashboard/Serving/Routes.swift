@@ -73,6 +73,7 @@ struct Routes: Sendable {
         ]
         let review: [Schema.Field] = [
             batch, limit, .optional("below", .decimal(0...100)), .optional("offset", .integer(Self.offsets)),
+            .optional("accuracy", .decimal(0...100)),
         ]
         return [
             Self.get(Self.metricsPath) { _ in
@@ -90,8 +91,10 @@ struct Routes: Sendable {
             Self.get("/api/files", files) { try Self.json(await answers.files(Self.files(of: $0))) },
             Self.get("/api/export", download) { try await export($0) },
             Self.get("/api/review", review) { call in
+                let accuracy: Float = call.text("accuracy").flatMap { Float($0) } ?? PageThreshold.review.limit
+                let confidence: PageThreshold? = call.text("below").flatMap { Float($0) }.map { PageThreshold($0) }
                 let question = ReviewQuestion(
-                    batch: call.text("batch"), below: call.text("below").flatMap { Float($0) } ?? 60,
+                    batch: call.text("batch"), below: confidence ?? PageThreshold(accuracy, isAccuracy: true),
                     offset: call.integer("offset") ?? 0, limit: call.integer("limit") ?? Self.usualLimit)
                 return try Self.json(await answers.review(question))
             },

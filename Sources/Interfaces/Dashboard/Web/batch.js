@@ -13,7 +13,7 @@ export async function batch(main, questions) {
   const mayChange = (await session()).may_change;
   const load = async () => {
     const answer = await ask("batch", { name: wanted });
-    const { jobs, files, pages, poor_pages: poor, incomplete_reason: doubt } = answer.batch;
+    const { jobs, files, pages, accuracy, poor_pages: poor, incomplete_reason: doubt } = answer.batch;
     document.title = `${shortProgress(jobs, !doubt)} · ${printable(wanted)}`;
     const left = jobs.pending + jobs.running;
     const partial = jobs.done + answer.dismissed < jobs.total || jobs.damaged > 0 || doubt !== "";
@@ -30,7 +30,8 @@ export async function batch(main, questions) {
             new Date(answer.created_seconds * 1000).toLocaleString("en-GB", { dateStyle: "medium", timeStyle: "short" }))),
         h("div.ends", {}, doubt && left === 0 ? "Incomplete" : `${percent(jobs)} %`), bar(jobs),
         h("div.facts", {}, h("a", { href: address("./files", { batch: wanted }) }, counted(files, "file")), counted(pages, "page", " done"),
-          poor > 0 && h("a", { href: address("./review", { batch: wanted }) }, counted(poor, "low-confidence page")),
+          accuracy !== null && h("span", {}, h("b", {}, `${accuracy} %`), " estimated accuracy"),
+          poor > 0 && h("a", { href: address("./review", { batch: wanted }) }, counted(poor, "page", " to review")),
           doubt && h("span.damaged", {}, name(doubt), ": counts may be too low")),
         jobFacts(jobs, wanted)),
       mayChange && h("p.tools", {}, h("a", { href: address("./upload", { batch: wanted }) }, "Add files"),

@@ -63,7 +63,8 @@ function progress(work, active, readers) {
       work.cost_to_finish !== null && left > 0 && fact(money((work.cost_so_far ?? 0) + work.cost_to_finish), "estimated total"),
       readers.map((reader) => reader.spent > 0
         && h("span", {}, h("b", {}, reader.spent < 0.01 ? `< ${money(0.01)}` : money(reader.spent)), " for the fallback engine ", name(reader.name))),
-      work.poor_pages > 0 && h("a", { href: "./review" }, fact(count(work.poor_pages), "low-confidence pages")),
+      work.accuracy !== null && fact(`${work.accuracy} %`, "estimated accuracy"),
+      work.poor_pages > 0 && h("a", { href: "./review" }, counted(work.poor_pages, "page", " to review")),
       !work.is_complete && h("span", {}, `${work.incomplete_reason || "some shards did not respond"}: counts may be too low`)),
     jobFacts(jobs, null));
 }

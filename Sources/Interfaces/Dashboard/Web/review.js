@@ -1,5 +1,5 @@
 // @ts-check
-// Pages from the least certain up: what is good enough, and what is to be read again.
+// Pages from the least accurate up: what is good enough, and what is to be read again.
 
 import { address, count, h, name, printable, section, show, sourceName } from "./dom.js";
 import { ask, change, session } from "./ask.js";
@@ -33,33 +33,34 @@ export function findGoodEnough(seen) {
 
 /**
  * Some of the least certain pages: the answer, a row for each page, and those rows that are left to look at.
- * @param {string | null} batch @param {number} below @param {number} offset @param {Set<string>} found good enough
+ * @param {Record<string, any>} selection the batch and the threshold @param {number} offset @param {Set<string>} found good enough
  * @returns {Promise<[any, any[], any[]]>}
  */
-async function part(batch, below, offset, found) {
-  const answer = await ask("review", { batch, below, offset, limit: PART });
-  const rows = answer.jobs.flatMap((/** @type {any} */ job) =>
-    (job.poor_pages.length > 0 ? job.poor_pages : [job.page]).map((/** @type {number | null} */ page) =>
-      ({ job: job.job, page, confidence: job.confidence, source: job.source, batch: job.batch, advice: job.advice,
-        isUnread: job.unread_ink_pages.includes(page ?? 1), isAmbiguous: job.ambiguous_pages.includes(page ?? 1),
-        countsAsZero: job.unread_ink_pages.length + job.ambiguous_pages.length > 0 })));
+async function part(selection, offset, found) {
+  const answer = await ask("review", { ...selection, offset, limit: PART });
+  const rows = answer.jobs.flatMap((/** @type {any} */ job) => job.reviewed.map((/** @type {any} */ one) =>
+    ({ ...one, job: job.job, page: job.poor_pages.length > 0 ? one.page : job.page, source: job.source, batch: job.batch })));
   return [answer, rows, rows.filter((/** @type {any} */ row) => !found.has(mark(row)))];
 }
 
 /** @param {HTMLElement} main @param {URLSearchParams} questions */
 export async function review(main, questions) {
   const batch = questions.get("batch");
-  const below = Number(questions.get("below") ?? 60);
+  // `below` selects by confidence instead.
+  const key = questions.has("below") ? "below" : "accuracy";
+  const measure = key === "below" ? "confidence" : "estimated accuracy";
+  const below = Number(questions.get(key) ?? 90);
+  const selection = { batch, [key]: below };
   document.title = "Review";
   const mayChange = (await session()).may_change;
   const levels = await qualities();
   const found = new Set(enough());
   let offset = Number(questions.get("offset") ?? 0);
-  let [answer, rows, left] = await part(batch, below, offset, found);
+  let [answer, rows, left] = await part(selection, offset, found);
   // Whoever has found all of these good enough wants to see the next ones.
   while (left.length === 0 && answer.more_count > 0 && answer.jobs.length > 0) {
     offset += PART;
-    [answer, rows, left] = await part(batch, below, offset, found);
+    [answer, rows, left] = await part(selection, offset, found);
   }
   keep("item", left.map((/** @type {any} */ row) => ({ job: row.job, page: row.page })));
 
@@ -68,24 +69,24 @@ export async function review(main, questions) {
   const tell = (/** @type {number} */ limit) => {
     const poor = total(answer.confidences.slice(0, limit));
     sum.textContent = `Jobs with a page below ${limit} %: ${count(poor)} of ${count(total(answer.confidences))}`;
-    show(figure, distribution(answer.confidences, limit));
+    show(figure, distribution(answer.confidences, limit, measure));
   };
   const slider = h("input", {
-    type: "range", name: "below", min: 1, max: 100, value: below, "aria-label": "Show pages below this confidence",
+    type: "range", name: key, min: 1, max: 100, value: below, "aria-label": `Show pages below this ${measure}`,
     oninput: () => tell(Number(slider.value)), onchange: () => slider.form.requestSubmit(),
   });
   tell(below);
   const hidden = rows.length - left.length;
-  const note = left.length === 0 ? "Nothing left to review." : "Lowest confidence first. Press G to accept a page and open the next. Saved in this browser only.";
+  const note = left.length === 0 ? "Nothing left to review." : `Lowest ${measure} first. Press G to accept a page and open the next. Saved in this browser only.`;
   show(main);
   main.append(
     section(batch === null ? "Review" : `Review of ${printable(batch)}`, null, figure,
       h("form.limit", { action: "./review" }, batch !== null && h("input", { type: "hidden", name: "batch", value: batch }),
         slider, sum),
-      mayChange && again(`Reprocess jobs below ${below} %…`, { batch, below })),
+      mayChange && again(`Reprocess jobs below ${below} %…`, { batch, below, by_accuracy: key !== "below" })),
     section("Pages", note, table(left, levels), h("p.quiet", {},
       answer.more_count > 0 && [`${count(answer.more_count)} more below ${below} %. `,
-        h("a", { href: address("./review", { batch, below, offset: offset + PART }) }, "Show more"), " "],
+        h("a", { href: address("./review", { ...selection, offset: offset + PART }) }, "Show more"), " "],
       hidden > 0 && [`${count(hidden)} accepted in this browser. `, h("button", {
         type: "button", onclick: () => { localStorage.removeItem(ENOUGH); location.reload(); },
       }, "Show them")])));
@@ -101,24 +102,23 @@ const qualities = () => ask("upload-options").then((options) => options.qualitie
 function table(rows, levels) {
   if (rows.length === 0) return null;
   return h("table", {},
-    h("thead", {}, h("tr", {}, h("th.number.narrow", { title: "Confidence" }, "Conf."), h("th", {}, "Page"), h("th.optional", {}, "Batch"))),
+    h("thead", {}, h("tr", {}, h("th.number.narrow", { title: "Estimated share of words that are right" }, "Right"), h("th", {}, "Page"), h("th.optional", {}, "Batch"))),
     h("tbody", {}, rows.map((row) => h("tr", {},
-      h("td.number", {}, row.confidence === null || row.countsAsZero ? "–" : `${Math.round(row.confidence)} %`),
+      h("td.number", {}, `${row.accuracy} %`),
       h("td", {}, h("a", { href: address("./page", { job: row.job, page: row.page }) }, thumbnail(row), name(sourceName(row.source))),
         row.page > 1 && h("span.quiet", {}, ` page ${row.page}`),
-        row.isUnread && h("span.damaged", {}, " · large unrecognised areas"),
-        row.isAmbiguous && h("span.damaged", {}, " · ambiguous layout"),
+        h("span.damaged", {}, ` · ${row.reason}`),
         row.advice && (!row.advice.startsWith("--quality") || levels.includes(row.advice.split(" ")[1]))
           && h("span.quiet", {}, " · try ", h("code", {}, row.advice))),
       h("td.quiet.optional", {}, name(row.batch))))));
 }
 
 /**
- * How many jobs there are at each confidence of their worst page.
+ * How many jobs there are at each confidence or accuracy of their worst page.
  * @param {number[]} counts from 0 to 1 %, from 1 to 2 %, …
  * @param {number} limit those below it stand out
  */
-export function distribution(counts, limit) {
+export function distribution(counts, limit, measure = "confidence") {
   if (total(counts) === 0) return null;
   // Few poor ones among many good ones would not be seen.
   const most = Math.max(...counts);
@@ -130,7 +130,7 @@ export function distribution(counts, limit) {
     })));
   return chart(drawing, [0, 20, 40, 60, 80, 100].map((value) => ({ at: value / 100, label: `${value} %` })),
     [...new Set([0, Math.round(most / 4), most])].map((value) => ({ at: height(value), label: count(value) })),
-    "Jobs by the confidence of their worst page (square-root scale)");
+    `Jobs by the ${measure} of their worst page (square-root scale)`);
 }
 
 /**

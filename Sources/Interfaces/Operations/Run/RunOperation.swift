@@ -246,6 +246,7 @@ private final class RunOperation: Sendable {
             if summary.lowConfidencePages > 0 {
                 summary.quality = await admin.qualityOfLowConfidencePages(in: tally.batch)
             }
+            if let folder = request.folder { try writeReviewList(of: &summary, in: folder) }
             if obstacle == nil {
                 let prefixes: [[UInt8]] = await scopes(of: input.prefixes)
                 // The queue's thread must not be the last owner: the writer cleans up when it is released.
@@ -259,6 +260,18 @@ private final class RunOperation: Sendable {
                 markdownNotes: request.kinds.contains(.markdown) ? writer.markdownNotes : [],
                 obstacle: obstacle.map { failure($0, pending: summary.pending) })
         }
+    }
+
+    /// Writes the pages to review beside the documents. Without any, it only empties the list of an earlier run.
+    private func writeReviewList(of summary: inout RunSummary, in folder: [UInt8]) throws {
+        let path: [UInt8] = folder + Array("/pages-to-review.tsv".utf8)
+        guard summary.lowConfidencePages > 0 || FileStatus(path) != nil else { return }
+        let file = try OutputFile(path: path)
+        defer { file.abandon() }
+        file.keepsEdits = !request.overwrites
+        for line in summary.reviewList { try file.write(Array(line.utf8) + [0x0A]) }
+        try file.finish()
+        summary.reviewListName = SourceReference(bytes: path).text
     }
 
     /// What the sources under S3 prefixes begin with. The results of `scans-closed/` are not stale to a run of `scans`.

@@ -20,12 +20,7 @@ package struct JobsCommand: AsyncParsableCommand {
             "Only jobs with this outcome: pending, running, failed, cancelled or done.", valueName: "outcome"))
     package var outcome: String?
 
-    @Option(
-        name: OptionNames.all("--below"),
-        help: ArgumentHelp(
-            "Only done jobs with a page below this confidence (0 to 100). A page with large unrecognised areas counts as 0.",
-            valueName: "confidence"))
-    package var below: Float?
+    @OptionGroup package var threshold: ThresholdOptions
 
     @Flag(help: "Only done jobs with a damaged or unread page.")
     package var damaged = false
@@ -43,13 +38,10 @@ package struct JobsCommand: AsyncParsableCommand {
         if let outcome, !outcomes.contains(outcome) {
             throw ValidationError("unknown outcome '\(outcome)'; expected one of \(outcomes.joined(separator: ", ")).")
         }
-        if let below {
-            guard below > 0, below <= 100 else { throw ValidationError("--below must be more than 0 and at most 100.") }
-            guard outcome == nil || outcome == "done" else {
-                throw ValidationError("--below applies only to done jobs: other jobs have no confidence.")
-            }
+        if threshold.value != nil, outcome ?? "done" != "done" {
+            throw ValidationError("--below applies only to done jobs: other jobs have no confidence.")
         }
-        if damaged, below != nil || (outcome ?? "done") != "done" {
+        if damaged, threshold.value != nil || (outcome ?? "done") != "done" {
             throw ValidationError("--damaged applies only to done jobs, and cannot be combined with --below.")
         }
         if limit == 0 { throw ValidationError("--limit must be at least 1.") }
@@ -58,7 +50,7 @@ package struct JobsCommand: AsyncParsableCommand {
     package func run() async throws {
         try await runCommand {
             let query = JobQuery(
-                batch: batch, state: damaged ? .damaged : outcome.flatMap(JobQuery.State.init), below: below,
+                batch: batch, state: damaged ? .damaged : outcome.flatMap(JobQuery.State.init), below: threshold.value,
                 limit: limit.map { Int(clamping: $0) })
             try await client.withNode { try await $0.format(query, as: json ? .json : .text) { Output.result($0) } }
             return 0

@@ -14,17 +14,12 @@ package struct RedoCommand: AsyncParsableCommand {
             Uses the best models unless --language or another recognition option is given. A result \
             is replaced only by a better one. Rerunning the command adds only new jobs. See docs/guides/accuracy.md.
 
-            Example: node redo --batch letters --below-confidence 60 --model best
+            Example: node redo --batch letters --below-accuracy 90 --quality better
             """)
 
     @OptionGroup package var client: ClientOptions
 
-    @Option(
-        name: OptionNames.all("--below-confidence"),
-        help: ArgumentHelp(
-            "Select jobs with a page below this confidence (above 0, at most 100), as `node jobs --below` does.",
-            valueName: "n"))
-    package var belowConfidence: Float
+    @OptionGroup package var threshold: ThresholdOptions
 
     @Option(help: ArgumentHelp("Batch name (default: all batches).", valueName: "name"))
     package var batch: String?
@@ -45,9 +40,7 @@ package struct RedoCommand: AsyncParsableCommand {
     package init() {}
 
     package func validate() throws {
-        guard belowConfidence > 0, belowConfidence <= 100 else {
-            throw ValidationError("--below-confidence must be more than 0 and at most 100.")
-        }
+        guard threshold.value != nil else { throw ValidationError("Specify --below-accuracy or --below-confidence.") }
         if let language, LanguageSpecification.written(language) == nil {
             throw ValidationError("'\(language)' is not a valid language; examples: eng, deu+eng")
         }
@@ -90,7 +83,7 @@ package struct RedoCommand: AsyncParsableCommand {
         var language = language
         if let given = language { language = try await client.context().uploadModels(of: given, admin) }
         return try await admin.redo(
-            batch: batch, below: belowConfidence, language: language, asked: profile.asked, isDryRun: dryRun
+            batch: batch, below: threshold.value, language: language, asked: profile.asked, isDryRun: dryRun
         ) { progress in
             if isInteractive { Output.draw("\(HumanText.printable(progress.batch)): \(Self.counts(progress))") }
         }

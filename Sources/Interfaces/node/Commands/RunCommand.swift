@@ -24,7 +24,7 @@ package struct RunCommand: AsyncParsableCommand {
             Uses the local node if one is running and can read the sources; otherwise starts a temporary node. See \
             docs/guides/run.md.
 
-            Exit status: 0 all done; 1 some files or pages could not be read, or another source has a document's name; \
+            Exit status: 0 all done; 1 some files or pages could not be read whole, or another source has a document's name; \
             2 work remains, because the node stopped, or a source, a model, the workers or the fallback engine were \
             unavailable.
 
@@ -209,6 +209,9 @@ package struct RunCommand: AsyncParsableCommand {
         if json { Output.resultLine(result.json.line) }
         // In a pipe, only a node that the user may not expect is worth a line.
         if case .temporary = result.node, output.isStream { return }
+        if !quiet, let accuracy = result.summary.accuracy {
+            Output.message(LowConfidencePages.note(accuracy: accuracy))
+        }
         if !quiet { Output.message(result.work) }
         if !output.isStream, !quiet || result.shortfall != nil { Output.message(result.counts(in: output.name)) }
     }

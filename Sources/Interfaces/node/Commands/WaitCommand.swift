@@ -14,7 +14,7 @@ package struct WaitCommand: AsyncParsableCommand {
         discussion: """
             Does not wait for files that a running watch submits later.
 
-            Exit status: 0 all done; 1 some jobs failed, were cancelled or are missing a page or a PDF; 2 timed out, \
+            Exit status: 0 all done; 1 some jobs failed, were cancelled or are missing a page, a part of one or a PDF; 2 timed out, \
             jobs are lost, or a submission was interrupted. An unknown batch also gives 1; with --allow-failed, failed jobs do not.
 
             Example: node wait --batch letters --timeout 1h

@@ -626,7 +626,7 @@ package nonisolated struct Ocr_V1_WorkStatus: @unchecked Sendable {
   /// Clears the value of `damaged`. Subsequent reads from it will return its default value.
   package mutating func clearDamaged() {_uniqueStorage()._damaged = nil}
 
-  /// Pages below confidence 60 of the jobs that are done; left out where no node tells.
+  /// Pages to review of the jobs that are done; left out where no node tells.
   package var poorPages: UInt64 {
     get {_storage._poorPages ?? 0}
     set {_uniqueStorage()._poorPages = newValue}
@@ -641,6 +641,16 @@ package nonisolated struct Ocr_V1_WorkStatus: @unchecked Sendable {
     get {_storage._poorPagesComplete}
     set {_uniqueStorage()._poorPagesComplete = newValue}
   }
+
+  /// The mean estimated accuracy of the pages that are not empty, 0 to 100; left out where no node tells.
+  package var accuracy: Double {
+    get {_storage._accuracy ?? 0}
+    set {_uniqueStorage()._accuracy = newValue}
+  }
+  /// Returns true if `accuracy` has been explicitly set.
+  package var hasAccuracy: Bool {_storage._accuracy != nil}
+  /// Clears the value of `accuracy`. Subsequent reads from it will return its default value.
+  package mutating func clearAccuracy() {_uniqueStorage()._accuracy = nil}
 
   /// Of all batches together. `complete` is true exactly when its state is "complete".
   package var completeness: Ocr_V1_CompletenessStatus {
@@ -853,6 +863,15 @@ package nonisolated struct Ocr_V1_BatchStatus: @unchecked Sendable {
   package var hasPoorPages: Bool {_storage._poorPages != nil}
   /// Clears the value of `poorPages`. Subsequent reads from it will return its default value.
   package mutating func clearPoorPages() {_uniqueStorage()._poorPages = nil}
+
+  package var accuracy: Double {
+    get {_storage._accuracy ?? 0}
+    set {_uniqueStorage()._accuracy = newValue}
+  }
+  /// Returns true if `accuracy` has been explicitly set.
+  package var hasAccuracy: Bool {_storage._accuracy != nil}
+  /// Clears the value of `accuracy`. Subsequent reads from it will return its default value.
+  package mutating func clearAccuracy() {_uniqueStorage()._accuracy = nil}
 
   package var completeness: Ocr_V1_CompletenessStatus {
     get {_storage._completeness ?? Ocr_V1_CompletenessStatus()}
@@ -2782,6 +2801,9 @@ package nonisolated struct Ocr_V1_JobsRequest: Sendable {
   /// Clears the value of `belowConfidence`. Subsequent reads from it will return its default value.
   package mutating func clearBelowConfidence() {self._belowConfidence = nil}
 
+  /// `below_confidence` and `distribution` mean the estimated accuracy. A node of 0.4 answers by confidence.
+  package var byAccuracy: Bool = false
+
   /// How the lines are to be printed. A node that does not know this sends each job by itself.
   package var form: Ocr_V1_JobForm = .fields
 
@@ -3018,6 +3040,12 @@ package nonisolated struct Ocr_V1_JobLine: @unchecked Sendable {
     set {_uniqueStorage()._ambiguousPages = newValue}
   }
 
+  /// With `confidence`: the pages that were selected, in their order. A node of 0.4 sends none.
+  package var reviewed: [Ocr_V1_ReviewedPageMessage] {
+    get {_storage._reviewed}
+    set {_uniqueStorage()._reviewed = newValue}
+  }
+
   /// Instead of all others, where a form was asked for.
   package var printed: Ocr_V1_PrintedJobs {
     get {_storage._printed ?? Ocr_V1_PrintedJobs()}
@@ -3076,6 +3104,24 @@ package nonisolated struct Ocr_V1_JobLine: @unchecked Sendable {
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct Ocr_V1_ReviewedPageMessage: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// In its file, from 1.
+  package var number: UInt32 = 0
+
+  /// As in EstimateMessage.
+  package var errorRate: Float = 0
+
+  package var cause: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct Ocr_V1_FailureMessage: Sendable {
@@ -3450,6 +3496,9 @@ package nonisolated struct Ocr_V1_RedoRequest: Sendable {
 
   /// 0...100, words of a job together.
   package var belowConfidence: Float = 0
+
+  /// As in JobsRequest.
+  package var byAccuracy: Bool = false
 
   /// That of each job when left out.
   package var language: String {
@@ -5508,7 +5557,7 @@ nonisolated extension Ocr_V1_ClusterStatus: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".WorkStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}total\0\u{3}jobs_per_second\0\u{3}eta_seconds\0\u{1}duplicates\0\u{1}divergent\0\u{3}images_per_dollar\0\u{1}complete\0\u{3}unknown_shards\0\u{1}deferred\0\u{1}unreachable\0\u{1}watches\0\u{2}\u{4}reused\0\u{4}\u{a}cost_per_hour\0\u{3}cost_so_far\0\u{3}cost_to_finish\0\u{1}damaged\0\u{4}\u{7}poor_pages\0\u{3}poor_pages_complete\0\u{2}\u{9}completeness\0\u{2}\u{a}files\0\u{1}pages\0\u{3}pages_per_second\0\u{3}cluster_paused\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}total\0\u{3}jobs_per_second\0\u{3}eta_seconds\0\u{1}duplicates\0\u{1}divergent\0\u{3}images_per_dollar\0\u{1}complete\0\u{3}unknown_shards\0\u{1}deferred\0\u{1}unreachable\0\u{1}watches\0\u{2}\u{4}reused\0\u{4}\u{a}cost_per_hour\0\u{3}cost_so_far\0\u{3}cost_to_finish\0\u{1}damaged\0\u{4}\u{7}poor_pages\0\u{3}poor_pages_complete\0\u{1}accuracy\0\u{2}\u{8}completeness\0\u{2}\u{a}files\0\u{1}pages\0\u{3}pages_per_second\0\u{3}cluster_paused\0")
 
   fileprivate class _StorageClass {
     var _pending: UInt64? = nil
@@ -5534,6 +5583,7 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
     var _damaged: UInt64? = nil
     var _poorPages: UInt64? = nil
     var _poorPagesComplete: Bool = false
+    var _accuracy: Double? = nil
     var _completeness: Ocr_V1_CompletenessStatus? = nil
     var _files: UInt64? = nil
     var _pages: UInt64? = nil
@@ -5572,6 +5622,7 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
       _damaged = source._damaged
       _poorPages = source._poorPages
       _poorPagesComplete = source._poorPagesComplete
+      _accuracy = source._accuracy
       _completeness = source._completeness
       _files = source._files
       _pages = source._pages
@@ -5618,6 +5669,7 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
         case 33: try { try decoder.decodeSingularUInt64Field(value: &_storage._damaged) }()
         case 40: try { try decoder.decodeSingularUInt64Field(value: &_storage._poorPages) }()
         case 41: try { try decoder.decodeSingularBoolField(value: &_storage._poorPagesComplete) }()
+        case 42: try { try decoder.decodeSingularDoubleField(value: &_storage._accuracy) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._completeness) }()
         case 60: try { try decoder.decodeSingularUInt64Field(value: &_storage._files) }()
         case 61: try { try decoder.decodeSingularUInt64Field(value: &_storage._pages) }()
@@ -5704,6 +5756,9 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
       if _storage._poorPagesComplete != false {
         try visitor.visitSingularBoolField(value: _storage._poorPagesComplete, fieldNumber: 41)
       }
+      try { if let v = _storage._accuracy {
+        try visitor.visitSingularDoubleField(value: v, fieldNumber: 42)
+      } }()
       try { if let v = _storage._completeness {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
       } }()
@@ -5751,6 +5806,7 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._damaged != rhs_storage._damaged {return false}
         if _storage._poorPages != rhs_storage._poorPages {return false}
         if _storage._poorPagesComplete != rhs_storage._poorPagesComplete {return false}
+        if _storage._accuracy != rhs_storage._accuracy {return false}
         if _storage._completeness != rhs_storage._completeness {return false}
         if _storage._files != rhs_storage._files {return false}
         if _storage._pages != rhs_storage._pages {return false}
@@ -5877,7 +5933,7 @@ nonisolated extension Ocr_V1_UnfinishedSubmission: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BatchStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}total\0\u{2}\u{d}sink\0\u{1}unsunk\0\u{3}sink_trouble\0\u{1}damaged\0\u{4}\u{11}poor_pages\0\u{2}\u{a}completeness\0\u{1}selector\0\u{2}\u{9}files\0\u{1}pages\0\u{1}quality\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}total\0\u{2}\u{d}sink\0\u{1}unsunk\0\u{3}sink_trouble\0\u{1}damaged\0\u{4}\u{11}poor_pages\0\u{2}\u{2}accuracy\0\u{2}\u{8}completeness\0\u{1}selector\0\u{2}\u{9}files\0\u{1}pages\0\u{1}quality\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -5892,6 +5948,7 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
     var _sinkTrouble: String = String()
     var _damaged: UInt64? = nil
     var _poorPages: UInt64? = nil
+    var _accuracy: Double? = nil
     var _completeness: Ocr_V1_CompletenessStatus? = nil
     var _selector: String = String()
     var _files: UInt64? = nil
@@ -5919,6 +5976,7 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
       _sinkTrouble = source._sinkTrouble
       _damaged = source._damaged
       _poorPages = source._poorPages
+      _accuracy = source._accuracy
       _completeness = source._completeness
       _selector = source._selector
       _files = source._files
@@ -5954,6 +6012,7 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
         case 22: try { try decoder.decodeSingularStringField(value: &_storage._sinkTrouble) }()
         case 23: try { try decoder.decodeSingularUInt64Field(value: &_storage._damaged) }()
         case 40: try { try decoder.decodeSingularUInt64Field(value: &_storage._poorPages) }()
+        case 42: try { try decoder.decodeSingularDoubleField(value: &_storage._accuracy) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._completeness) }()
         case 51: try { try decoder.decodeSingularStringField(value: &_storage._selector) }()
         case 60: try { try decoder.decodeSingularUInt64Field(value: &_storage._files) }()
@@ -6007,6 +6066,9 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
       try { if let v = _storage._poorPages {
         try visitor.visitSingularUInt64Field(value: v, fieldNumber: 40)
       } }()
+      try { if let v = _storage._accuracy {
+        try visitor.visitSingularDoubleField(value: v, fieldNumber: 42)
+      } }()
       try { if let v = _storage._completeness {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
       } }()
@@ -6043,6 +6105,7 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._sinkTrouble != rhs_storage._sinkTrouble {return false}
         if _storage._damaged != rhs_storage._damaged {return false}
         if _storage._poorPages != rhs_storage._poorPages {return false}
+        if _storage._accuracy != rhs_storage._accuracy {return false}
         if _storage._completeness != rhs_storage._completeness {return false}
         if _storage._selector != rhs_storage._selector {return false}
         if _storage._files != rhs_storage._files {return false}
@@ -8581,7 +8644,7 @@ nonisolated extension Ocr_V1_BatchVerdictMessage: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Ocr_V1_JobsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobsRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}outcome\0\u{1}limit\0\u{1}form\0\u{4}$below_confidence\0\u{2}V\u{2}distribution\0\u{2}\u{a}files\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}outcome\0\u{1}limit\0\u{1}form\0\u{4}$below_confidence\0\u{3}by_accuracy\0\u{2}U\u{2}distribution\0\u{2}\u{a}files\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8594,6 +8657,7 @@ nonisolated extension Ocr_V1_JobsRequest: SwiftProtobuf.Message, SwiftProtobuf._
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.limit) }()
       case 4: try { try decoder.decodeSingularEnumField(value: &self.form) }()
       case 40: try { try decoder.decodeSingularFloatField(value: &self._belowConfidence) }()
+      case 41: try { try decoder.decodeSingularBoolField(value: &self.byAccuracy) }()
       case 190: try { try decoder.decodeSingularBoolField(value: &self.distribution) }()
       case 200: try { try decoder.decodeSingularMessageField(value: &self._files) }()
       default: break
@@ -8621,6 +8685,9 @@ nonisolated extension Ocr_V1_JobsRequest: SwiftProtobuf.Message, SwiftProtobuf._
     try { if let v = self._belowConfidence {
       try visitor.visitSingularFloatField(value: v, fieldNumber: 40)
     } }()
+    if self.byAccuracy != false {
+      try visitor.visitSingularBoolField(value: self.byAccuracy, fieldNumber: 41)
+    }
     if self.distribution != false {
       try visitor.visitSingularBoolField(value: self.distribution, fieldNumber: 190)
     }
@@ -8635,6 +8702,7 @@ nonisolated extension Ocr_V1_JobsRequest: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs._outcome != rhs._outcome {return false}
     if lhs.limit != rhs.limit {return false}
     if lhs._belowConfidence != rhs._belowConfidence {return false}
+    if lhs.byAccuracy != rhs.byAccuracy {return false}
     if lhs.form != rhs.form {return false}
     if lhs.distribution != rhs.distribution {return false}
     if lhs._files != rhs._files {return false}
@@ -8764,7 +8832,7 @@ nonisolated extension Ocr_V1_PrintedJobs: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobLine"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}running\0\u{1}language\0\u{1}priority\0\u{1}attempts\0\u{1}epoch\0\u{1}failure\0\u{1}damage\0\u{1}version\0\u{1}content\0\u{2}\u{19}confidence\0\u{3}poor_pages\0\u{3}unread_ink_pages\0\u{1}quality\0\u{3}ambiguous_pages\0\u{2}\u{6}printed\0\u{2}L\u{2}distribution\0\u{2}\u{a}file\0\u{3}file_pages\0\u{3}next_files\0\u{3}sorts_naturally\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}running\0\u{1}language\0\u{1}priority\0\u{1}attempts\0\u{1}epoch\0\u{1}failure\0\u{1}damage\0\u{1}version\0\u{1}content\0\u{2}\u{19}confidence\0\u{3}poor_pages\0\u{3}unread_ink_pages\0\u{1}quality\0\u{3}ambiguous_pages\0\u{1}reviewed\0\u{2}\u{5}printed\0\u{2}L\u{2}distribution\0\u{2}\u{a}file\0\u{3}file_pages\0\u{3}next_files\0\u{3}sorts_naturally\0")
 
   fileprivate class _StorageClass {
     var _job: String = String()
@@ -8787,6 +8855,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _unreadInkPages: [UInt32] = []
     var _quality: String? = nil
     var _ambiguousPages: [UInt32] = []
+    var _reviewed: [Ocr_V1_ReviewedPageMessage] = []
     var _printed: Ocr_V1_PrintedJobs? = nil
     var _distribution: [UInt64] = []
     var _file: Ocr_V1_FileSummary? = nil
@@ -8823,6 +8892,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _unreadInkPages = source._unreadInkPages
       _quality = source._quality
       _ambiguousPages = source._ambiguousPages
+      _reviewed = source._reviewed
       _printed = source._printed
       _distribution = source._distribution
       _file = source._file
@@ -8867,6 +8937,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 42: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._unreadInkPages) }()
         case 43: try { try decoder.decodeSingularStringField(value: &_storage._quality) }()
         case 44: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._ambiguousPages) }()
+        case 45: try { try decoder.decodeRepeatedMessageField(value: &_storage._reviewed) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._printed) }()
         case 190: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._distribution) }()
         case 200: try { try decoder.decodeSingularMessageField(value: &_storage._file) }()
@@ -8945,6 +9016,9 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if !_storage._ambiguousPages.isEmpty {
         try visitor.visitPackedUInt32Field(value: _storage._ambiguousPages, fieldNumber: 44)
       }
+      if !_storage._reviewed.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._reviewed, fieldNumber: 45)
+      }
       try { if let v = _storage._printed {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
       } }()
@@ -8992,6 +9066,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._unreadInkPages != rhs_storage._unreadInkPages {return false}
         if _storage._quality != rhs_storage._quality {return false}
         if _storage._ambiguousPages != rhs_storage._ambiguousPages {return false}
+        if _storage._reviewed != rhs_storage._reviewed {return false}
         if _storage._printed != rhs_storage._printed {return false}
         if _storage._distribution != rhs_storage._distribution {return false}
         if _storage._file != rhs_storage._file {return false}
@@ -9002,6 +9077,46 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_ReviewedPageMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ReviewedPageMessage"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{3}error_rate\0\u{1}cause\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.number) }()
+      case 2: try { try decoder.decodeSingularFloatField(value: &self.errorRate) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.cause) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.number != 0 {
+      try visitor.visitSingularUInt32Field(value: self.number, fieldNumber: 1)
+    }
+    if self.errorRate.bitPattern != 0 {
+      try visitor.visitSingularFloatField(value: self.errorRate, fieldNumber: 2)
+    }
+    if !self.cause.isEmpty {
+      try visitor.visitSingularStringField(value: self.cause, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_ReviewedPageMessage, rhs: Ocr_V1_ReviewedPageMessage) -> Bool {
+    if lhs.number != rhs.number {return false}
+    if lhs.errorRate != rhs.errorRate {return false}
+    if lhs.cause != rhs.cause {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9476,7 +9591,7 @@ nonisolated extension Ocr_V1_RelabelRequest: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Ocr_V1_RedoRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RedoRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{3}below_confidence\0\u{1}language\0\u{4}\u{2}dry_run\0\u{2}y\u{2}jobs\0\u{2}\u{a}options\0\u{c}\u{4}\u{1}\u{c}\u{a}\u{1}\u{c}\u{1e}\u{1}\u{c}\u{7f}\u{2}\u{1}")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{3}below_confidence\0\u{1}language\0\u{4}\u{2}dry_run\0\u{3}by_accuracy\0\u{2}x\u{2}jobs\0\u{2}\u{a}options\0\u{c}\u{4}\u{1}\u{c}\u{a}\u{1}\u{c}\u{1e}\u{1}\u{c}\u{7f}\u{2}\u{1}")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9488,6 +9603,7 @@ nonisolated extension Ocr_V1_RedoRequest: SwiftProtobuf.Message, SwiftProtobuf._
       case 2: try { try decoder.decodeSingularFloatField(value: &self.belowConfidence) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self._language) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.byAccuracy) }()
       case 190: try { try decoder.decodeRepeatedStringField(value: &self.jobs) }()
       case 200: try { try decoder.decodeRepeatedMessageField(value: &self.options) }()
       default: break
@@ -9512,6 +9628,9 @@ nonisolated extension Ocr_V1_RedoRequest: SwiftProtobuf.Message, SwiftProtobuf._
     if self.dryRun != false {
       try visitor.visitSingularBoolField(value: self.dryRun, fieldNumber: 5)
     }
+    if self.byAccuracy != false {
+      try visitor.visitSingularBoolField(value: self.byAccuracy, fieldNumber: 6)
+    }
     if !self.jobs.isEmpty {
       try visitor.visitRepeatedStringField(value: self.jobs, fieldNumber: 190)
     }
@@ -9524,6 +9643,7 @@ nonisolated extension Ocr_V1_RedoRequest: SwiftProtobuf.Message, SwiftProtobuf._
   package static func ==(lhs: Ocr_V1_RedoRequest, rhs: Ocr_V1_RedoRequest) -> Bool {
     if lhs._batch != rhs._batch {return false}
     if lhs.belowConfidence != rhs.belowConfidence {return false}
+    if lhs.byAccuracy != rhs.byAccuracy {return false}
     if lhs._language != rhs._language {return false}
     if lhs.dryRun != rhs.dryRun {return false}
     if lhs.jobs != rhs.jobs {return false}

@@ -510,6 +510,17 @@ package nonisolated struct Ocr_V1_ReportBatch: @unchecked Sendable {
   /// Clears the value of `poorPages`. Subsequent reads from it will return its default value.
   package mutating func clearPoorPages() {_uniqueStorage()._poorPages = nil}
 
+  /// Of the same shards: the pages that have an estimated accuracy, and the sum of those in thousandths of a per cent.
+  package var ratedPages: UInt64 {
+    get {_storage._ratedPages}
+    set {_uniqueStorage()._ratedPages = newValue}
+  }
+
+  package var accuracySum: UInt64 {
+    get {_storage._accuracySum}
+    set {_uniqueStorage()._accuracySum = newValue}
+  }
+
   package var account: Ocr_V1_AccountMessage {
     get {_storage._account ?? Ocr_V1_AccountMessage()}
     set {_uniqueStorage()._account = newValue}
@@ -930,6 +941,8 @@ package nonisolated struct Ocr_V1_PeerListRequest: Sendable {
   /// Clears the value of `belowConfidence`. Subsequent reads from it will return its default value.
   package mutating func clearBelowConfidence() {self._belowConfidence = nil}
 
+  package var byAccuracy: Bool = false
+
   /// As in JobsRequest; and the keys of the jobs that run, which only the asking node knows: 16 bytes each.
   package var form: Ocr_V1_JobForm = .fields
 
@@ -1000,6 +1013,9 @@ package nonisolated struct Ocr_V1_PeerExportRequest: Sendable {
   package var hasBelowConfidence: Bool {self._belowConfidence != nil}
   /// Clears the value of `belowConfidence`. Subsequent reads from it will return its default value.
   package mutating func clearBelowConfidence() {self._belowConfidence = nil}
+
+  /// As in JobsRequest.
+  package var byAccuracy: Bool = false
 
   /// Only the first parts of files that were split, without their results and with their specifications.
   package var splitFiles: Bool = false
@@ -2073,7 +2089,7 @@ nonisolated extension Ocr_V1_AccountMessage: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReportBatch"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}generation\0\u{1}counts\0\u{1}owed\0\u{2}\u{6}unsunk\0\u{3}sink_trouble\0\u{4}\u{1d}poor_pages\0\u{2}\u{a}account\0\u{1}epochs\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}generation\0\u{1}counts\0\u{1}owed\0\u{2}\u{6}unsunk\0\u{3}sink_trouble\0\u{4}\u{1d}poor_pages\0\u{3}rated_pages\0\u{3}accuracy_sum\0\u{2}\u{8}account\0\u{1}epochs\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -2083,6 +2099,8 @@ nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._
     var _unsunk: UInt64 = 0
     var _sinkTrouble: String = String()
     var _poorPages: UInt64? = nil
+    var _ratedPages: UInt64 = 0
+    var _accuracySum: UInt64 = 0
     var _account: Ocr_V1_AccountMessage? = nil
     var _epochs: UInt64? = nil
 
@@ -2102,6 +2120,8 @@ nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._
       _unsunk = source._unsunk
       _sinkTrouble = source._sinkTrouble
       _poorPages = source._poorPages
+      _ratedPages = source._ratedPages
+      _accuracySum = source._accuracySum
       _account = source._account
       _epochs = source._epochs
     }
@@ -2129,6 +2149,8 @@ nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._
         case 10: try { try decoder.decodeSingularUInt64Field(value: &_storage._unsunk) }()
         case 11: try { try decoder.decodeSingularStringField(value: &_storage._sinkTrouble) }()
         case 40: try { try decoder.decodeSingularUInt64Field(value: &_storage._poorPages) }()
+        case 41: try { try decoder.decodeSingularUInt64Field(value: &_storage._ratedPages) }()
+        case 42: try { try decoder.decodeSingularUInt64Field(value: &_storage._accuracySum) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._account) }()
         case 51: try { try decoder.decodeSingularUInt64Field(value: &_storage._epochs) }()
         default: break
@@ -2164,6 +2186,12 @@ nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._
       try { if let v = _storage._poorPages {
         try visitor.visitSingularUInt64Field(value: v, fieldNumber: 40)
       } }()
+      if _storage._ratedPages != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._ratedPages, fieldNumber: 41)
+      }
+      if _storage._accuracySum != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._accuracySum, fieldNumber: 42)
+      }
       try { if let v = _storage._account {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
       } }()
@@ -2186,6 +2214,8 @@ nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._unsunk != rhs_storage._unsunk {return false}
         if _storage._sinkTrouble != rhs_storage._sinkTrouble {return false}
         if _storage._poorPages != rhs_storage._poorPages {return false}
+        if _storage._ratedPages != rhs_storage._ratedPages {return false}
+        if _storage._accuracySum != rhs_storage._accuracySum {return false}
         if _storage._account != rhs_storage._account {return false}
         if _storage._epochs != rhs_storage._epochs {return false}
         return true
@@ -2811,7 +2841,7 @@ nonisolated extension Ocr_V1_SpoolReceipt: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_PeerListRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PeerListRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}generation\0\u{1}outcome\0\u{1}limit\0\u{1}shards\0\u{1}form\0\u{1}running\0\u{4}!below_confidence\0\u{2}V\u{2}distribution\0\u{2}\u{a}files\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}generation\0\u{1}outcome\0\u{1}limit\0\u{1}shards\0\u{1}form\0\u{1}running\0\u{4}!below_confidence\0\u{3}by_accuracy\0\u{2}U\u{2}distribution\0\u{2}\u{a}files\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2827,6 +2857,7 @@ nonisolated extension Ocr_V1_PeerListRequest: SwiftProtobuf.Message, SwiftProtob
       case 6: try { try decoder.decodeSingularEnumField(value: &self.form) }()
       case 7: try { try decoder.decodeSingularBytesField(value: &self.running) }()
       case 40: try { try decoder.decodeSingularFloatField(value: &self._belowConfidence) }()
+      case 41: try { try decoder.decodeSingularBoolField(value: &self.byAccuracy) }()
       case 190: try { try decoder.decodeSingularBoolField(value: &self.distribution) }()
       case 200: try { try decoder.decodeSingularMessageField(value: &self._files) }()
       default: break
@@ -2863,6 +2894,9 @@ nonisolated extension Ocr_V1_PeerListRequest: SwiftProtobuf.Message, SwiftProtob
     try { if let v = self._belowConfidence {
       try visitor.visitSingularFloatField(value: v, fieldNumber: 40)
     } }()
+    if self.byAccuracy != false {
+      try visitor.visitSingularBoolField(value: self.byAccuracy, fieldNumber: 41)
+    }
     if self.distribution != false {
       try visitor.visitSingularBoolField(value: self.distribution, fieldNumber: 190)
     }
@@ -2879,6 +2913,7 @@ nonisolated extension Ocr_V1_PeerListRequest: SwiftProtobuf.Message, SwiftProtob
     if lhs.limit != rhs.limit {return false}
     if lhs.shards != rhs.shards {return false}
     if lhs._belowConfidence != rhs._belowConfidence {return false}
+    if lhs.byAccuracy != rhs.byAccuracy {return false}
     if lhs.form != rhs.form {return false}
     if lhs.running != rhs.running {return false}
     if lhs.distribution != rhs.distribution {return false}
@@ -2890,7 +2925,7 @@ nonisolated extension Ocr_V1_PeerListRequest: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Ocr_V1_PeerExportRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PeerExportRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}generation\0\u{1}outcomes\0\u{1}shards\0\u{1}after\0\u{4}\u{f}below_confidence\0\u{4}\u{a}split_files\0\u{3}split_parts\0\u{2}\u{9}natural\0\u{2}D\u{4}records\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}generation\0\u{1}outcomes\0\u{1}shards\0\u{1}after\0\u{4}\u{f}below_confidence\0\u{3}by_accuracy\0\u{4}\u{9}split_files\0\u{3}split_parts\0\u{2}\u{9}natural\0\u{2}D\u{4}records\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2904,6 +2939,7 @@ nonisolated extension Ocr_V1_PeerExportRequest: SwiftProtobuf.Message, SwiftProt
       case 4: try { try decoder.decodeRepeatedFixed64Field(value: &self.shards) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._after) }()
       case 20: try { try decoder.decodeSingularFloatField(value: &self._belowConfidence) }()
+      case 21: try { try decoder.decodeSingularBoolField(value: &self.byAccuracy) }()
       case 30: try { try decoder.decodeSingularBoolField(value: &self.splitFiles) }()
       case 31: try { try decoder.decodeSingularBoolField(value: &self.splitParts) }()
       case 40: try { try decoder.decodeSingularBoolField(value: &self.natural) }()
@@ -2936,6 +2972,9 @@ nonisolated extension Ocr_V1_PeerExportRequest: SwiftProtobuf.Message, SwiftProt
     try { if let v = self._belowConfidence {
       try visitor.visitSingularFloatField(value: v, fieldNumber: 20)
     } }()
+    if self.byAccuracy != false {
+      try visitor.visitSingularBoolField(value: self.byAccuracy, fieldNumber: 21)
+    }
     if self.splitFiles != false {
       try visitor.visitSingularBoolField(value: self.splitFiles, fieldNumber: 30)
     }
@@ -2958,6 +2997,7 @@ nonisolated extension Ocr_V1_PeerExportRequest: SwiftProtobuf.Message, SwiftProt
     if lhs.shards != rhs.shards {return false}
     if lhs._after != rhs._after {return false}
     if lhs._belowConfidence != rhs._belowConfidence {return false}
+    if lhs.byAccuracy != rhs.byAccuracy {return false}
     if lhs.splitFiles != rhs.splitFiles {return false}
     if lhs.splitParts != rhs.splitParts {return false}
     if lhs.natural != rhs.natural {return false}

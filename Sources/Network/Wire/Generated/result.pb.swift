@@ -187,7 +187,7 @@ package nonisolated struct Ocr_V1_PageMessage: Sendable {
   /// The words with their layout, as StoredPage codes them with the text. Not part of the digest.
   package var model: Data = Data()
 
-  /// The names of the warnings that list the page for review, apart from unread ink. Not part of the digest.
+  /// The names of the warnings that count as confidence 0, apart from unread ink. Not part of the digest.
   package var warnings: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -251,6 +251,16 @@ package nonisolated struct Ocr_V1_NotesMessage: @unchecked Sendable {
     set {_uniqueStorage()._remark = newValue}
   }
 
+  /// Left out by releases up to 0.4, for an empty page, and for the text of a fallback engine.
+  package var estimate: Ocr_V1_EstimateMessage {
+    get {_storage._estimate ?? Ocr_V1_EstimateMessage()}
+    set {_uniqueStorage()._estimate = newValue}
+  }
+  /// Returns true if `estimate` has been explicitly set.
+  package var hasEstimate: Bool {_storage._estimate != nil}
+  /// Clears the value of `estimate`. Subsequent reads from it will return its default value.
+  package mutating func clearEstimate() {_uniqueStorage()._estimate = nil}
+
   /// Left out where no second reader had the page.
   package var secondReading: Ocr_V1_SecondReadingMessage {
     get {_storage._secondReading ?? Ocr_V1_SecondReadingMessage()}
@@ -282,6 +292,26 @@ package nonisolated struct Ocr_V1_NotesMessage: @unchecked Sendable {
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The estimated word errors of a page.
+package nonisolated struct Ocr_V1_EstimateMessage: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// 0 to 1.
+  package var rate: Float = 0
+
+  /// ErrorEstimate.Cause.
+  package var cause: String = String()
+
+  /// The inputs of the model.
+  package var evidence: [Float] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 /// What another engine than Tesseract made of a page.
@@ -653,7 +683,7 @@ nonisolated extension Ocr_V1_PageMessage: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_NotesMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NotesMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}damage\0\u{3}unread_ink\0\u{1}unread\0\u{2}\u{5}care\0\u{3}text_origin\0\u{1}member\0\u{1}remark\0\u{4}\u{9}second_reading\0\u{1}doubt\0\u{3}other_readings\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}damage\0\u{3}unread_ink\0\u{1}unread\0\u{2}\u{5}care\0\u{3}text_origin\0\u{1}member\0\u{1}remark\0\u{1}estimate\0\u{4}\u{8}second_reading\0\u{1}doubt\0\u{3}other_readings\0")
 
   fileprivate class _StorageClass {
     var _damage: String = String()
@@ -663,6 +693,7 @@ nonisolated extension Ocr_V1_NotesMessage: SwiftProtobuf.Message, SwiftProtobuf.
     var _textOrigin: String = String()
     var _member: String = String()
     var _remark: String = String()
+    var _estimate: Ocr_V1_EstimateMessage? = nil
     var _secondReading: Ocr_V1_SecondReadingMessage? = nil
     var _otherReadings: [Ocr_V1_SecondReadingMessage] = []
     var _doubt: Ocr_V1_DoubtMessage? = nil
@@ -683,6 +714,7 @@ nonisolated extension Ocr_V1_NotesMessage: SwiftProtobuf.Message, SwiftProtobuf.
       _textOrigin = source._textOrigin
       _member = source._member
       _remark = source._remark
+      _estimate = source._estimate
       _secondReading = source._secondReading
       _otherReadings = source._otherReadings
       _doubt = source._doubt
@@ -711,6 +743,7 @@ nonisolated extension Ocr_V1_NotesMessage: SwiftProtobuf.Message, SwiftProtobuf.
         case 9: try { try decoder.decodeSingularStringField(value: &_storage._textOrigin) }()
         case 10: try { try decoder.decodeSingularStringField(value: &_storage._member) }()
         case 11: try { try decoder.decodeSingularStringField(value: &_storage._remark) }()
+        case 12: try { try decoder.decodeSingularMessageField(value: &_storage._estimate) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._secondReading) }()
         case 21: try { try decoder.decodeSingularMessageField(value: &_storage._doubt) }()
         case 22: try { try decoder.decodeRepeatedMessageField(value: &_storage._otherReadings) }()
@@ -747,6 +780,9 @@ nonisolated extension Ocr_V1_NotesMessage: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._remark.isEmpty {
         try visitor.visitSingularStringField(value: _storage._remark, fieldNumber: 11)
       }
+      try { if let v = _storage._estimate {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      } }()
       try { if let v = _storage._secondReading {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
       } }()
@@ -772,6 +808,7 @@ nonisolated extension Ocr_V1_NotesMessage: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._textOrigin != rhs_storage._textOrigin {return false}
         if _storage._member != rhs_storage._member {return false}
         if _storage._remark != rhs_storage._remark {return false}
+        if _storage._estimate != rhs_storage._estimate {return false}
         if _storage._secondReading != rhs_storage._secondReading {return false}
         if _storage._otherReadings != rhs_storage._otherReadings {return false}
         if _storage._doubt != rhs_storage._doubt {return false}
@@ -779,6 +816,46 @@ nonisolated extension Ocr_V1_NotesMessage: SwiftProtobuf.Message, SwiftProtobuf.
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_EstimateMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".EstimateMessage"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}rate\0\u{1}cause\0\u{1}evidence\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularFloatField(value: &self.rate) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.cause) }()
+      case 3: try { try decoder.decodeRepeatedFloatField(value: &self.evidence) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.rate.bitPattern != 0 {
+      try visitor.visitSingularFloatField(value: self.rate, fieldNumber: 1)
+    }
+    if !self.cause.isEmpty {
+      try visitor.visitSingularStringField(value: self.cause, fieldNumber: 2)
+    }
+    if !self.evidence.isEmpty {
+      try visitor.visitPackedFloatField(value: self.evidence, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_EstimateMessage, rhs: Ocr_V1_EstimateMessage) -> Bool {
+    if lhs.rate != rhs.rate {return false}
+    if lhs.cause != rhs.cause {return false}
+    if lhs.evidence != rhs.evidence {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -183,6 +183,8 @@ package final class FallbackEngines: Sendable {
         page.wordCount = reading.text.split(whereSeparator: \.isWhitespace).count
         // Nothing vouches for an unchecked text: its page stays among those that a person should look at.
         page.confidence = isUnchecked ? page.reviewConfidence ?? 0 : reading.confidence
+        let rate: Float = page.estimate?.rate ?? 1
+        page.notes.estimate = isUnchecked ? ErrorEstimate(rate: rate, cause: .unchecked) : nil
         reading.replaceText(of: &page, engine: reader)
         page.isBlank = false
         page.notes.hasUnreadInk = false

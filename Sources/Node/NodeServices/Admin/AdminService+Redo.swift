@@ -12,7 +12,7 @@ import Wire
 
 /// The validated parameters of a `redo` request: which results to recognise again, and with which options.
 package struct RedoParameters: Hashable, Sendable {
-    package let belowConfidence: Float
+    package let threshold: PageThreshold
     /// Nil: each job keeps its own.
     package let language: String?
     /// What differs from the first pass, by the names of `Profile.options`; all are valid.
@@ -29,7 +29,7 @@ package struct RedoParameters: Hashable, Sendable {
         guard !request.jobs.isEmpty || (request.belowConfidence > 0 && request.belowConfidence <= 100) else {
             throw OperationError.badUsage("a confidence must be more than 0 and at most 100")
         }
-        belowConfidence = request.belowConfidence
+        threshold = request.threshold
         language = request.hasLanguage ? request.language : nil
         // The same again would give the same.
         let asked = try request.asked
@@ -223,7 +223,7 @@ struct SecondPass {
         part.batch = first.id.name
         part.generation = first.id.generation
         part.outcomes = [Outcome.done.name]
-        part.belowConfidence = parameters.belowConfidence
+        part.threshold = parameters.threshold
         var rows: [Ocr_V1_ExportRow] = []
         func takeRows() async throws {
             let wanted: [Ocr_V1_ExportRow] = try await covered(questions.current(exchange(&rows, with: [])))

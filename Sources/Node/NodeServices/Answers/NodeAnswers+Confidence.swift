@@ -23,14 +23,14 @@ extension NodeAnswers {
         }
     }
 
-    /// Streams this node's jobs in the requested shards that have a page below the confidence limit, in order of
+    /// Streams this node's jobs in the requested shards that have a page below the threshold, in order of
     /// arrival.
     func listLowConfidenceJobs(
         _ request: Ocr_V1_PeerListRequest, _ write: @Sendable (Ocr_V1_JobLine) async throws -> Void
     ) async throws {
         let shards = try shards(request.shards)
-        let limit = request.belowConfidence
-        guard limit > 0, limit <= 100 else {
+        let limit: PageThreshold = request.threshold
+        guard limit.limit > 0, limit.limit <= 100 else {
             throw OperationError.badUsage("a confidence must be more than 0 and at most 100")
         }
         let batch =
@@ -73,28 +73,33 @@ extension NodeAnswers {
         var line = Ocr_V1_JobLine()
         line.distribution = try await ratings.run {
             _ = try confidence.catchUp(within: Self.catchUpTimeout)
-            return try confidence.distribution(batch: batch, shards: shards)
+            return try confidence.distribution(batch: batch, shards: shards, isAccuracy: request.byAccuracy)
         }
         return line
     }
 
     /// A job's line in a listing of low-confidence jobs; nil if it no longer has a page below `limit`.
-    private static func lowConfidenceLine(_ entry: ReadRecord, below limit: Float, _ batches: [Batch])
+    private static func lowConfidenceLine(_ entry: ReadRecord, below limit: PageThreshold, _ batches: [Batch])
         -> Ocr_V1_JobLine?
     {
         guard let stored = entry.result, let result = try? ResultCodec.decode(stored.body, withOutputs: false) else {
             return nil
         }
-        let lowConfidence = result.lowConfidencePages(below: limit)
-        guard let worst = lowConfidence.map(\.confidence).min() else { return nil }
+        let selected: [Int] = result.pageIndices(below: limit)
+        guard let worst = selected.map({ result.pages[$0].reviewConfidence ?? 0 }).min() else { return nil }
         var line = line(entry.record)
         line.confidence = worst
         let first = if case .pages(let first, _) = entry.record.specification.pages { first } else { 1 }
-        if result.pages.count > 1 || first > 1 {
-            line.poorPages = lowConfidence.map { UInt32(clamping: first + $0.index) }
+        line.reviewed = selected.map { index in
+            let estimate: ErrorEstimate? = result.pages[index].estimate
+            var page = Ocr_V1_ReviewedPageMessage()
+            page.number = UInt32(clamping: first + index)
+            (page.errorRate, page.cause) = (estimate?.rate ?? 0, estimate?.cause.rawValue ?? "")
+            return page
         }
+        if result.pages.count > 1 || first > 1 { line.poorPages = line.reviewed.map(\.number) }
         func numbers(where test: (PageNotes) -> Bool) -> [UInt32] {
-            lowConfidence.filter { test(result.pages[$0.index].notes) }.map { UInt32(clamping: first + $0.index) }
+            selected.filter { test(result.pages[$0].notes) }.map { UInt32(clamping: first + $0) }
         }
         line.unreadInkPages = numbers(where: \.hasUnreadInk)
         line.ambiguousPages = numbers(where: \.hasAmbiguousLayout)

@@ -21,7 +21,7 @@ extension NodeAnswers {
         let wanted = Set(try request.outcomes.map { try Self.outcome(named: $0) })
         let batch = try await batchID(request.batch, request.hasGeneration ? request.generation : nil)
         let after = request.hasAfter ? try Self.position(request.after) : nil
-        let below = request.hasBelowConfidence ? request.belowConfidence : nil
+        let below = request.hasBelowConfidence ? request.threshold : nil
         let reader = reader
         var rows: UInt64 = 0
         var message = Ocr_V1_ExportMessage()
@@ -120,9 +120,9 @@ extension NodeAnswers {
     }
 
     /// The export row of a job that needs a second pass; nil if the review would not list it.
-    func lowConfidenceRow(_ entry: ReadRecord, below limit: Float) -> Ocr_V1_ExportRow? {
+    func lowConfidenceRow(_ entry: ReadRecord, below limit: PageThreshold) -> Ocr_V1_ExportRow? {
         guard let stored = entry.result, let result = try? ResultCodec.decode(stored.body, withOutputs: false),
-            !result.lowConfidencePages(below: limit).isEmpty
+            !result.pageIndices(below: limit).isEmpty
         else { return nil }
         var row = row(entry.record, nil)
         row.specification = CoordinationCodec.encode(entry.record.specification)

@@ -59,6 +59,7 @@ extension NodeAnswers {
             if let rated {
                 let tally = rated.pages[entry.batch.id] ?? PageTally()
                 batch.poorPages = UInt64(tally.lowConfidenceCount)
+                (batch.ratedPages, batch.accuracySum) = (UInt64(tally.ratedCount), UInt64(tally.accuracySum))
                 // The index follows the ledger: at rest it must cover exactly the done jobs, and in motion be up to date.
                 if tally.resultCount == entry.counts.done || (rated.isComplete && entry.counts.pending > 0) {
                     batch.counts.pages = UInt64(tally.pageCount)

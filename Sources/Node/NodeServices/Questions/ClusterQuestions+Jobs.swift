@@ -65,7 +65,9 @@ extension ClusterQuestions {
             throw OperationError.badUsage("only jobs that are done have a confidence")
         }
         let survey = try await survey()
-        if request.distribution { return try await send(try await distribution(of: batch, survey)) }
+        if request.distribution {
+            return try await send(try await distribution(of: batch, byAccuracy: request.byAccuracy, survey))
+        }
         if request.hasFiles { return try await files(request, of: batch, survey, to: send) }
         let running = survey.runningKeys
         let limit = request.limit == 0 ? UInt64.max : request.limit
@@ -91,7 +93,7 @@ extension ClusterQuestions {
             part.limit = limit == .max ? 0 : limit - sent.value
             part.shards = shards.words
             if request.hasBelowConfidence {
-                part.belowConfidence = request.belowConfidence
+                part.threshold = request.threshold
                 try await listCurrent(part, on: node) { line in
                     try await send(line)
                     try await pacer.pass(weight: Self.lineByteCount)
@@ -189,8 +191,10 @@ extension ClusterQuestions {
         return survey.choice.unknown.isEmpty
     }
 
-    /// How many done jobs there are by their confidence, as far as nodes answer.
-    private func distribution(of batch: BatchID?, _ survey: ClusterSurvey) async throws -> Ocr_V1_JobLine {
+    /// How many done jobs there are by their confidence or accuracy, as far as nodes answer.
+    private func distribution(of batch: BatchID?, byAccuracy: Bool, _ survey: ClusterSurvey) async throws
+        -> Ocr_V1_JobLine
+    {
         let sums = Mutex<[UInt64]>([])
         let add: @Sendable (Ocr_V1_JobLine) async throws -> Void = { line in
             sums.withLock { sums in
@@ -201,7 +205,7 @@ extension ClusterQuestions {
         for (node, shards) in chosenNodes(survey) {
             var part = Ocr_V1_PeerListRequest(batch)
             part.shards = shards.words
-            part.distribution = true
+            (part.distribution, part.byAccuracy) = (true, byAccuracy)
             try await list(part, on: node, add)
         }
         var line = Ocr_V1_JobLine()

@@ -76,6 +76,9 @@ extension ClusterQuestions {
         // The low-confidence pages of a second pass are counted with its first pass.
         let lowConfidenceCounts = batches.filter { $0.improves == nil }.compactMap { survey.lowConfidencePages[$0.id] }
         if !lowConfidenceCounts.isEmpty || batches.isEmpty { work.poorPages = UInt64(lowConfidenceCounts.reduce(0, +)) }
+        if let accuracy = survey.accuracy(of: batches.filter { $0.improves == nil }.map(\.id)) {
+            work.accuracy = accuracy
+        }
         work.poorPagesComplete = survey.hasLowConfidenceCounts
         if let rate = survey.jobsPerSecond { work.jobsPerSecond = rate }
         work.watches = UInt64(own.watchCounts.values.reduce(0, +))
@@ -153,6 +156,7 @@ extension ClusterQuestions {
         status.total = UInt64(counts.total)
         status.damaged = UInt64(survey.damaged[id] ?? 0)
         if let lowConfidence = survey.lowConfidencePages[id] { status.poorPages = UInt64(lowConfidence) }
+        if let accuracy = survey.accuracy(of: [id]) { status.accuracy = accuracy }
         if let files = survey.files[id, default: ReportedSum()].value { status.files = files }
         if let pages = survey.pages[id, default: ReportedSum()].value { status.pages = pages }
         return status

@@ -34,6 +34,8 @@ package struct ClusterSurvey: Sendable {
     package var damaged: [BatchID: Int] = [:]
     /// The number of low-confidence pages in the chosen shards, by batch. Omits nodes that do not report it.
     package var lowConfidencePages: [BatchID: Int] = [:]
+    /// The same of the pages that have an estimated accuracy: their number, and the sum of those, each 0...100.
+    var accuracies: [BatchID: (count: Double, sum: Double)] = [:]
     /// The sum of the epochs of the chosen shards' jobs by batch. It rises whenever a job runs again.
     var epochs: [BatchID: ReportedSum] = [:]
     /// Files and pages of the chosen shards by batch.
@@ -58,6 +60,13 @@ package struct ClusterSurvey: Sendable {
     var boots: [NodeID: Boot] = [:]
     /// Names that several live batches have.
     var twinNames: Set<String> = []
+
+    /// The mean estimated accuracy of the pages of some batches; nil if none has one.
+    func accuracy(of batches: [BatchID]) -> Double? {
+        let parts: [(count: Double, sum: Double)] = batches.compactMap { accuracies[$0] }
+        let count: Double = parts.reduce(0) { $0 + $1.count }
+        return count > 0 ? min((10 * parts.reduce(0) { $0 + $1.sum } / count).rounded() / 10, 100) : nil
+    }
 
     /// Whether `lowConfidencePages` covers every result in the cluster.
     var hasLowConfidenceCounts: Bool { coversAllShards && nodes.values.allSatisfy(\.poorPagesComplete) }
@@ -149,6 +158,8 @@ package struct ClusterSurvey: Sendable {
             if report.counts.damaged > 0 { damaged[id, default: 0] += Int(clamping: report.counts.damaged) }
             if report.unsunk > 0 { undelivered[id, default: 0] += Int(clamping: report.unsunk) }
             if report.hasPoorPages { lowConfidencePages[id, default: 0] += Int(clamping: report.poorPages) }
+            accuracies[id, default: (0, 0)].count += Double(report.ratedPages)
+            accuracies[id, default: (0, 0)].sum += Double(report.accuracySum) / 1_000
             guard !countsOnly else { continue }
             running[id, default: 0] += Int(clamping: report.counts.running)
             owed[id, default: 0] += Int(clamping: report.owed)

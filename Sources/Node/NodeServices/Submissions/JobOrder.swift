@@ -108,7 +108,9 @@ extension JobOrder.Change {
         case .redo(let bytes):
             let request = (try? Ocr_V1_RedoRequest(serializedBytes: bytes)) ?? Ocr_V1_RedoRequest()
             var words: [String] = ["node redo", selection]
-            if request.jobs.isEmpty { words.append("--below-confidence \(request.belowConfidence)") }
+            if request.jobs.isEmpty {
+                words.append("--below-\(request.byAccuracy ? "accuracy" : "confidence") \(request.belowConfidence)")
+            }
             if request.hasLanguage { words.append("--language \(ShellWord.quoted(request.language))") }
             words += Profile.options.compactMap { option in
                 guard let value = ((try? request.asked) ?? [:])[option.name] else { return nil }

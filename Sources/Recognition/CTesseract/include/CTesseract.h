@@ -125,6 +125,8 @@ typedef struct ocr_page {
     int width, height, resolution;
     // Something is on a page without words, or much that looks like letters gave none.
     bool has_ink;
+    // Of a page with words: the share of its strokes, 0...1, that are too pale for Tesseract to have seen them.
+    double pale_share;
     // Only with a look. Whether it was read with doubt, and how many lines of dirt were left out for that; then, without these,
     // the mean confidence of the characters, 0...100, and sure characters less unsure ones.
     bool is_doubtful;

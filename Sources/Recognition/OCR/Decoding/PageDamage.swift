@@ -1,13 +1,13 @@
-// What a decoder cannot read of a page, and what follows from it: a page of which next to nothing is lost is read all the same,
-// and its result says so; one that lost more fails.
+// What a decoder cannot read of a page, and what follows from it: what is left of the page is read, and its result says what
+// is lost. A page of which next to nothing is left fails.
 
 import CImages
 import ClusterModel
 
 /// Rows of a page that are lost, and the decoder's own words.
 struct PageDamage {
-    /// Of the rows one in so many may be lost.
-    static let toleratedShare = 20
+    /// The share of a page that may be lost.
+    static let toleratedShare: Double = 0.95
 
     private(set) var lostRows: [UInt8]
     var words = ""
@@ -51,7 +51,7 @@ struct PageDamage {
         let count = lostCount
         guard !isEmpty else { return nil }
         let said = words.isEmpty ? "the image is damaged" : words
-        guard count * Self.toleratedShare <= lostRows.count else {
+        guard Double(count) <= Self.toleratedShare * Double(lostRows.count) else {
             throw Failure(
                 .undecodable, "\(format.rawValue): \(said); \(count) of the \(lostRows.count) rows of pixels are lost")
         }

@@ -3,11 +3,13 @@
 import CImages
 import ClusterModel
 
+extension PageResult {
+    /// Whether a fallback engine should reread the page. None is asked about a page that has text of its own.
+    package var needsFallback: Bool { notes.textOrigin == nil && PageThreshold.review.selects(self) }
+}
+
 /// The pixels of a page, kept while Tesseract uses its own.
 final class OriginalPage {
-    /// From this mean confidence of its words on nobody wants a page read again.
-    private static let certainConfidence: Float = 95
-
     /// High, so that artefacts do not blur small print.
     private static let jpegQuality: Int32 = 90
 
@@ -22,11 +24,6 @@ final class OriginalPage {
     }
 
     deinit { ocr_image_free(image) }
-
-    /// Whether a page with this result may be sent to a fallback engine.
-    static func isWanted(_ result: PageResult) -> Bool {
-        result.confidence.map { $0 < certainConfidence } ?? result.notes.hasUnreadInk
-    }
 
     /// The page as an image file; nil when out of memory.
     ///

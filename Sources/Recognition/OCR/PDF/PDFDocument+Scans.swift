@@ -95,7 +95,7 @@ extension PDFDocument {
         }
         guard let first = remarks.first else { return nil }
         let text = remarks.count == 1 ? first : "\(first); and \(remarks.count - 1) more"
-        guard lostShare * Double(PageDamage.toleratedShare) <= 1 else { throw Failure(.undecodable, "PDF: \(text)") }
+        guard lostShare <= PageDamage.toleratedShare else { throw Failure(.undecodable, "PDF: \(text)") }
         return text
     }
 

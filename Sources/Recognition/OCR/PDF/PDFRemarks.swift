@@ -7,10 +7,6 @@ import PageModel
 
 /// Collects the counts of one page.
 struct PDFRemarks {
-    /// A page is listed for review if it lacks this share of its words, and at least so many.
-    private static let reviewShare: Double = 0.1
-    private static let reviewCount: Int = 3
-
     var text: PageText.Counts = PageText.Counts()
     var layers: [LayerMerge.Counts] = []
     /// Readings of pictures that were left out.
@@ -45,7 +41,7 @@ struct PDFRemarks {
         }
     }
 
-    /// Adds the remarks to the notes of a page, and a warning to the page if it lacks much.
+    /// Adds the remarks to the notes of a page, and replaces the estimate of its scan by that of all its words.
     func apply(to page: inout Page, _ notes: inout PageNotes) {
         func sum(_ count: (LayerMerge.Counts) -> Int) -> Int { layers.reduce(0) { $0 + count($1) } }
         let counts: [(String, Int)] = [
@@ -62,10 +58,7 @@ struct PDFRemarks {
         for remark in others + counts.filter({ $1 > 0 }).map({ "\($0): \($1)" }) {
             notes.add(remark: "page \(page.number): \(remark)")
         }
-        let lostCount = text.unmapped + sum(\.unread) + sum(\.added)
-        guard lostCount >= Self.reviewCount, Double(lostCount) >= Self.reviewShare * Double(page.words.count),
-            !page.warnings.contains(.unreadInk)
-        else { return }
-        page.warnings.append(.unreadInk)
+        notes.estimate = ErrorModel.estimate(
+            page, scan: notes.estimate, suspectCount: text.unmapped + sum(\.added), lostCount: sum(\.unread))
     }
 }

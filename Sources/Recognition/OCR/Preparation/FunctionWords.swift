@@ -4,6 +4,10 @@
 // one wins. "der", "the", "les" do, also where letters with accents were misread.
 
 enum FunctionWords {
+    /// The score that shows the language of a text, of its distinct words and per word.
+    private static let leastScore: Double = 3
+    private static let leastShare: Double = 0.05
+
     /// How much speaks for each of some languages: each word counts as much as the fewer languages have it. 0 for a language
     /// whose words are not known here.
     static func scores(of text: String, among languages: [String]) -> [Double] {
@@ -17,6 +21,19 @@ enum FunctionWords {
             }
         }
         return scores
+    }
+
+    /// The language of a text, if it is clearly none of some languages, of which at least one is known here.
+    static func language(of text: String, otherThan own: [String]) -> String? {
+        guard own.contains(where: has) else { return nil }
+        let languages: [String] = lists.keys.sorted()
+        let scored: [(name: String, score: Double)] = Array(zip(languages, scores(of: text, among: languages)))
+        let ownScore: Double = scored.filter { own.contains($0.name) }.map(\.score).max() ?? 0
+        let least: Double = max(leastShare * Double(text.count(where: \.isWhitespace)), 2 * ownScore)
+        guard let best = scored.max(by: { $0.score < $1.score }), best.score >= least else { return nil }
+        // Nonsense repeats a few short words of some language.
+        let distinct: String = Set(words(in: text)).sorted().joined(separator: " ")
+        return scores(of: distinct, among: [best.name])[0] >= leastScore ? best.name : nil
     }
 
     /// Whether the words of a language are known here.

@@ -10,9 +10,11 @@ import ClusterModel
 import PageLayout
 import PageModel
 
-/// The outcome of all passes over a page: its words, the enhancements applied, a remark about skipped steps,
+/// The outcome of all passes over a page: its words, the reading that was kept, the enhancements applied, a remark about skipped steps,
 /// and the survey of the page in its final orientation.
-typealias RecognisedPage = (page: Page, enhancement: PageEnhancement, remark: String?, survey: PageSurvey?)
+typealias RecognisedPage = (
+    page: Page, reading: PageReading, enhancement: PageEnhancement, remark: String?, survey: PageSurvey?
+)
 
 /// The parameters of one recognition pass over a page: which image is read, at what scale and with which thresholds.
 private struct RecognitionPass {
@@ -86,7 +88,8 @@ extension Recogniser {
         guard context.profile.quality != .plain else {
             let pass: RecognitionPass = shrunk(RecognitionPass(), page, context)
             let enhancement = PageEnhancement(scale: pass.scale ?? 1, readings: 1, droppedLines: 0)
-            return (try read(page, pass, context).model(), enhancement, nil, nil)
+            let reading: PageReading = try read(page, pass, context)
+            return (try reading.model(), reading, enhancement, nil, nil)
         }
         let findsLayout: Bool = try withEngine(context) { $0.seeksColumns(context.profile) }
         var best: BestReading = try firstReading(&page, context, seeksColumns: findsLayout)
@@ -101,11 +104,10 @@ extension Recogniser {
         var words: Page = try best.reading.model()
         if findsLayout { words = words.arranged(by: best.survey) }
         best.survey.restoreCurl(of: &words)
-        if words.hasUnreliableWords { words.warnings.append(.unreliableWords) }
         let enhancement = PageEnhancement(
             scale: best.pass.scale ?? 1, readings: best.count, droppedLines: Int(best.reading.page.dropped_line_count))
         return (
-            words, enhancement,
+            words, best.reading, enhancement,
             omission.map {
                 "page \(context.number): some steps of --quality \(context.profile.quality.rawValue) were skipped: \($0.text)"
             }, best.survey

@@ -1,0 +1,63 @@
+"""The estimate of a page's word errors, and what it decides: the review, `redo`, and the marks in Markdown."""
+
+from __future__ import annotations
+
+import csv
+import json
+from pathlib import Path
+
+from api_nodes import ROOT
+from documents import WORDS, DocumentTest, pdf, png
+from test_documents_orientation import BODIES, NAMES, page, prose
+
+
+def unruled_register() -> bytes:
+    """Three aligned columns, which Tesseract reads one after the other."""
+    content = ""
+    for row in range(24):
+        cells = {36: NAMES[row % 6], 228: WORDS[row % 11].title(), 372: f"{10 + row % 18} January {1850 + row}"}
+        content += "".join(f"BT /F 11 Tf {x} {440 - 17 * row} Td ({cell}) Tj ET " for x, cell in cells.items())
+    return png(pdf(content, size="530 480"), 300)
+
+
+class ReviewTest(DocumentTest):
+    def test_run_lists_every_bad_page_with_a_reason_and_marks_nonsense(self) -> None:
+        self.write("scans/good.png", page(prose(), BODIES[0]))
+        self.write("scans/digital.pdf", pdf(prose(), size="360 420"))
+        for number in range(11):
+            self.write(f"scans/inverted{number}.png", png(pdf(f"{BODIES[180]} cm {prose()}", size="360 360"), 150))
+        arguments = ("run", "scans", "--to", "out", "--quality", "plain", "--format", "markdown")
+        said = self.ocr(*arguments).stderr
+        self.assertRegex(said, r"to review: 11 pages, listed in \S+/out/pages-to-review.tsv\n")
+        self.assertRegex(said, r"estimated accuracy: [12]?\d\.\d% of words\n")
+        review = self.folder / "out/pages-to-review.tsv"
+        rows = list(csv.DictReader(review.read_text().splitlines(), delimiter="\t"))
+        self.assertEqual({Path(row["source"]).name for row in rows}, {f"inverted{number}.png" for number in range(11)})
+        self.assertEqual({(row["reason"], row["try"]) for row in rows}, {("uncertain words", "--quality better")})
+        self.assertIn("<!-- page 1 unreliable: ", (self.folder / "out/inverted0.png.md").read_text())
+        self.assertIn("<!-- page 1 -->", (self.folder / "out/good.png.md").read_text())
+
+        for scan in self.folder.glob("scans/inverted*"):
+            scan.unlink()
+        self.ocr(*arguments)
+        self.assertEqual(len(review.read_text().splitlines()), 1)
+
+    def test_a_register_that_was_read_by_columns_is_listed_and_redo_keeps_its_repair(self) -> None:
+        [before] = self.rows(self.write("register.png", unruled_register()), "--quality", "plain")
+        self.assertNotRegex(before["text"], "Abbott.*1850")
+        [job] = self.node.json("GET", "/api/review", params={"batch": self.batch[1]})["jobs"]
+        self.assertEqual(job["reviewed"][0]["reason"], "columns or tables may be out of order")
+        self.ocr("redo", "--below-accuracy", "90", "--quality", "better", *self.batch)
+        self.ocr("wait", *self.batch)
+        self.assertRegex(json.loads(self.ocr("export", *self.batch).stdout)["text"], "Abbott.*1850")
+        self.assertEqual(self.ocr("jobs", "--below-accuracy", "90", *self.batch).stdout, "")
+
+    def test_a_page_in_the_wrong_language_says_so(self) -> None:
+        [row] = self.rows(ROOT / "Samples/deu_directory.tif", "--language", "eng")
+        self.assertEqual(row["estimate"]["cause"], "other-language", row)
+
+    def test_half_a_scan_keeps_its_text_and_fails_the_run(self) -> None:
+        whole = png(pdf(prose(), size="360 330"), 250)
+        self.write("scans/half.png", whole[: len(whole) * 6 // 10])
+        self.assertIn("1 page damaged", self.ocr("run", "scans", "--to", "out", status=1).stderr)
+        self.assertIn("The register of the port", (self.folder / "out/half.png.txt").read_text())
