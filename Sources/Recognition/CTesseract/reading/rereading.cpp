@@ -101,6 +101,22 @@ std::vector<std::pair<size_t, size_t>> doubtful_runs(const std::vector<Word> &wo
     return runs;
 }
 
+// The line model takes the small c of "McBride" for an e. No word has a capital behind "Me" and small letters behind that.
+void restore_mc(Text &text) {
+    for (size_t at = text.find(U"Me"); at != Text::npos && at + 3 < text.size(); at = text.find(U"Me", at + 1)) {
+        const bool is_name = lowercase(text[at + 2]) != text[at + 2] && is_letter(text[at + 3]) && lowercase(text[at + 3]) == text[at + 3];
+        if (is_name && (at == 0 || !is_letter(text[at - 1]))) text[at + 1] = U'c';
+    }
+}
+
+// Whether a second reading breaks words into single letters, as the line model does with those that are letter-spaced.
+bool is_spelled_out(const std::vector<Word> &second, const std::vector<Word> &first) {
+    const auto singles = [](const std::vector<Word> &words) {
+        return std::count_if(words.begin(), words.end(), [](const Word &word) { return character_count(word.text) == 1; });
+    };
+    return singles(second) >= singles(first) + 2;
+}
+
 class Rereader {
   public:
     Pix *grey;
@@ -172,6 +188,7 @@ class Rereader {
             if (index + 1 < run.size()) first += U' ';
             next_word.push_back(index + 1);
         }
+        restore_mc(reading.text);
         Text a = first, b = reading.text;
         for (Text *text : {&a, &b}) std::transform(text->begin(), text->end(), text->begin(), bare);
         const Alignment alignment(a, b);
@@ -207,7 +224,7 @@ class Rereader {
                           std::log1p(std::clamp(lead, 0.0, 30.0)), known_share(first), known_share(second), length,
                           Alignment(first, second).distance / std::max(length, static_cast<double>(second.size()))};
         if (signs.is_dirt()) return {};
-        if (others.empty() || !signs.prefers_second()) return part;
+        if (others.empty() || is_spelled_out(others, part) || !signs.prefers_second()) return part;
         // Tesseract's boxes fit the ink, whereas frames only tell where a word roughly is.
         const Rectangle whole = box_around(part);
         for (size_t index = 0; index < others.size(); index++) {
