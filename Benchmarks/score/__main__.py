@@ -25,8 +25,8 @@ def require_languages(pages: Sequence[Page]) -> None:
 
 
 def is_scored(page: Page, setting: str) -> bool:
-    """PDFs are scored by default. Tables need `better`, so pages with a tagged table are also scored with that."""
-    return not page.is_pdf or setting == "default" or bool(load_tags(page).table_rows)
+    """Of the PDFs, `better` reads only pages with a tagged table."""
+    return not page.is_pdf or setting != "better" or bool(load_tags(page).table_rows)
 
 
 def score_kind(pages: Sequence[Page], setting: str, options: argparse.Namespace) -> dict[str, Scores]:

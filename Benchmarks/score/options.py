@@ -10,7 +10,8 @@ from harness import ROOT
 from images import FETCHED
 from score.pages import PDF_KINDS, SCAN_KINDS, SPLITS
 
-SETTINGS = {"default": (), "better": ("--quality", "better")}
+# `auto` is not told the language of a page.
+SETTINGS = {"default": (), "better": ("--quality", "better"), "auto": ("--quality", "auto")}
 
 
 def binary(text: str) -> Path:

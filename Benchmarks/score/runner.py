@@ -13,6 +13,7 @@ from typing import Any
 from harness import Failed, recogniser_environment, run
 from score.cache import Cache, Reading, Side
 from score.cells import Row
+from score.options import SETTINGS
 from score.pages import Page
 
 # `run` exits with status 1 if some pages could not be read. Those are scored as empty.
@@ -51,7 +52,8 @@ def read_pages(side: Side, setting: tuple[str, ...], pages: Sequence[Page], work
         languages = []
         for file, page in named.items():
             shutil.copyfile(page.path, node.inputs / file)
-            languages += ["--language-for", f"*{file}={page.language}"]
+            if setting != SETTINGS["auto"]:
+                languages += ["--language-for", f"*{file}={page.language}"]
         before = children_cpu_seconds()
         batch = node.recognise([*languages, "--workers", str(workers), *setting, *side.flags], len(pages))
         cpu_seconds = children_cpu_seconds() - before

@@ -17,6 +17,15 @@ MISREAD = "151"
 class LineModelTest(DocumentTest):
     configuration = WITH_LINE_MODEL
 
+    def test_auto_uses_the_line_model_on_a_page_that_needs_it(self) -> None:
+        scan = ROOT / "Samples/deu_directory.tif"
+        better, best, auto = (
+            self.ocr("run", scan, "--language", "eng", "--quality", level).stdout
+            for level in ("better", "best", "auto")
+        )
+        self.assertGreater(auto.count("ü"), better.count("ü"))
+        self.assertEqual(auto.count("ü"), best.count("ü"))
+
     def test_a_word_that_only_the_line_model_reads_is_at_its_place_in_every_output(self) -> None:
         scan = TABLES / "grid.tif"
         self.assertIn(f"\t{MISREAD}\n", (TABLES / "grid.txt").read_text())

@@ -60,7 +60,7 @@ private func parsed(_ text: String) throws -> NodeConfiguration {
         expected.limits.pageTimeout = .seconds(3_600)
         expected.worker.sandbox = .off
         expected.worker.memoryByteCount = 2 << 30
-        expected.ocr.language = "deu+eng"
+        expected.ocr.namedLanguage = "deu+eng"
         expected.ocr.profile.pageSegmentationMode = 6
         expected.ocr.profile.dpi = 300
         expected.log.level = .debug
@@ -182,7 +182,7 @@ private func parsed(_ text: String) throws -> NodeConfiguration {
         #expect(refusal("[listen]\naddress = \"\(text)\"")?.key == "[listen] address")
     }
 
-    @Test(arguments: ["", "deu+", "../eng", "eng+eng", "a b"])
+    @Test(arguments: ["deu+", "../eng", "eng+eng", "a b"])
     func `a text that names no languages is refused`(text: String) {
         #expect(refusal("[ocr]\nlanguage = \"\(text)\"")?.key == "[ocr] language")
     }

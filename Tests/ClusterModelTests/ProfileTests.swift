@@ -11,7 +11,20 @@ import Testing
 
     @Test func `every property of a profile is an option`() {
         let properties = Mirror(reflecting: unusual).children.filter { $0.label != "unknownOptions" }
-        #expect(Set(Profile.options.map(\.name)).count == properties.count)
+        #expect(Set(Profile.storedOptions.map(\.name)).count == properties.count)
+    }
+
+    @Test func `auto and its recorded models are later pairs, which no user can set`() {
+        var profile = Profile(quality: .auto)
+        profile.autoModels = ["deu", "script/Latin", Profile.lineModel]
+        #expect(
+            profile.laterPairs.map(\.name) == ["auto_models", "quality"] && Profile(pairs: profile.pairs) == profile)
+        #expect(profile.needsLineModel && profile.autoLanguages == ["deu", "script/Latin"])
+        #expect(
+            SinkLabel(batch: "b", created: 0, profile: profile, language: "auto").differences(
+                from: Profile(quality: .auto), language: "auto"
+            ).isEmpty)
+        #expect(throws: OperationError.self) { try profile.applying(["auto_models": "eng"]) }
     }
 
     @Test func `the texts of its options make one profile of any other`() {

@@ -126,6 +126,15 @@ extension Profile {
             self.init(name, flag: flag, path, kind, expected: expected, help: help, text: { $0 }, value: value)
         }
 
+        init(_ name: String, names path: any WritableKeyPath<Profile, [String]> & Sendable) {
+            self.init(
+                name, path, .list, expected: "names of models", help: "", text: { $0.joined(separator: ",") },
+                value: { text in
+                    let names: [String] = text.split(separator: ",").map(String.init)
+                    return names.allSatisfy { LanguageSpecification.names(in: $0)?.count == 1 } ? names : nil
+                })
+        }
+
         /// Sets what `text` gave. Returns false, and changes nothing, for an invalid value.
         package func set(_ profile: inout Profile, _ text: String) -> Bool { setter(&profile, text) }
 

@@ -33,15 +33,15 @@ extension Profile {
     ]
 
     /// The row of an option; nil if this release does not know it.
-    package static func option(_ name: String) -> Option? { options.first { $0.name == name } }
+    package static func option(_ name: String) -> Option? { storedOptions.first { $0.name == name } }
 
     /// The options that differ from their defaults, by name.
-    package var pairs: [OptionPair] { self == .standard ? [] : pairs(of: Self.options) }
+    package var pairs: [OptionPair] { self == .standard ? [] : pairs(of: Self.storedOptions) }
 
     /// Those of `pairs` that have no such terms. A node that does not know one of them leaves the job to others.
     package var laterPairs: [OptionPair] {
         let laterValues: [String] =
-            (outputs.contains(.pdfLayer) ? ["outputs"] : []) + (quality == .best ? ["quality"] : [])
+            (outputs.contains(.pdfLayer) ? ["outputs"] : []) + (quality.isLater ? ["quality"] : [])
         // This is asked for every job, and a walk through the table takes as long as a third of its admission.
         let first = Profile(
             pageSegmentationMode: pageSegmentationMode, dpi: dpi, outputs: outputs, models: models,
@@ -50,7 +50,7 @@ extension Profile {
         return pairs(of: Self.laterOptions + laterValues.compactMap(Self.option))
     }
 
-    private static let laterOptions: [Option] = options.filter { !firstNames.contains($0.name) }
+    private static let laterOptions: [Option] = storedOptions.filter { !firstNames.contains($0.name) }
 
     private func pairs(of options: [Option]) -> [OptionPair] {
         var values: [String: String] = unknownOptions
@@ -76,7 +76,7 @@ extension Profile {
     package func applying(_ asked: [String: String]) throws(OperationError) -> Profile {
         var profile: Profile = self
         for (name, value) in asked.sorted(by: { $0.key < $1.key }) {
-            guard let option = Self.option(name) else {
+            guard let option = Self.options.first(where: { $0.name == name }) else {
                 throw .refused(
                     "option-unknown", "this node does not know the option '\(name)'",
                     hint: "upgrade it, or leave the option out")

@@ -36,6 +36,10 @@ package struct Profile: Hashable, Sendable {
     /// Tesseract's engine mode. Only 1, LSTM, runs.
     package var engineMode: Int = 1
 
+    /// The models that `Quality.auto` may use, which a batch records so that all nodes read alike: `lineModel`, and the
+    /// languages among which it chooses. Without languages, it chooses among those of each node.
+    package var autoModels: [String] = []
+
     /// Options and values of a later release, by name. They are stored and passed on, and their jobs are left to other nodes.
     package internal(set) var unknownOptions: [String: String] = [:]
 
@@ -47,6 +51,11 @@ package struct Profile: Hashable, Sendable {
         case better
         /// As `better`; the line model then rereads low-confidence words and ink that gave none.
         case best
+        /// Each page gets as many of those stages as its estimated errors call for, and is rotated and deskewed if need be.
+        case auto
+
+        /// Whether it is among `Profile.laterPairs`, so that a node which does not know it leaves its jobs to others.
+        package var isLater: Bool { self == .best || self == .auto }
     }
 
     /// What becomes of the text in a PDF.
@@ -99,7 +108,10 @@ package struct Profile: Hashable, Sendable {
         }
     }
 
+    /// What stored options are relative to. The default of a submission is the node's.
     package static let standard = Profile()
+    /// The line model among `autoModels`.
+    package static let lineModel: String = "lines"
 
     /// Tesseract's page segmentation modes but 0 and 2, which do not recognise.
     package static let pageSegmentationModes = Set(1...13).subtracting([2])
@@ -126,7 +138,10 @@ package struct Profile: Hashable, Sendable {
     package var needsDetector: Bool { rotatesPages || quality != .plain }
 
     /// Whether the line model must be installed.
-    package var needsLineModel: Bool { quality == .best }
+    package var needsLineModel: Bool { quality == .best || quality == .auto && autoModels.contains(Self.lineModel) }
+
+    /// The languages among `autoModels`.
+    package var autoLanguages: [String] { quality == .auto ? autoModels.filter { $0 != Self.lineModel } : [] }
 
     /// Whether user words or patterns are added to Tesseract's dictionary.
     package var hasWordLists: Bool { !(userWords.isEmpty && userPatterns.isEmpty) }
@@ -144,6 +159,11 @@ package struct Profile: Hashable, Sendable {
 }
 
 extension Profile {
+    /// Stored and sent like an option, but chosen by the node that creates the batch.
+    package static let recordedModels: Option = Option("auto_models", names: \.autoModels)
+    /// `options` and `recordedModels`.
+    package static let storedOptions: [Option] = options + [recordedModels]
+
     /// Every option, in the order in which help and JSON show them.
     package static let options: [Option] = [
         Option(
@@ -165,7 +185,7 @@ extension Profile {
         Option(
             "quality", \.quality, noun: "quality",
             help:
-                "plain: unmodified Tesseract output; better: enhance pages, read tables by rows and retry low-confidence pages; "
+                "auto: choose for each page; plain: unmodified Tesseract output; better: enhance pages, read tables by rows and retry low-confidence pages; "
                 + "best: also reread low-confidence words with the line model (node models install lines)."),
         Option("shrink", \.shrinks, help: "Downscale pages with large text, such as 600 dpi scans, for speed."),
         Option(

@@ -18,7 +18,11 @@ package enum JobRequirement: Hashable, Comparable, Sendable {
 
     /// The files and options that jobs of a profile need besides the models of their language.
     package static func support(for profile: Profile) -> [JobRequirement] {
-        var needs: [JobRequirement] = profile.laterPairs.map { .option($0) }
+        var needs: [JobRequirement] = profile.laterPairs.filter { $0.name != Profile.recordedModels.name }.map {
+            .option($0)
+        }
+        if profile.quality == .auto, profile.needsLineModel { needs.append(.option(.bestQuality)) }
+        needs += profile.autoLanguages.map { .language($0, profile.models) }
         if profile.needsDetector { needs.append(.language(orientationModel, .fast)) }
         if profile.pageSegmentationMode == 1 || profile.pageSegmentationMode == 12 {
             needs.append(.language(orientationModel, profile.models))

@@ -236,7 +236,8 @@ struct AdminAnswers: Answers {
             let facts: NodeFacts = host.facts
             let outputs: Set<Profile.Output> = Set(facts.defaultProfile.outputs + [.pdfLayer])
             return UploadOptions(
-                languages: languages, defaultLanguage: facts.defaultLanguage, qualities: qualities.map(\.rawValue),
+                languages: languages, defaultLanguage: facts.defaultLanguage(for: facts.defaultProfile),
+                qualities: qualities.map(\.rawValue),
                 defaultQuality: facts.defaultProfile.quality.rawValue, outputs: outputs.map(\.rawValue).sorted())
         }
     }

@@ -111,6 +111,7 @@ package struct RunOptions: ParsableArguments {
         options.waitForWork = configuration.work.waitForWork > .zero ? configuration.work.waitForWork : nil
         options.exitWhenStalled = configuration.work.exitWhenStalled > .zero ? configuration.work.exitWhenStalled : nil
         options.defaultLanguage = configuration.ocr.language
+        options.detectsLanguage = configuration.ocr.namedLanguage.isEmpty
         options.defaultProfile = configuration.profile
         options.replicas = configuration.cluster.replicaCount
         options.prefetchBytes = configuration.worker.prefetchByteCount

@@ -45,7 +45,7 @@ package struct ConfigurationKey: Sendable {
         case words
         /// A label of letters, digits, `.`, `_`, `-`.
         case label(mayBeEmpty: Bool)
-        case language
+        case language(mayBeEmpty: Bool)
         /// "ADDR:PORT" or empty.
         case address
         /// "HOST[:PORT]", "s3://BUCKET[/PREFIX]" or an absolute path.
@@ -252,7 +252,8 @@ extension ConfigurationKey {
                 "ocr", "engine", .engine(\.ocr.engine),
                 "whether optimised routines replace Tesseract's own"),
             ConfigurationKey(
-                "ocr", "language", .text(\.ocr.language, .language), "default language of submitted jobs"),
+                "ocr", "language", .text(\.ocr.namedLanguage, .language(mayBeEmpty: true)),
+                "default language of submitted jobs"),
         ] + Profile.options.map { ConfigurationKey("ocr", $0.name, .option($0), $0.help) } + [
             ConfigurationKey("log", "level", .level(\.log.level), "minimum log level"),
             ConfigurationKey("log", "format", .logFormat(\.log.format), "format of log lines"),

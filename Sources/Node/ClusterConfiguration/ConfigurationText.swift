@@ -31,7 +31,7 @@ extension ConfigurationKey.Text {
                             && (scalar.properties.isAlphabetic || scalar.properties.numericType != nil
                                 || "._-".unicodeScalars.contains(scalar))
                     }
-        case .language: LanguageSpecification.names(in: text) != nil
+        case .language(let mayBeEmpty): mayBeEmpty && text.isEmpty || LanguageSpecification.names(in: text) != nil
         case .address: text.isEmpty || AddressText.isAddress(text)
         case .seed: AddressText.isSeed(text) || AddressText.isRegistry(text)
         case .origin:

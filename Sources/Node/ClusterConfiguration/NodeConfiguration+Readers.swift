@@ -129,7 +129,7 @@ extension ConfigurationKey {
                     \.draftReader.omittedFields, .label(mayBeEmpty: false), atMost: NodeConfiguration.requestFieldCount),
                 "fields left out of each request"),
             ConfigurationKey(
-                table, "languages", .texts(\.draftReader.languages, .language, atMost: 200),
+                table, "languages", .texts(\.draftReader.languages, .language(mayBeEmpty: false), atMost: 200),
                 "languages that the engine supports"),
             ConfigurationKey(
                 table, "parallel", .integer(\.draftReader.parallelCount, 0...256),

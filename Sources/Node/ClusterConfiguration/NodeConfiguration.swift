@@ -139,8 +139,10 @@ package struct NodeConfiguration: Hashable, Sendable {
         }
         /// Whose functions recognise.
         package var engine = Engine.auto
-        /// "eng", "deu+eng", "auto".
-        package var language = "eng"
+        /// "eng", "deu+eng", "auto"; empty if it is detected at quality auto, and English otherwise.
+        package var namedLanguage: String = ""
+        /// The default language at the other levels.
+        package var language: String { namedLanguage.isEmpty ? "eng" : namedLanguage }
         package var profile = Profile.standard
     }
 

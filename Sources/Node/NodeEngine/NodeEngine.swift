@@ -137,7 +137,7 @@ package struct NodeEngine: Sendable {
             instructionSet: Recogniser.instructionSet,
             processID: getpid(), startedAt: .now, stopDeadline: options.stopDeadline,
             replicas: options.replicas)
-        facts.webAddress = options.webAddress
+        (facts.webAddress, facts.detectsLanguage) = (options.webAddress, options.detectsLanguage)
         self.facts = facts
     }
 

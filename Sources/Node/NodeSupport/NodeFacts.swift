@@ -13,6 +13,8 @@ package struct NodeFacts: Sendable {
     package var slotCount: Int
     /// Language of submissions that name none.
     package var defaultLanguage: String
+    /// See `NodeOptions.detectsLanguage`.
+    package var detectsLanguage: Bool = true
     package var defaultProfile: Profile
     /// "tesseract 5.3.0 leptonica-1.82.0".
     package var engine: String

@@ -14,6 +14,8 @@ struct PageJob {
     var profile: Profile
     let limits: RecognitionLimits
     let deadline: ProcessorClock.Instant
+    /// The models among which its language is chosen; none if the job names it.
+    var candidates: [NamedModel] = []
 }
 
 /// What recognition made of the pixels of a page.
@@ -75,12 +77,43 @@ extension Recogniser {
         _ page: inout DecodedPage, _ job: PageJob, keepsPixels: Bool = false, keepsPicture: Bool, used: (Engine) -> Void
     ) throws(Failure) -> ScannedPage {
         let shownDegrees: Double = page.inFile.leftDegrees
-        let prepared = try prepare(
-            &page, language: job.language, in: job.directory, profile: job.profile, deadline: job.deadline)
+        var prepared: PreparedPage = try prepare(&page, job)
+        var first: ScannedPage = try read(
+            &page, prepared, job, shownDegrees: shownDegrees, keepsPixels: keepsPixels, keepsPicture: keepsPicture,
+            used: used)
+        guard Cascade(job.profile).prepares else { return first }
+        let degrees: Double = page.inFile.leftDegrees
+        do throws(Failure) {
+            guard let other = try otherLanguage(for: first, on: page, job) else { return first }
+            prepared.language = other
+            prepared.findings?.language = other
+            let second: ScannedPage = try read(
+                &page, prepared, job, shownDegrees: shownDegrees, keepsPixels: keepsPixels, keepsPicture: keepsPicture,
+                used: used)
+            // Only the second reading fits a page that it has turned.
+            let isBetter: Bool = second.notes.estimate?.rate ?? 1 < first.notes.estimate?.rate ?? 1
+            return isBetter || page.inFile.leftDegrees != degrees ? second : first
+        } catch {
+            guard error.code == .timeout, page.inFile.leftDegrees == degrees else { throw error }
+            // It may have been interrupted.
+            if prepared.language != first.language { forget(try engine(for: prepared.language, in: job.directory)) }
+            first.notes.add(remark: "page \(job.number): no time was left to try other languages")
+            return first
+        }
+    }
+
+    /// Reads a prepared page in one language, and estimates its errors.
+    ///
+    /// - Parameter shownDegrees: how the page lay in its file before it was prepared.
+    private func read(
+        _ page: inout DecodedPage, _ prepared: PreparedPage, _ job: PageJob, shownDegrees: Double, keepsPixels: Bool,
+        keepsPicture: Bool, used: (Engine) -> Void
+    ) throws(Failure) -> ScannedPage {
         let engine: Engine = try self.engine(for: prepared.language, in: job.directory)
         used(engine)
         var original: OriginalPage? = keepsPicture ? OriginalPage(page) : nil
-        let read: RecognisedPage = try read(&page, with: engine, job, keepsPixels: keepsPixels)
+        let read: RecognisedPage = try read(
+            &page, with: engine, job, isClean: prepared.isClean, keepsPixels: keepsPixels)
         // A fallback engine's boxes must fit the page as the passes have rotated it.
         if keepsPicture, page.image != nil { original = OriginalPage(page) }
         var notes = PageNotes(damage: page.damage, enhancement: read.enhancement.isNone ? nil : read.enhancement)
@@ -92,20 +125,25 @@ extension Recogniser {
         {
             notes.add(remark: "read at quality better, because the line model does not suit \(unsuited.name)")
         }
+        if let missing = missingModel(for: read.page, prepared, job) {
+            notes.add(remark: "page \(job.number) seems to be in \(missing), for which no model is installed")
+            notes.estimate?.cause = .language
+        }
         return ScannedPage(
             page: read.page, geometry: page.geometry(job.profile.coordinates), findings: prepared.findings,
             notes: notes, survey: read.survey, language: engine.language, original: original,
             quarterTurns: Int(((page.inFile.leftDegrees - shownDegrees) / 90).rounded()) % 4)
     }
 
-    private func read(_ page: inout DecodedPage, with engine: Engine, _ job: PageJob, keepsPixels: Bool) throws(Failure)
+    private func read(_ page: inout DecodedPage, with engine: Engine, _ job: PageJob, isClean: Bool, keepsPixels: Bool)
+        throws(Failure)
         -> RecognisedPage
     {
         let context = PageContext(
             number: job.number, language: engine.language, models: engine.namedModels, directory: job.directory,
             profile: job.profile, limits: job.limits, deadline: job.deadline)
         guard job.profile.quality == .plain, !job.profile.shrinks, !keepsPixels else {
-            return try recognise(&page, context)
+            return try recognise(&page, context, isClean: isClean)
         }
         let image: OpaquePointer? = page.take()
         let reading: PageReading = try engine.read(

@@ -135,6 +135,8 @@ package final class Recogniser {
             try LanguageSpecification.isAutomatic(language)
             ? LanguageCandidates.digest(
                 ofModels: candidateModels(language, in: directory) + (lines.map { "," + $0 } ?? "")) : nil
+        let choices: [NamedModel] =
+            candidates == nil ? [] : LanguageCandidates.models(language, in: directory, recorded: profile.autoLanguages)
         var firstFailure: Failure?
         // What the notes of unread pages say of the file, for a failure that takes their place.
         var unnamed: [String] = []
@@ -142,7 +144,7 @@ package final class Recogniser {
             pageBegins(number)
             let job = PageJob(
                 number: number, language: language, directory: directory, profile: profile, limits: limits,
-                deadline: ProcessorClock.now + limits.pageDeadline)
+                deadline: ProcessorClock.now + limits.pageDeadline, candidates: choices)
             let member: String? = decoder.member(ofPage: number)
             var engine: Engine?
             var page: ReadPage

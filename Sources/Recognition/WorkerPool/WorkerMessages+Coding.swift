@@ -109,7 +109,7 @@ extension WorkerReady {
 extension Profile {
     fileprivate init?(from reader: inout ByteReader) {
         self.init()
-        for option in Self.options {
+        for option in Self.storedOptions {
             guard let text = reader.string(), option.set(&self, text) else { return nil }
         }
     }
@@ -120,7 +120,7 @@ extension WorkerRequest {
         writer.integer(key.bits.high)
         writer.integer(key.bits.low)
         writer.string(language)
-        for option in Profile.options { writer.string(option.text(profile)) }
+        for option in Profile.storedOptions { writer.string(option.text(profile)) }
         switch pages {
         case .all:
             writer.integer(UInt32(0))

@@ -216,8 +216,8 @@ extension CachedBatch {
         if profile.models != .fast || profile.rotatesPages || profile.deskews {
             sum.combine("options \(profile.models.rawValue) \(profile.rotatesPages) \(profile.deskews)")
         }
-        // `best` is among the later pairs, as it is for a release that does not know it.
-        let quality: Profile.Quality = profile.quality == .best ? .plain : profile.quality
+        // `best` and `auto` are among the later pairs, as they are for a release that does not know them.
+        let quality: Profile.Quality = profile.quality.isLater ? .plain : profile.quality
         if quality != .plain || profile.shrinks {
             sum.combine("quality \(quality.rawValue) \(profile.shrinks)")
         }

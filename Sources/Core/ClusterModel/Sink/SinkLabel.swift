@@ -25,6 +25,7 @@ package struct SinkLabel: SinkFile, Hashable {
         outputs = profile.outputs.map(\.rawValue)
         options = Dictionary(uniqueKeysWithValues: Profile.options.map { ($0.name, $0.text(profile)) })
             .merging(profile.unknownOptions) { $1 }
+        if !profile.autoModels.isEmpty { options?[Profile.recordedModels.name] = Profile.recordedModels.text(profile) }
         self.language = language
     }
 

@@ -69,7 +69,8 @@ extension AdminService {
     /// Whether a submission asks for nothing that a batch has not.
     private func agrees(_ batch: Batch, with header: Ocr_V1_SubmitHeader) async throws -> Bool {
         let sink = header.sink.isEmpty ? batch.sink : try sinks.sink(header, nil)
-        let asked = header.language.isEmpty && header.exactOptions ? facts.defaultLanguage : header.language
+        let asked =
+            header.language.isEmpty && header.exactOptions ? facts.defaultLanguage(for: batch.profile) : header.language
         let scope = try await sinks.models.scope(of: batch.id.name, batch, sink: nil)
         var languages: [String] = []
         for text in [asked] + header.ruleLanguages {
@@ -81,7 +82,7 @@ extension AdminService {
         guard sink == batch.sink, asked.isEmpty || [language, meant].contains(batch.language) else {
             return false
         }
-        var omitted: Profile = header.exactOptions ? facts.defaultProfile : batch.profile
+        var omitted: Profile = header.exactOptions ? facts.defaultProfile(continuing: batch.profile) : batch.profile
         // Further outputs do not change the text.
         omitted.outputs = batch.profile.outputs
         return try header.profile.applied(to: omitted) == batch.profile
@@ -100,13 +101,13 @@ extension AdminService {
             // `beginSink` says what is wrong with a sink that cannot be listed.
             let names = try? await root.children(limit: Self.searchedBatchCount)
         else { return nil }
-        let profile = try header.profile.applied(to: facts.defaultProfile)
-        let wanted = header.language.isEmpty ? facts.defaultLanguage : header.language
         for name in names.filter(matches).reversed() {
+            guard let label = try await sinks.using(sink, { try await $0.child(name).label() }) else { continue }
+            let profile = try header.profile.applied(to: facts.defaultProfile(continuing: label.profile))
+            let wanted = header.language.isEmpty ? facts.defaultLanguage(for: profile) : header.language
             let scope = try await sinks.models.scope(of: name, nil, sink: sink)
             let language = try await admissions.read(language: wanted, models: profile.models, in: scope).specification
-            let label = try await sinks.using(sink) { try await $0.child(name).label() }
-            if label?.differences(from: profile, language: language).isEmpty == true { return name }
+            if label.differences(from: profile, language: language).isEmpty { return name }
         }
         return nil
     }

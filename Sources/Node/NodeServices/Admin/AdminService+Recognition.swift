@@ -23,7 +23,11 @@ extension AdminService {
         if let complaint = own.languages.complaint(about: profile) {
             throw OperationError.refused("model-not-installed", complaint.message, hint: complaint.hint)
         }
-        let reading = try await admissions.read(language: language ?? facts.defaultLanguage, models: profile.models)
+        if profile.quality == .auto, own.languages.complaint(about: Profile(quality: .best)) == nil {
+            profile.autoModels = [Profile.lineModel]
+        }
+        let reading = try await admissions.read(
+            language: language ?? facts.defaultLanguage(for: profile), models: profile.models)
         if let complaint = reading.complaint {
             throw OperationError.refused("language-not-installed", complaint.message, hint: complaint.hint)
         }

@@ -183,11 +183,20 @@ extension AdminService {
     package func open(_ header: Ocr_V1_SubmitHeader) async throws -> Batch {
         let naming = try await naming(header)
         let existing = naming.existing
-        let profile = try header.profile.applied(to: existing?.profile ?? facts.defaultProfile)
+        let sink = try sinks.sink(header, existing)
+        var profile = try header.profile.applied(to: existing?.profile ?? facts.defaultProfile)
+        var earlier: Profile? = existing?.profile
+        // `beginSink` says what is wrong with a sink that cannot be read.
+        if existing == nil, profile.quality == .auto, let sink, BatchName.complaint(about: naming.name) == nil,
+            let label = try? await sinks.using(sink, { try await $0.child(naming.name).label() })
+        {
+            earlier = label.profile
+            profile = try header.profile.applied(to: facts.defaultProfile(continuing: label.profile))
+        }
         try await admissions.requireModels(for: profile)
         try requireVariables(of: profile)
-        let wanted = header.language.isEmpty ? existing?.language ?? facts.defaultLanguage : header.language
-        let sink = try sinks.sink(header, existing)
+        let wanted =
+            header.language.isEmpty ? existing?.language ?? facts.defaultLanguage(for: profile) : header.language
         var scope = try await sinks.models.scope(of: naming.name, existing, sink: sink)
         var languages: [String] = []
         for text in [wanted] + header.ruleLanguages {
@@ -200,6 +209,9 @@ extension AdminService {
         }
         let (language, models) = (languages[0], Set(languages.flatMap(AdaptedModel.all)).sorted())
         let name = naming.name
+        if earlier == nil, !header.dryRun {
+            profile.autoModels = try await admissions.autoModels(for: profile, language: language)
+        }
         // Of a batch that is there its node may be away now.
         if let reader = profile.reader, existing?.profile.reader != reader {
             try await require(reader: reader, language: language)

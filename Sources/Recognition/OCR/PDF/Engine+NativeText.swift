@@ -59,7 +59,7 @@ extension Recogniser {
     /// - Returns: also whether its function words have shown the language.
     func language(of lines: [Line], _ job: PageJob) -> (name: String, isFound: Bool) {
         guard LanguageSpecification.isAutomatic(job.language) else { return (job.language, false) }
-        let models = LanguageCandidates.models(job.language, in: job.directory)
+        let models = job.candidates
         guard let usual = Self.choices(models, nil).first?.first else { return (job.language, false) }
         let text = lines.map(\.text).joined(separator: "\n")
         let scores = FunctionWords.scores(of: text, among: models.map(\.properties.base))

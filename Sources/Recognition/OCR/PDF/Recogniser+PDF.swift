@@ -116,7 +116,7 @@ extension Recogniser {
                 job.profile.pageSegmentationMode = Self.blockMode
             }
             var page =
-                try profile.quality == .plain
+                try profile.quality == .plain || profile.quality == .auto
                 ? engine.read(picture: pixels, job)
                 : scan(&pixels, job, keepsPixels: true, keepsPicture: false) { _ in }.page
             let map = toPicture.then(pixels.inFile.left.inverse)

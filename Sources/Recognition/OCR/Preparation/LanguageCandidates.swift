@@ -26,12 +26,16 @@ package enum LanguageCandidates {
     /// The candidates with their properties, one for each language in each script: a few lines cannot tell two models of a
     /// language apart. An adapted model comes before its base, and that before its other descendants. A named model
     /// gives way only to an adapted one.
-    static func models(_ specification: String, in directory: String) -> [NamedModel] {
+    ///
+    /// - Parameter recorded: what the batch allows plain `auto` to choose from; empty for all.
+    static func models(_ specification: String, in directory: String, recorded: [String] = []) -> [NamedModel] {
+        let isLimited: Bool = specification == LanguageSpecification.automatic && !recorded.isEmpty
         func rank(_ model: NamedModel) -> Int {
             model.properties.isAdapted ? 0 : model.name == model.properties.base ? 1 : 2
         }
         var models: [NamedModel] = []
-        for model in names(specification, in: directory).map({ NamedModel($0, in: directory) }) {
+        for model in names(specification, in: directory).map({ NamedModel($0, in: directory) })
+        where !isLimited || recorded.contains(model.name) {
             let rival = models.firstIndex {
                 $0.properties.base == model.properties.base && $0.properties.script == model.properties.script
                     && (specification == LanguageSpecification.automatic

@@ -7,6 +7,8 @@
 
 import CTesseract
 import ClusterModel
+import PageFormats
+import PageModel
 
 extension Recogniser {
     /// How a page is to be recognised.
@@ -14,6 +16,8 @@ extension Recogniser {
         var language: String
         /// Nil where nothing was to be found out.
         var findings: PageFindings?
+        /// Whether a few of its lines have read so well that it may need no enhancement. Only at `auto`.
+        var isClean: Bool = false
     }
 
     private enum Bounds {
@@ -30,59 +34,82 @@ extension Recogniser {
         static let closeScore = 0.7
         /// Halves whose lines differ by less are one page.
         static let facingDegrees: Float = 1
+        /// A page seems clean if `LineReading.letters` has this share of the characters of so many lines.
+        static let cleanLineCount: Int = 2
+        static let cleanShare: Double = 0.8
+        /// At these estimates, so many other languages read so many lines. Above them, no model reads the page.
+        static let rivalRates: ClosedRange<Float> = 0.1...0.9
+        static let rivalCount: Int = 10
+        static let rivalLineCount: Int = 6
+        /// Unless it is asked to, `auto` leaves less skew to the enhanced passes, because rotation blurs.
+        static let autoSkewDegrees: Float = 2
     }
 
     /// Turns and straightens a page, and finds its language, as far as the job asks for it.
     ///
     /// - Throws: what fails the job: `languageUnavailable`, `outOfMemory`, `timeout`, `engineError`.
-    func prepare(
-        _ page: inout DecodedPage, language: String, in directory: String, profile: Profile,
-        deadline: ProcessorClock.Instant
-    ) throws(Failure) -> PreparedPage {
-        let isAutomatic = LanguageSpecification.isAutomatic(language)
-        guard isAutomatic || profile.rotatesPages || profile.deskews else {
+    func prepare(_ page: inout DecodedPage, _ job: PageJob) throws(Failure) -> PreparedPage {
+        let (language, directory, profile, deadline) = (job.language, job.directory, job.profile, job.deadline)
+        let (isAutomatic, isNeeded) = (LanguageSpecification.isAutomatic(language), Cascade(profile).prepares)
+        guard isAutomatic || isNeeded || profile.rotatesPages || profile.deskews else {
             return PreparedPage(language: language, findings: nil)
         }
         var findings = PageFindings()
-        let candidates = isAutomatic ? LanguageCandidates.models(language, in: directory) : []
+        let candidates = job.candidates
         if isAutomatic, candidates.isEmpty {
             throw Failure(.languageUnavailable, "no language is installed in \(directory)")
         }
         var detection: OrientationDetector.Detection?
         var body: PageBody?
-        if isAutomatic || profile.rotatesPages {
+        var isClean: Bool = false
+        if isAutomatic || isNeeded || profile.rotatesPages {
             let reader = isAutomatic ? Self.choices(candidates, nil)[0][0].name : language
             let sample = PageSample(body: try PageBody(page), reader: reader, directory: directory, deadline: deadline)
             detection = try turnUpright(&page, sample, choosingAmong: candidates)
             if detection?.quarterTurns == 0 { body = sample.body }
+            if isNeeded, body != nil { isClean = try seemsClean(page, sample) }
             findings.script = detection?.script
             findings.scriptConfidence = detection?.scriptConfidence ?? 0
             findings.orientationConfidence = detection?.confidence ?? 0
         }
-        if profile.deskews { findings.skewDegrees = try deskew(&page) }
-        guard isAutomatic else { return PreparedPage(language: language, findings: findings) }
+        if profile.deskews || isNeeded && !isClean {
+            findings.skewDegrees = try deskew(&page, from: profile.deskews ? 0 : Bounds.autoSkewDegrees)
+        }
+        guard isAutomatic else { return PreparedPage(language: language, findings: findings, isClean: isClean) }
         let choices = Self.choices(candidates, detection)
         var found = choices[0][0].name
         if choices.count > 1 || choices[0].count > 1 {
             let level: PageBody = if let body, findings.skewDegrees == 0 { body } else { try PageBody(page) }
-            found = try self.language(
-                of: page, among: choices,
-                PageSample(body: level, reader: found, directory: directory, deadline: deadline))
+            let sample = PageSample(body: level, reader: found, directory: directory, deadline: deadline)
+            var isOpen: Bool = !isClean || choices.count > 1
+            if !isOpen { isOpen = try suggestsOther(thanFirstOf: choices[0], on: page, sample) }
+            if isOpen {
+                found = try self.language(of: page, among: choices, sample)
+                if isNeeded, level === body { isClean = try seemsClean(page, sample, language: found) }
+            }
         }
         findings.language = found
-        return PreparedPage(language: found, findings: findings)
+        return PreparedPage(language: found, findings: findings, isClean: isClean)
+    }
+
+    /// Also true for a page without lines.
+    private func seemsClean(_ page: borrowing DecodedPage, _ sample: PageSample, language: String? = nil)
+        throws(Failure) -> Bool
+    {
+        let reading: LineReading = try read(Bounds.cleanLineCount, of: page, sample, language: language)
+        return reading.letters >= Bounds.cleanShare * reading.characters
     }
 
     // MARK: Skew
 
     /// Levels the lines of a page, and those of facing pages separately. Returns the degrees, of facing pages their mean.
-    private func deskew(_ page: inout DecodedPage) throws(Failure) -> Float {
+    private func deskew(_ page: inout DecodedPage, from leastDegrees: Float) throws(Failure) -> Float {
         let sketch = try PageSketch(page)
         if let gutter = sketch.gutter, gutter < page.width {
             var left: DecodedPage = try page.columns(0..<gutter)
             var right: DecodedPage = try page.columns(gutter..<page.width)
             if let first = try PageSketch(left).measuredDegrees, let second = try PageSketch(right).measuredDegrees,
-                abs(first - second) >= Bounds.facingDegrees
+                abs(first - second) >= max(Bounds.facingDegrees, leastDegrees)
             {
                 if abs(first) >= Bounds.facingDegrees / 4 { try left.straighten(degrees: first) }
                 if abs(second) >= Bounds.facingDegrees / 4 { try right.straighten(degrees: second) }
@@ -90,7 +117,7 @@ extension Recogniser {
                 return ((first + second) * 50).rounded() / 100
             }
         }
-        guard let degrees = sketch.skewDegrees else { return 0 }
+        guard let degrees = sketch.skewDegrees, abs(degrees) >= leastDegrees else { return 0 }
         try page.straighten(degrees: degrees)
         return degrees
     }
@@ -109,6 +136,61 @@ extension Recogniser {
         if script != "Latin", !isCertain || choices[0].isEmpty { choices.append(written(in: "Latin")) }
         choices.removeAll(where: \.isEmpty)
         return choices.isEmpty ? [candidates] : choices
+    }
+
+    /// Whether the lines that have been read have more function words of another language.
+    private func suggestsOther(thanFirstOf models: [NamedModel], on page: borrowing DecodedPage, _ sample: PageSample)
+        throws(Failure) -> Bool
+    {
+        let text: String = try read(Bounds.cleanLineCount, of: page, sample).text
+        let scores: [Double] = FunctionWords.scores(of: text, among: models.map(\.properties.base))
+        return scores.contains { $0 > scores[0] }
+    }
+
+    /// The candidate that may read a page better than the one that has. The function words of a whole page tell more than
+    /// those of a few lines. Where they say nothing, as in a list of names or in Fraktur that was taken for roman
+    /// type, the likeliest candidates read some lines.
+    func otherLanguage(for scanned: ScannedPage, on page: borrowing DecodedPage, _ job: PageJob) throws(Failure)
+        -> String?
+    {
+        guard let own = job.candidates.first(where: { $0.name == scanned.language })?.properties else { return nil }
+        let rivals: [NamedModel] = job.candidates.filter {
+            $0.name != scanned.language && [own.script, "Latin", "Fraktur"].contains($0.properties.script)
+        }
+        guard !rivals.isEmpty else { return nil }
+        let text: String = scanned.page.text
+        if let base = FunctionWords.language(of: text, otherThan: [own.base]) {
+            return rivals.first { $0.properties.base == base }?.name
+        }
+        let bases: [String] = rivals.map(\.properties.base)
+        guard Bounds.rivalRates.contains(scanned.notes.estimate?.rate ?? 0),
+            FunctionWords.language(of: text, otherThan: bases) != own.base
+        else { return nil }
+        let sample = PageSample(
+            body: try PageBody(page), reader: scanned.language, directory: job.directory, deadline: job.deadline)
+        let scores: [Double] = FunctionWords.scores(of: text, among: bases)
+        let likeliest: [String] = zip(rivals, scores).sorted { $0.1 > $1.1 }.map(\.0.name)
+        var best: (language: String?, letters: Double) = (
+            nil, try read(Bounds.rivalLineCount, of: page, sample).letters
+        )
+        for language in likeliest.prefix(Bounds.rivalCount) {
+            let letters: Double = try read(Bounds.rivalLineCount, of: page, sample, language: language).letters
+            if letters > best.letters { best = (language, letters) }
+        }
+        return best.language
+    }
+
+    /// The language or the script that a page seems to be in, if the job detects languages and no model reads that one.
+    func missingModel(for page: Page, _ prepared: PreparedPage, _ job: PageJob) -> String? {
+        guard job.language == LanguageSpecification.automatic else { return nil }
+        let models: [ModelProperties] = job.candidates.map(\.properties)
+        if let findings = prepared.findings, let script = findings.script,
+            findings.scriptConfidence >= Bounds.certainScript,
+            !models.contains(where: { $0.script == script })
+        {
+            return "the script \(script)"
+        }
+        return FunctionWords.language(of: page.text, otherThan: models.map(\.base)).map { "the language \($0)" }
     }
 
     /// Reads a few lines with one language of each script, and decides by what can be read and by its function words.

@@ -81,18 +81,27 @@ extension Recogniser {
         static let pageModes: Set<Int> = [1, 3, 4, 6, 11, 12]
     }
 
-    /// Recognises a page as `Profile.quality` and `Profile.shrinks` ask for it.
+    /// Recognises a page with the stages of its `Cascade`.
     ///
+    /// - Parameter isClean: see `PreparedPage`.
     /// - Throws: as `Engine.read`, where not even the first reading succeeds or the line model fails.
-    func recognise(_ page: inout DecodedPage, _ context: PageContext) throws(Failure) -> RecognisedPage {
-        guard context.profile.quality != .plain else {
+    func recognise(_ page: inout DecodedPage, _ context: PageContext, isClean: Bool) throws(Failure) -> RecognisedPage {
+        let cascade = Cascade(context.profile)
+        var reusable: PageReading?
+        if cascade.readsPlain(isClean: isClean) {
             let pass: RecognitionPass = shrunk(RecognitionPass(), page, context)
-            let enhancement = PageEnhancement(scale: pass.scale ?? 1, readings: 1, droppedLines: 0)
             let reading: PageReading = try read(page, pass, context)
-            return (try reading.model(), reading, enhancement, nil, nil)
+            let words: Page = try reading.model()
+            let estimate: ErrorEstimate? = try self.estimate(of: reading, isPlain: true, context)
+            guard cascade.enhances(words, estimate) else {
+                let droppedCount = Int(reading.page.dropped_line_count)
+                return (words, reading, PageEnhancement(scale: pass.scale ?? 1, droppedLines: droppedCount), nil, nil)
+            }
+            // Flattening gains nothing for words that are certain and complete.
+            if !reading.page.is_doubtful, !reading.page.has_ink, estimate?.cause != .ink { reusable = reading }
         }
         let findsLayout: Bool = try withEngine(context) { $0.seeksColumns(context.profile) }
-        var best: BestReading = try firstReading(&page, context, seeksColumns: findsLayout)
+        var best: BestReading = try firstReading(&page, context, seeksColumns: findsLayout, reusing: reusable)
         var omission: Failure?
         do throws(Failure) { try runFurtherPasses(&page, context, best: &best) } catch { omission = error }
         do throws(Failure) { try tryDewarped(page, context, best: &best) } catch { omission = omission ?? error }
@@ -114,12 +123,24 @@ extension Recogniser {
         )
     }
 
-    private func firstReading(_ page: inout DecodedPage, _ context: PageContext, seeksColumns: Bool) throws(Failure)
-        -> BestReading
+    private func estimate(of reading: PageReading, isPlain: Bool, _ context: PageContext) throws(Failure)
+        -> ErrorEstimate?
+    {
+        ErrorModel.estimate(
+            try reading.model(), facts: reading.page, isPlain: isPlain,
+            engine: try engine(for: context.language, in: context.directory))
+    }
+
+    /// - Parameter earlier: a reading of the page as it was scanned, which stands unless the survey finds tables.
+    private func firstReading(
+        _ page: inout DecodedPage, _ context: PageContext, seeksColumns: Bool, reusing earlier: PageReading?
+    )
+        throws(Failure) -> BestReading
     {
         let survey: PageSurvey = try self.survey(&page, context, seeksColumns: seeksColumns)
         let pass: RecognitionPass = shrunk(
             RecognitionPass(survey: survey, usesTables: survey.facts.table_count > 0), page, context)
+        if let earlier, !pass.usesTables { return BestReading(reading: earlier, pass: pass, survey: survey) }
         return BestReading(reading: try read(page, pass, context), pass: pass, survey: survey)
     }
 
@@ -176,7 +197,7 @@ extension Recogniser {
         if facts.has_light_letters {
             try tryPass(page, shrunk(RecognitionPass(scale: 1), page, context), context, best: &best)
         }
-        let mayTurn: Bool = !best.pass.usesTables && !context.profile.rotatesPages
+        let mayTurn: Bool = !best.pass.usesTables && !context.profile.rotatesPages && !Cascade(context.profile).prepares
         // Tesseract reads a page that lies on its left side, but its columns are only found upright.
         let hasRotatedColumns: Bool = mayTurn && best.survey.hasColumnsWhenRotated
         if hasRotatedColumns { try tryUpright(&page, context, margin: Rules.columnMargin, best: &best) }
@@ -282,10 +303,11 @@ extension Recogniser {
         }
     }
 
-    /// Adds the lines that the best reading has missed, and at `best` rereads its low-confidence words.
+    /// Adds the lines that the best reading has missed, and rereads its low-confidence words if the cascade goes on.
     private func complete(_ best: BestReading, _ page: borrowing DecodedPage, _ context: PageContext) throws(Failure) {
-        let model: OpaquePointer? =
-            context.profile.quality == .best && context.suitsLineModel ? try lineModel().handle : nil
+        let rereads: Bool = Cascade(context.profile).rereads(
+            after: try? estimate(of: best.reading, isPlain: false, context))
+        let model: OpaquePointer? = rereads && context.suitsLineModel ? try lineModel().handle : nil
         try withEngine(context) { engine throws(Failure) in
             let parameters = ocr_completion(
                 survey: best.survey.handle, line_model: model,

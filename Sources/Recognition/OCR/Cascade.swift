@@ -1,0 +1,47 @@
+// Which stages read a page: Tesseract as it is, the enhanced passes, and the line model
+// (docs/guides/accuracy.md#quality-levels).
+
+import ClusterModel
+import PageModel
+
+/// The stages of a quality level. `plain`, `better` and `best` fix them; `auto` stops when the estimate is low enough.
+struct Cascade {
+    /// The estimated word error rate at which `auto` is content. Below it, enhancement gains nothing on the tuning pages.
+    private static let autoTarget: Float = 0.05
+    /// So many lines with a gap of so many line heights may be a table, whose cells only the enhanced passes find.
+    private static let tableLineCount: Int = 3
+    private static let cellGap: Double = 2
+
+    private let profile: Profile
+
+    init(_ profile: Profile) { self.profile = profile }
+
+    /// Whether orientation and skew are corrected where a page needs it, without an option that asks for it.
+    var prepares: Bool { profile.quality == .auto }
+
+    /// Whether Tesseract first reads the page as it is.
+    ///
+    /// - Parameter isClean: whether a few of its lines have read well.
+    func readsPlain(isClean: Bool) -> Bool { profile.quality == .plain || profile.quality == .auto && isClean }
+
+    /// Whether the enhanced passes follow that reading.
+    func enhances(_ page: Page, _ estimate: ErrorEstimate?) -> Bool {
+        profile.quality == .auto && (Self.exceedsTarget(estimate) || Self.mayHaveTable(page))
+    }
+
+    /// Whether the line model follows the enhanced passes.
+    func rereads(after estimate: @autoclosure () -> ErrorEstimate?) -> Bool {
+        profile.needsLineModel && (profile.quality == .best || Self.exceedsTarget(estimate()))
+    }
+
+    private static func exceedsTarget(_ estimate: ErrorEstimate?) -> Bool { estimate?.rate ?? 0 > autoTarget }
+
+    private static func mayHaveTable(_ page: Page) -> Bool {
+        let count: Int = page.lines.count { line in
+            zip(line.words, line.words.dropFirst()).contains {
+                max($1.box.left - $0.box.right, $0.box.left - $1.box.right) > cellGap * line.height
+            }
+        }
+        return count >= tableLineCount
+    }
+}
