@@ -13,14 +13,15 @@ from typing import Any
 from harness import Failed, recogniser_environment, run
 from score.cache import Cache, Reading, Side
 from score.cells import Row
+from score.options import SETTINGS
 from score.pages import Page
 
 # `run` exits with status 1 if some pages could not be read. Those are scored as empty.
 RUN_FINISHED = (0, 1)
 LIMIT_SECONDS_PER_PAGE = 600
 COMMAND_LIMIT_SECONDS = 120
-# The threshold of the dashboard's review and of the summary of `run`.
-REVIEW_CONFIDENCE = "60"
+# The threshold of the dashboard's review and of the summary of `run`, and that of a release without estimates.
+REVIEW, EARLIER_REVIEW = ("--below-accuracy", "90"), ("--below", "60")
 
 
 def children_cpu_seconds() -> float:
@@ -51,7 +52,8 @@ def read_pages(side: Side, setting: tuple[str, ...], pages: Sequence[Page], work
         languages = []
         for file, page in named.items():
             shutil.copyfile(page.path, node.inputs / file)
-            languages += ["--language-for", f"*{file}={page.language}"]
+            if setting != SETTINGS["auto"]:
+                languages += ["--language-for", f"*{file}={page.language}"]
         before = children_cpu_seconds()
         batch = node.recognise([*languages, "--workers", str(workers), *setting, *side.flags], len(pages))
         cpu_seconds = children_cpu_seconds() - before
@@ -61,7 +63,9 @@ def read_pages(side: Side, setting: tuple[str, ...], pages: Sequence[Page], work
         milliseconds = sum(job["milliseconds"] or 0 for job in jobs.values()) or 1
         return {page: Reading(text=jobs[file]["text"] or "", table_rows=node.table_rows(file), is_listed=file in listed,
                               cpu_seconds=cpu_seconds * (jobs[file]["milliseconds"] or 0) / milliseconds,
-                              has_failed=jobs[file]["outcome"] != "done", remark=jobs[file].get("remark") or "")
+                              has_failed=jobs[file]["outcome"] != "done", remark=jobs[file].get("remark") or "",
+                              estimate=jobs[file].get("estimate", {}).get("word_errors"),
+                              evidence=jobs[file].get("estimate", {}).get("evidence", []))
                 for file, page in named.items()}
 
 
@@ -96,7 +100,8 @@ class ScratchNode:
         self.command("start", "--detach", "--listen", "127.0.0.1:0", "--workers", "1")
         try:
             self.command("export", "--batch", batch, "--format", "jsonl", "--allow-failed", "-o", "jobs.jsonl")
-            listed = self.command("jobs", "--batch", batch, "--below", REVIEW_CONFIDENCE, "--limit", "100000", "--json")
+            review = REVIEW if REVIEW[0] in self.command("jobs", "--help") else EARLIER_REVIEW
+            listed = self.command("jobs", "--batch", batch, *review, "--limit", "100000", "--json")
         finally:
             self.command("stop")
         jobs = map(json.loads, (self.folder / "jobs.jsonl").read_bytes().splitlines())

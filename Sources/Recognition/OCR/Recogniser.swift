@@ -135,6 +135,8 @@ package final class Recogniser {
             try LanguageSpecification.isAutomatic(language)
             ? LanguageCandidates.digest(
                 ofModels: candidateModels(language, in: directory) + (lines.map { "," + $0 } ?? "")) : nil
+        let choices: [NamedModel] =
+            candidates == nil ? [] : LanguageCandidates.models(language, in: directory, recorded: profile.autoLanguages)
         var firstFailure: Failure?
         // What the notes of unread pages say of the file, for a failure that takes their place.
         var unnamed: [String] = []
@@ -142,7 +144,7 @@ package final class Recogniser {
             pageBegins(number)
             let job = PageJob(
                 number: number, language: language, directory: directory, profile: profile, limits: limits,
-                deadline: ProcessorClock.now + limits.pageDeadline)
+                deadline: ProcessorClock.now + limits.pageDeadline, candidates: choices)
             let member: String? = decoder.member(ofPage: number)
             var engine: Engine?
             var page: ReadPage
@@ -152,8 +154,7 @@ package final class Recogniser {
                     engine = used
                     models += used.models.split(separator: ",").map(String.init).filter { !models.contains($0) }
                 }
-                if OriginalPage.isWanted(page.result), let bytes = page.original?.encoded(sidePixels: pictureSidePixels)
-                {
+                if page.result.needsFallback, let bytes = page.original?.encoded(sidePixels: pictureSidePixels) {
                     picture?(number, bytes)
                 }
             } catch {
