@@ -99,7 +99,8 @@ private struct PlanOperation {
         let installed = sets.first?.directory.map { ModelDirectory.installed(in: $0).sorted() } ?? []
         var readings: [String: String] = [:]
         func read(_ named: String?) -> String {
-            let language: String = named ?? request.recognition.language ?? settings.ocr.language
+            let language: String = named ?? request.recognition.language ?? settings.ocr.namedLanguage
+            guard !language.isEmpty else { return "" }
             if let known = readings[language] { return known }
             let written = LanguageSpecification.written(language) ?? language
             let specification = LanguageWords.specification(written, installed: installed) ?? written
@@ -196,10 +197,18 @@ private struct PlanTrials {
     /// Letters of each transcription that tell the script.
     private static let scriptLetterCount: Int = 200
 
+    /// The images with the language that a run gives to those that name none.
+    private func labelledImages(_ profile: Profile) -> [PlanImage] {
+        let usual: String = profile.quality == .auto ? LanguageSpecification.automatic : settings.ocr.language
+        var labelled: [PlanImage] = images
+        for index in labelled.indices where labelled[index].language.isEmpty { labelled[index].language = usual }
+        return labelled
+    }
+
     /// Tries the installed models that fit the script of the transcriptions; nil without those. Blocks.
     mutating func compareModels(_ profile: Profile, in directory: String) -> ModelComparison? {
         guard let truths else { return nil }
-        let languages = Set(images.map(\.language))
+        let languages = Set(labelledImages(profile).map(\.language))
         let requested = ModelComparison.Entry(
             language: languages.count == 1 ? languages.first : nil,
             level: level(profile, in: directory, reader: nil, label: profile.quality.rawValue))
@@ -243,6 +252,11 @@ private struct PlanTrials {
     private func measure(_ profile: Profile, in directory: String, reader: ReaderDefinition?, label: String)
         -> PlanLevel
     {
+        var profile: Profile = profile
+        if profile.quality == .auto, NodeSettings.optionalModels(settings, tessdata: directory).lineModel != nil {
+            profile.autoModels = [Profile.lineModel]
+        }
+        let images: [PlanImage] = labelledImages(profile)
         var level = PlanLevel(quality: profile.quality.rawValue, reader: reader?.name)
         var missing = Set(
             Set(images.map(\.language)).flatMap { ModelDirectory.missing(specification: $0, in: directory) })
