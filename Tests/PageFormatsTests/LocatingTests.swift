@@ -34,6 +34,12 @@ import Testing
         #expect(located("only ink", on: "").words.allSatisfy { $0.box.area > 0 })
     }
 
+    @Test func `a text is not squeezed into the few boxes of noise`() {
+        let page = located("Dear mother I have\nreached the camp today", on: "a ~")
+        #expect(page.lines.map(\.box.width) == [800, 800])
+        #expect(page.lines[0].box.bottom <= page.lines[1].box.top)
+    }
+
     @Test(arguments: Tier.seeds(20, long: 1_000))
     func `no word is lost, added or moved`(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
