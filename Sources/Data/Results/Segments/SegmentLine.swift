@@ -111,6 +111,17 @@ package struct SegmentSortKey: Decodable {
 
 /// A line as it is decoded.
 struct SegmentFields: Decodable {
+    struct Estimate: Decodable {
+        let wordErrors: Float
+        let cause: String
+        let evidence: [Float]
+
+        enum CodingKeys: String, CodingKey {
+            case wordErrors = "word_errors"
+            case cause, evidence
+        }
+    }
+
     struct Page: Decodable {
         let text: String
         let confidence: Float?
@@ -134,6 +145,7 @@ struct SegmentFields: Decodable {
         let member: String?
         let remark: String?
         let warnings: [String]?
+        let estimate: Estimate?
         /// What was done to read the page better: all of them, or none.
         let readScale: Float?
         let readings: Int?
@@ -141,7 +153,7 @@ struct SegmentFields: Decodable {
 
         enum CodingKeys: String, CodingKey {
             case text, confidence, words, width, height, dpi, rotation, blank, script, skew, damage, unread, member,
-                remark, warnings
+                remark, warnings, estimate
             case textOrigin = "text_origin"
             case foundLanguage = "found_language"
             case scriptConfidence = "script_confidence"
@@ -267,6 +279,10 @@ struct SegmentFields: Decodable {
                 notes.textOrigin = page.textOrigin.flatMap(PageNotes.TextOrigin.init)
                 notes.member = page.member
                 notes.restore(remark: page.remark, warnings: page.warnings ?? [])
+                notes.estimate = page.estimate.map {
+                    ErrorEstimate(
+                        rate: $0.wordErrors, cause: .init(rawValue: $0.cause) ?? .words, evidence: $0.evidence)
+                }
                 return PageResult(
                     text: page.text, confidence: page.confidence, wordCount: page.words, width: page.width,
                     height: page.height, dpi: page.dpi, rotationDegrees: page.rotation,
