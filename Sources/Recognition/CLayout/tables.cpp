@@ -29,6 +29,10 @@ constexpr int single_row_limit = 3;
 constexpr double widest_short_cell = 7;
 // Lines. More are rows of their own.
 constexpr size_t cell_line_limit = 5;
+// The first line of a cell is indented by at most this, unless its lines are centred or flush right.
+constexpr double widest_indent = 2;
+// Narrower gaps are within a word.
+constexpr double word_gap = 0.35;
 // Lines that are so many times as far apart as those of a cell belong to different records.
 constexpr double record_spacing = 1.15;
 // The quantile of the distances between lines that is one between records, even if most cells have several lines.
@@ -50,7 +54,7 @@ template <typename Items, typename Test> size_t count_of(const Items &items, con
 // What the cells of one column have in common.
 struct Column {
     size_t count = 0;
-    double left = 0;
+    double left = 0, right = 0;
     bool is_short = false, is_prose = false;
 };
 
@@ -65,9 +69,39 @@ std::vector<Column> columns_of(const Grid &grid, double size) {
         const double right = quantile(cells, nearly_all, [](const Area &cell) { return cell.right; });
         const double width = quantile(cells, most, [](const Area &cell) { return cell.width(); });
         const bool is_full = width > nearly_all * (right - left);
-        columns.push_back({cells.size(), left, width <= widest_short_cell * size, is_full && width >= longest_word * size});
+        columns.push_back({cells.size(), left, right, width <= widest_short_cell * size, is_full && width >= longest_word * size});
     }
     return columns;
+}
+
+// With the space before it.
+double first_word_width(const Phrase &line, double size) {
+    std::vector<Area> letters(line.pieces.begin(), line.pieces.end());
+    std::sort(letters.begin(), letters.end(), [](const Area &a, const Area &b) { return a.left < b.left; });
+    double right = line.left;
+    for (const Area &letter : letters) right = letter.left - right < word_gap * size ? std::max(right, letter.right) : right;
+    return right - line.left + word_gap * size;
+}
+
+// Whether more lines of a group stand alone above its cells than below them.
+bool has_early_lines(const Grid &grid, size_t first, size_t end) {
+    const auto begin = grid.begin() + static_cast<long>(first), stop = grid.begin() + static_cast<long>(end);
+    const auto shared = std::find_if(begin, stop, has_cells);
+    return shared != stop && shared - begin > stop - shared - 1;
+}
+
+// Whether such a line is a heading. That of a cell is aligned with the next and, unless it is usual, has run out of room.
+bool is_heading(const Grid &grid, size_t index, const std::vector<Column> &columns, bool is_usual, double size) {
+    const auto column = static_cast<size_t>(std::find_if(grid[index].begin(), grid[index].end(), is_filled) - grid[index].begin());
+    if (column == columns.size() || !is_filled(grid[index + 1][column])) return false;
+    const Phrase &line = grid[index][column], &next = grid[index + 1][column];
+    const bool is_aligned = line.left - next.left <= widest_indent * size
+        || std::min(std::fabs(line.middle().x - next.middle().x), std::fabs(line.right - next.right)) <= size;
+    // An item with its amount on its last line wraps well before the edge of its column.
+    const bool is_item = &next == &*std::find_if(grid[index + 1].begin(), grid[index + 1].end(), is_filled);
+    const bool is_full = line.width() > longest_word * size
+        && (is_item || line.width() + first_word_width(next, size) > columns[column].right - columns[column].left);
+    return !is_aligned || !(is_usual || is_full);
 }
 
 class Finder {
@@ -266,10 +300,13 @@ class Finder {
     std::vector<bool> continuations(const Rows &rows, const Grid &grid, const std::vector<Column> &columns) const {
         const std::vector<std::pair<size_t, size_t>> groups = groups_of(rows, grid);
         std::vector<bool> joined(rows.size());
+        const size_t early_count = count_of(groups, [&](const auto &group) { return has_early_lines(grid, group.first, group.second); });
         size_t record_count = 0;
         for (const auto &[first, end] : groups) {
             if (!is_record(grid, first, end, columns)) continue;
             record_count++;
+            const bool is_usual = first == 0 || early_count > most * groups.size();
+            if (has_early_lines(grid, first, end) && is_heading(grid, first, columns, is_usual, size)) continue;
             for (size_t index = first + 1; index < end; index++) joined[index] = true;
         }
         if (record_count < least_marked_rows || record_count < nearly_all * groups.size()) joined.assign(rows.size(), false);

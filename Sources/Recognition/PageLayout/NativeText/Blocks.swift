@@ -29,7 +29,7 @@ struct Blocks: LayoutStage {
         if next.sharesRow(with: last) { return !last.isOverprinted(by: next) }
         let isNear: Bool = last.box.grown(last.size, Phrase.widestLeading * last.size).intersection(next.box).area > 0
         // A formula rises as it runs on, unlike a title that is drawn after the line below it.
-        return isNear && next.box.bottom < last.box.bottom && next.box.left >= last.box.left
+        return isNear && next.box.bottom < last.box.bottom && next.box.left > last.box.left
     }
 
     private static func isNextLine(_ next: Phrase, below row: PageBox) -> Bool {
