@@ -61,7 +61,9 @@ import Testing
 
     @Test func `version 1 still decodes`() throws {
         let file = URL(filePath: #filePath).appending(path: "../../Fixtures/releases/page-model-1.bin").standardized
-        let page = SamplePages.random(seed: 1)
+        var page = SamplePages.random(seed: 1)
+        // The file has only a warning that this release does not know.
+        page.page.warnings = []
         #expect(StoredPage(decoding: Array(try Data(contentsOf: file)), text: page.page.text) == page)
     }
 }

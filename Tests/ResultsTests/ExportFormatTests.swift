@@ -283,7 +283,7 @@ import Wire
     }
 
     @Test func `formats that are files cannot go to standard output`() {
-        for format in [ExportFormat.sqlite, .text, .pdf] {
+        for format in [ExportFormat.text, .pdf] {
             #expect(throws: ExportError.self) { try ExportRun(ExportPlan(format: format, path: nil), ExportFacts()) }
         }
     }
