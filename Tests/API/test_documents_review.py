@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import csv
 import json
+import random
 from pathlib import Path
 
 from api_nodes import ROOT
-from documents import WORDS, DocumentTest, pdf, png
+from documents import WORDS, DocumentTest, pdf, png, stream, tool
 from test_documents_orientation import BODIES, NAMES, page, prose
 
 
@@ -18,6 +19,20 @@ def unruled_register() -> bytes:
         cells = {36: NAMES[row % 6], 228: WORDS[row % 11].title(), 372: f"{10 + row % 18} January {1850 + row}"}
         content += "".join(f"BT /F 11 Tf {x} {440 - 17 * row} Td ({cell}) Tj ET " for x, cell in cells.items())
     return png(pdf(content, size="530 480"), 300)
+
+
+def scribble(size: str) -> bytes:
+    """An image object of 150 dpi with rows of loops, in which Tesseract reads no word."""
+    width, height = map(int, size.split())
+    chance = random.Random(1)
+    strokes = ""
+    for y in range(height - 14, 8, -22):
+        strokes += f"10 {y} m " + "".join(
+            f"{x + 12} {y + chance.randint(8, 30)} {x - 8} {y + chance.randint(-20, 20)} {x + 5} {y} c "
+            for x in range(10, width - 20, 5)) + "S "
+    picture = tool("pdftoppm", "-r", "150", "-jpeg", "-", given=pdf(f"0.5 w {strokes}", size=size))
+    keys = f"/Subtype/Image/Width {width * 150 // 72}/Height {height * 150 // 72}/ColorSpace/DeviceRGB"
+    return stream(f"{keys}/BitsPerComponent 8/Filter/DCTDecode", picture)
 
 
 class ReviewTest(DocumentTest):
@@ -55,6 +70,15 @@ class ReviewTest(DocumentTest):
     def test_a_page_in_the_wrong_language_says_so(self) -> None:
         [row] = self.rows(ROOT / "Samples/deu_directory.tif", "--language", "eng")
         self.assertEqual(row["estimate"]["cause"], "other-language", row)
+
+    def test_a_footer_does_not_make_an_unread_scan_look_read(self) -> None:
+        footer = "BT /F 5 Tf 12 4 Td (" + "Digitised by the county record office and the town library. " * 2 + ") Tj ET"
+        drawing = f"q 360 0 0 360 0 0 cm /I Do Q {footer}"
+        scan = pdf(drawing, scribble("360 360"), resources="/XObject<</I 5 0 R>>", size="360 360")
+        [row] = self.rows(self.write("letter.pdf", scan))
+        self.assertIn("county record office", row["text"])
+        self.assertGreater(row["estimate"]["word_errors"], 0.5)
+        self.assertTrue(row["unread_ink"])
 
     def test_half_a_scan_keeps_its_text_and_fails_the_run(self) -> None:
         whole = png(pdf(prose(), size="360 330"), 250)

@@ -76,6 +76,16 @@ import Testing
         #expect(merge.page.words.map(\.text) == ["withheld"])
     }
 
+    @Test(arguments: [("ay:20 rnoq:30", 0), ("harbour rnoq:30", 3)])
+    func `text under a picture is a layer only if the picture has some of it`(read: String, addedCount: Int) {
+        let merge = LayerMerge(
+            reading: page(line(read)), layer: [line("harbour trustees season", .ocrLayer)], prefersLayer: false,
+            mayBeCovered: true, model: .model(Self.sentence)
+        ) { _, _ in true }
+        #expect(merge.additions.flatMap(\.words).count == addedCount)
+        #expect(merge.counts.concealed == 3 - addedCount)
+    }
+
     @Test func `strokes are told from a bar, a label and blank paper`() {
         let own = line("harbour harbour harbour harbour harbour", .ocrLayer)
         let test = StrokeTest(layer: [own], on: Canvas.sheet) { x, y in

@@ -59,6 +59,13 @@ import Testing
         #expect(visibility == [.shown, .layer])
     }
 
+    @Test(arguments: [("\u{200B}", 0), ("a", 1)])
+    func `an invisible letter is a layer, but a zero-width space is none`(claim: String, count: Int) {
+        var canvas = Canvas(claims: [" ": claim])
+        canvas.write(" ") { $0.paint = PDF_PAINT_NONE }
+        #expect(canvas.drawing.layerPaints(canvas.drawing.visibility()).count == count)
+    }
+
     @Test func `images and outlined words are pictures, but rules, bullets and curves are not`() {
         var canvas = Canvas()
         canvas.fill(0, 500, 2000, 503)

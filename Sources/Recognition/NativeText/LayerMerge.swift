@@ -42,10 +42,17 @@ package struct LayerMerge {
     /// - Parameters:
     ///   - layer: in the pixels of the reading.
     ///   - prefersLayer: takes the layer for the better reading without comparing the two.
+    ///   - mayBeCovered: it may be ordinary text under a picture, so it counts only if the reading has some of its words.
     ///   - isShown: whether the scan has strokes that fit a word of a line.
-    package init(reading: Page, layer: [Line], prefersLayer: Bool, model: ModelKnowledge, isShown: (Word, Line) -> Bool)
-    {
+    package init(
+        reading: Page, layer: [Line], prefersLayer: Bool, mayBeCovered: Bool = false, model: ModelKnowledge,
+        isShown: (Word, Line) -> Bool
+    ) {
         let pairs = WordPairs(reading, layer: layer.flatMap(\.words))
+        guard prefersLayer || !mayBeCovered || pairs.isConfirmed else {
+            (page, isLayerBetter, counts.concealed) = (reading, false, pairs.layer.count)
+            return
+        }
         let isLayerBetter = prefersLayer || Self.isBetter(pairs.layer, than: pairs.read, model)
         (page, self.isLayerBetter) = (reading, isLayerBetter)
         let choices = Self.choices(layer, pairs, isLayerBetter: isLayerBetter, model, isShown: isShown)
@@ -126,6 +133,15 @@ package struct LayerMerge {
             isReliable =
                 confident.count >= Rules.reliableCount
                 && Double(confident.count(where: own.contains)) >= Rules.reliableShare * Double(confident.count)
+        }
+
+        /// Whether the reading has enough words of the layer, each in its spot, to show that both are of one picture.
+        var isConfirmed: Bool {
+            let count = layer.indices.count { index in
+                let own = layer[index].text.foldedLetters
+                return own.count >= Evidence.wordLength && readings(of: index).contains { $0.text.foldedLetters == own }
+            }
+            return count >= min(Rules.reliableCount, max(layer.count / Rules.reliableCount, 1))
         }
 
         func readings(of index: Int) -> [Word] { partners[index].map { read[$0] } }

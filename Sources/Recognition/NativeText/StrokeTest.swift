@@ -10,6 +10,8 @@ package struct StrokeTest {
         /// The same at the edge of a stroke, and the rows of a whole scan in which such edges are counted.
         static let edgeContrast: Int = 64
         static let sampleRowCount: Double = 150
+        /// Such edges for each letter of a footer. A letter has about one.
+        static let dwarfingEdges: Int = 10
         /// The strokes that the best line through a word crosses for each of its letters.
         static let strokesPerLetter: ClosedRange<Double> = 0.3...4.5
         /// The heights of those lines, as shares of the word's box from its top.
@@ -56,6 +58,17 @@ package struct StrokeTest {
 
     /// Whether most strokes of the scan lie outside some lines, so that they cannot be all of its text.
     package func hasMoreText(than lines: [Line]) -> Bool {
+        let (inside, outside) = edgeCounts(around: lines, contrast: Rules.edgeContrast)
+        return outside > inside
+    }
+
+    /// Whether the scan has the strokes of far more text than some lines that are drawn on top of it, such as a footer.
+    package func dwarfs(_ lines: [Line]) -> Bool {
+        let letterCount = lines.reduce(0) { $0 + $1.text.utf8.count }
+        return edgeCounts(around: lines, contrast: Rules.contrast).outside > Rules.dwarfingEdges * letterCount
+    }
+
+    private func edgeCounts(around lines: [Line], contrast: Int) -> (inside: Int, outside: Int) {
         var (inside, outside) = (0, 0)
         for y in stride(from: sheet.top, to: sheet.bottom, by: max(sheet.height / Rules.sampleRowCount, 1)) {
             let boxes = lines.map { $0.box.grown($0.height, $0.height / 2) }.filter { $0.top <= y && y <= $0.bottom }
@@ -63,11 +76,11 @@ package struct StrokeTest {
             for x in stride(from: sheet.left, to: sheet.right, by: 2) {
                 let level = grey(Int(x), Int(y))
                 defer { last = level }
-                guard last - level >= Rules.edgeContrast else { continue }
+                guard last - level >= contrast else { continue }
                 if boxes.contains(where: { $0.left <= x && x <= $0.right }) { inside += 1 } else { outside += 1 }
             }
         }
-        return outside > inside
+        return (inside, outside)
     }
 
     /// Nil where the box is even.

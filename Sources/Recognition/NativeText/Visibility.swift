@@ -113,6 +113,11 @@ extension PageDrawing {
         zip(glyphs, visibility).map { isChosen($1) && $0.paint != PDF_PAINT_STENCIL && $0.paint != PDF_PAINT_NONE }
     }
 
+    /// How the glyphs of an OCR layer are painted; empty without a layer. Blank glyphs, such as zero-width spaces, are none.
+    package func layerPaints(_ visibility: [Visibility]) -> [pdf_paint] {
+        zip(glyphs, visibility).filter { $1 == .layer && !shapes[Int($0.shape)].isBlank }.map(\.0.paint)
+    }
+
     /// The box around the glyphs that need a rendering; nil if none does.
     package func uncertainArea(_ visibility: [Visibility]) -> PageBox? {
         let boxes = glyphs.indices.lazy.filter { visibility[$0].isUncertain }.map { cell(of: glyphs[$0]) }

@@ -4,7 +4,8 @@ import ClusterModel
 import PageModel
 
 extension ErrorModel {
-    /// Words from glyphs count as right, and the others as their scan or their confidence suggests.
+    /// Words from glyphs count as right, and the others as their scan or their confidence suggests. A few of the
+    /// former do not make up for a bad scan.
     ///
     /// - Parameters:
     ///   - scan: the estimate of what was recognised, if the page is mostly a scan.
@@ -19,7 +20,7 @@ extension ErrorModel {
         let misread: Float = read.reduce(0) { $0 + (scan?.rate ?? ErrorEstimate.rate(atConfidence: $1.confidence)) }
         let others = Float(suspectCount + lostCount)
         return ErrorEstimate(
-            rate: (misread + others) / Float(words.count + lostCount),
+            rate: max((misread + others) / Float(words.count + lostCount), scan?.rate ?? 0),
             cause: others > misread ? .existingText : scan?.cause ?? .words,
             evidence: read.count == words.count ? scan?.evidence ?? [] : [])
     }

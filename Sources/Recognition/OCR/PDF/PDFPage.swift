@@ -59,8 +59,9 @@ struct PDFPage {
         drawing.showOverflow(in: &visibility)
         text = PageText(drawing, visibility: visibility)
         shownGlyphs = drawing.omissions(visibility) { $0 == .shown }
-        hasLayer = visibility.contains(.layer)
-        hasPaintedLayer = drawing.omissions(visibility) { $0 == .layer }.contains(true)
+        let paints = drawing.layerPaints(visibility)
+        hasLayer = !paints.isEmpty
+        hasPaintedLayer = paints.contains { $0 != PDF_PAINT_STENCIL && $0 != PDF_PAINT_NONE }
     }
 
     /// How its pixels lie on the page.

@@ -42,6 +42,11 @@ extension PDFReading {
         return page.withStrokeTest(of: []) { $0.hasMoreText(than: own) }
     }
 
+    /// Whether a scan that gave few words has far more writing than the lines of the PDF on it.
+    func isMostlyUnread(_ page: borrowing DecodedPage, beside own: [Line]) -> Bool {
+        page.withStrokeTest(of: []) { $0.dwarfs(own) }
+    }
+
     /// Whether the searchable PDF will lose the layer. Painted glyphs can go only together with all others of their kind.
     func isLayerRemovable(beside shown: [Line]) -> Bool {
         guard pageLayer.replacesHiddenText else { return false }
@@ -59,9 +64,10 @@ extension PDFReading {
         let visible = shown.map { $0.mapped(map($0.start)) }
         read.changeRepetitions(of: visible.flatMap(\.words)) { _ in nil }
         guard !layer.isEmpty else { return visible }
-        let (own, keeps) = (layer.map { $0.mapped(map($0.start)) }, keepsLayer)
+        let (own, keeps, isPainted) = (layer.map { $0.mapped(map($0.start)) }, keepsLayer, drawn.hasPaintedLayer)
         let merge = pixels.withStrokeTest(of: own) { [read] test in
-            LayerMerge(reading: read, layer: own, prefersLayer: keeps, model: engine.knowledge) {
+            LayerMerge(reading: read, layer: own, prefersLayer: keeps, mayBeCovered: isPainted, model: engine.knowledge)
+            {
                 keeps || test.shows($0, in: $1)
             }
         }
@@ -91,6 +97,8 @@ extension PDFReading {
     }
 
     /// The result of a page that is mostly text.
+    ///
+    /// - Parameter given: has an estimate only if that text lies on a scan which was not read.
     mutating func finish(adding added: [Region], notes given: PageNotes, findings: PageFindings?, _ engine: Engine)
         -> ReadPage
     {
@@ -119,6 +127,7 @@ extension PDFReading {
         page = PageLayout.arrange(nativeText: page, rules: rules, mode: engine.layoutMode(job.profile))
         for table in added where table.isCredibleTable { page.insert(table.mapped(turn)) }
         var notes = given
+        if notes.estimate != nil { page.warnings.append(.unreadInk) }
         remarks.compareAnnotations(ofPage: number, in: document, with: page)
         remarks.apply(to: &page, &notes)
         return ReadPage(page, geometry: geometry, layer: pageLayer, findings: findings, notes: notes)

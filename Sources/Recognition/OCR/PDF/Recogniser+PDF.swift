@@ -14,6 +14,8 @@ extension Recogniser {
     /// A picture up to this height is read as one block, because layout analysis drops its single characters.
     private static let blockInches: Double = 1.2
     private static let blockMode: Int = 6
+    /// The word error rate of a page whose scan has about ten times the text that was found.
+    private static let unreadScanRate: Float = 0.9
 
     /// Reads a page of a PDF, counted from 1.
     ///
@@ -81,6 +83,9 @@ extension Recogniser {
                 reading.layer = []
                 if scanned.page.words.count >= own.reduce(0, { $0 + $1.words.count }) {
                     return reading.finish(scanned, adding: own)
+                }
+                if reading.isMostlyUnread(page, beside: own) {
+                    notes.estimate = ErrorEstimate(rate: Self.unreadScanRate, cause: .ink)
                 }
                 reading.remarks.omittedCount += scanned.page.removeNoise(model: reader.knowledge)
                 added = scanned.page.regions(adding: own.filter(\.isOfLayer), by: toScan(.init(x: 0, y: 0)).inverse)
