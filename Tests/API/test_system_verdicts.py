@@ -32,6 +32,7 @@ class Verdict:
     words: list[str]
     has_all_text: bool = True
     lacks_pdf: bool = False
+    is_damaged: bool = False
 
 
 class Verdicts(DocumentTest, APITest):
@@ -60,7 +61,7 @@ class Verdicts(DocumentTest, APITest):
     def assert_verdict(self, source: Path | str, expected: Verdict) -> None:
         """The batch has this one file."""
         name, is_whole = self.batch[1], expected.has_all_text
-        succeeds = is_whole and not expected.lacks_pdf
+        succeeds = is_whole and not expected.lacks_pdf and not expected.is_damaged
         self.ocr("wait", *self.batch, status=0 if succeeds else 1)
         for arguments in (["--text"], ["--format", "text"]):
             shown = self.ocr("show", source, *arguments, *self.batch, status=0 if is_whole else 1)
@@ -205,7 +206,7 @@ class Verdicts(DocumentTest, APITest):
         members = {"not read: box 1.tar": unterminated, "a\nnot relabelled from eng: b.txt": b"text"}
         source = self.write("a.zip", archive(members))
         self.ocr("submit", source, *self.batch)
-        self.assert_verdict(source, Verdict(["anchor"]))
+        self.assert_verdict(source, Verdict(["anchor"], is_damaged=True))
         self.assertIn("box 1.tar", self.ocr("jobs", "--damaged", *self.batch).stdout)
 
     def test_a_corrupt_replacement_has_no_old_text_in_a_sink(self) -> None:

@@ -87,7 +87,7 @@ struct BrowserSearchTests {
         }
         // The line model is not installed.
         let levels = try browser.value("[...document.querySelector('[name=quality]').options].map((one) => one.value)")
-        #expect(levels as? [String] == ["", "plain", "better"])
+        #expect(levels as? [String] == ["", "plain", "better", "auto"])
         try drop("['10.png', '2.png', '1.png']")
         try browser.wait("the files", "document.querySelector('.uploads').innerText.includes('3 of 3 files submitted')")
         try browser.keepPictures("upload-options")
