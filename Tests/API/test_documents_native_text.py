@@ -585,6 +585,18 @@ class NativeTextTests(DocumentTest):
         self.assertIn("(anchor)", (self.folder / "out/in.pdf.txt").read_text())
         self.assertEqual(tool("pdftotext", "-raw", self.folder / "out/in.pdf.pdf", "-").count(b"anchor"), 1)
 
+    def test_text_under_a_picture_is_kept_only_if_it_is_the_layer_of_a_scan(self) -> None:
+        words = "The register lists every anchor"
+        line = "BT /F 16 Tf {} Tm ({}) Tj ET ".format
+        upright, inverted = "1 0 0 1 12 30", "-1 0 0 -1 276 40"
+        # With its letters reversed, a picture has strokes that fit the text, but none of its words.
+        cases = {"covered": (upright, " ".join(word[::-1] for word in words.split())), "scan": (inverted, words)}
+        for name, (matrix, pictured) in cases.items():
+            picture = jpeg(tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(line(matrix, pictured))))
+            self.write(f"in/{name}.pdf", pdf(f"{line(matrix, words)} 288 0 0 72 0 0 cm /I Do", picture,
+                                             resources=PICTURE))
+        self.assertEqual(["register" in row["text"] for row in self.rows("in")], [False, True])
+
     def test_the_overflow_of_a_field_is_not_mixed_into_other_text(self) -> None:
         field = b"<</Type/Annot/Subtype/Widget/FT/Tx/T(a)/F 4/Rect[60 45 158 63]/AP<</N 6 0 R>>>>"
         fonts = "/Resources<</Font<</F<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>>>>>"

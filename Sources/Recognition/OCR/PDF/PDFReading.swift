@@ -64,10 +64,12 @@ extension PDFReading {
         let visible = shown.map { $0.mapped(map($0.start)) }
         read.changeRepetitions(of: visible.flatMap(\.words)) { _ in nil }
         guard !layer.isEmpty else { return visible }
-        let (own, keeps, isPainted) = (layer.map { $0.mapped(map($0.start)) }, keepsLayer, drawn.hasPaintedLayer)
+        let (own, keeps, model) = (layer.map { $0.mapped(map($0.start)) }, keepsLayer, engine.knowledge)
+        // No reading can confirm the layer of a scan that is rotated or in another script.
+        let isLegible = own.uprightTurns == 0 && !model.cannotRead(own.lazy.flatMap(\.text.unicodeScalars))
+        let mayBeCovered = drawn.hasPaintedLayer && (isLegible || !shown.isEmpty)
         let merge = pixels.withStrokeTest(of: own) { [read] test in
-            LayerMerge(reading: read, layer: own, prefersLayer: keeps, mayBeCovered: isPainted, model: engine.knowledge)
-            {
+            LayerMerge(reading: read, layer: own, prefersLayer: keeps, mayBeCovered: mayBeCovered, model: model) {
                 keeps || test.shows($0, in: $1)
             }
         }
