@@ -5,6 +5,8 @@ import PageModel
 struct Blocks: LayoutStage {
     /// A page with more blocks is a map or a chart, which has no reading order, and keeps that of its drawing.
     static let countLimit: Int = 500
+    /// Ems by which a phrase may stand above the one before it, as in a formula or a row of turned headings.
+    private static let highestRise: Double = 1.5
 
     func apply(to page: Page, _ context: LayoutContext) -> Page {
         page.replacingText(in: context.frame) { phrases in Self.ranges(in: phrases).map { Region(phrases[$0]) } }
@@ -27,9 +29,9 @@ struct Blocks: LayoutStage {
 
     private static func continuesRow(_ last: Phrase, with next: Phrase) -> Bool {
         if next.sharesRow(with: last) { return !last.isOverprinted(by: next) }
-        let isNear: Bool = last.box.grown(last.size, Phrase.widestLeading * last.size).intersection(next.box).area > 0
+        let isNear: Bool = last.box.grown(last.size, highestRise * last.size).intersection(next.box).area > 0
         // A formula rises as it runs on, unlike a title that is drawn after the line below it.
-        return isNear && next.box.bottom < last.box.bottom && next.box.left > last.box.left
+        return isNear && next.box.bottom < last.box.bottom && next.box.left >= last.box.left
     }
 
     private static func isNextLine(_ next: Phrase, below row: PageBox) -> Bool {
