@@ -50,13 +50,13 @@ import Testing
         #expect(found.counts.corrected == 0)
     }
 
-    @Test func `only the glyphs that no dictionary word vouches for are read`() {
+    @Test func `only the glyphs that no dictionary word vouches for are read, with some context`() {
         var read: [String] = []
         _ = checked("harbour trustees 1848", Canvas(), .model("harbour trustees")) {
             read.append($0)
             return $0
         }
-        #expect(read == ["1848"])
+        #expect(read == ["trustees", "1848"])
     }
 
     @Test func `one misread word changes nothing`() {

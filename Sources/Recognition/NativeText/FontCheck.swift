@@ -184,10 +184,15 @@ struct FontCheck {
         return withNeighbours(chosen)
     }
 
-    /// In the order of the page. A single character is read reliably only between other words.
+    /// In the order of the page. A single character, or a number among very few samples, is read reliably only between
+    /// other words.
     private func withNeighbours(_ chosen: [Int]) -> [Int] {
-        Set(chosen.flatMap { words[$0].count > 1 ? [$0] : [$0 - 1, $0, $0 + 1] }).filter(words.indices.contains)
-            .sorted()
+        let areFew = Set(chosen).count <= Rules.retryCount
+        let samples = chosen.flatMap { index in
+            let isLoneNumber = areFew && String(scalars: words[index].flatMap { shapes[$0.shape].text }).isNumeral
+            return words[index].count == 1 || isLoneNumber ? [index - 1, index, index + 1] : [index]
+        }
+        return Set(samples).filter(words.indices.contains).sorted()
     }
 
     // MARK: Evidence
