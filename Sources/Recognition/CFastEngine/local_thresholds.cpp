@@ -27,8 +27,8 @@ Pix *darker_than(Pix *, int threshold);
 const Replaced<decltype(binarise)> library_binarise("pixSauvolaBinarizeTiled", binarise);
 const Replaced<decltype(darker_than)> library_darker_than("pixThresholdToBinary", darker_than);
 
-// Sums of squares must fit into 31 bits.
-constexpr int reach_limit = 90;
+// Sums of squares must fit into 32 bits.
+constexpr int reach_limit = 127;
 
 bool is_grey(Pix *image) { return image != nullptr && pixGetDepth(image) == 8 && pixGetColormap(image) == nullptr; }
 
@@ -78,25 +78,28 @@ public:
     void move_to(int y) {
         add_row(y + reach_, 1);
         add_row(y - reach_ - 1, -1);
-        int32_t sum = 0, squares = 0;
+        int32_t sum = 0;
+        uint32_t squares = 0;
         for (int x = -reach_ - 1; x < reach_; x++) {
             sum += columns_[mirrored(x, width_)];
-            squares += column_squares_[mirrored(x, width_)];
+            squares += static_cast<uint32_t>(column_squares_[mirrored(x, width_)]);
         }
         for (int x = 0; x < width_; x++) {
             const int entering = mirrored(x + reach_, width_), leaving = mirrored(x - reach_ - 1, width_);
             sums_[x] = sum += columns_[entering] - columns_[leaving];
-            squares_[x] = squares += column_squares_[entering] - column_squares_[leaving];
+            squares_[x] = squares += static_cast<uint32_t>(column_squares_[entering] - column_squares_[leaving]);
         }
     }
 
     // Four thresholds from `x` on, the first in the highest byte.
     uint32_t thresholds(int x, float factor) const {
         typedef int32_t Ints __attribute__((vector_size(16)));
+        typedef uint32_t Counts __attribute__((vector_size(16)));
         typedef float Floats __attribute__((vector_size(16)));
         typedef double Doubles __attribute__((vector_size(32)));
         const double share = 1.0 / ((2 * reach_ + 1) * (2 * reach_ + 1));
-        Ints sums, squares;
+        Ints sums;
+        Counts squares;
         std::memcpy(&sums, &sums_[x], sizeof sums);
         std::memcpy(&squares, &squares_[x], sizeof squares);
         const Ints mean = __builtin_convertvector(static_cast<float>(share) * __builtin_convertvector(sums, Floats), Ints);
@@ -130,7 +133,8 @@ private:
     Pix *const page_;
     const int reach_, width_;
     std::vector<uint8_t> row_;
-    std::vector<int32_t> columns_, column_squares_, sums_, squares_;
+    std::vector<int32_t> columns_, column_squares_, sums_;
+    std::vector<uint32_t> squares_;
 };
 
 l_ok slide(Pix *page, int reach, float factor, Pix **thresholds, Pix **result) {

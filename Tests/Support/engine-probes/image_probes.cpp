@@ -26,8 +26,8 @@ float fraction(std::mt19937 &random, float least, float greatest) {
 }
 
 // Noise, strokes on paper, or one value.
-Image draw(std::mt19937 &random, int depth) {
-    const int width = number(random, 1, 300), height = number(random, 1, 120), kind = number(random, 0, 2);
+Image draw(std::mt19937 &random, int depth, int margin = 0) {
+    const int width = margin + number(random, 1, 300), height = margin + number(random, 1, 120), kind = number(random, 0, 2);
     Image image(pixCreate(width, height, depth));
     const int ground = number(random, 0, 255), stroke = number(random, 0, 255);
     for (int y = 0; y < height; y++) {
@@ -124,8 +124,10 @@ int compare_local_thresholds(unsigned seed, int rounds) {
     std::mt19937 random(seed);
     int differences = 0;
     for (int round = 0; round < rounds; round++) {
-        const Image image = draw(random, 8);
-        const int limit = number(random, 0, 256), reach = number(random, 2, 25), tiles = number(random, 2, 3);
+        // In the widest windows, sums of squares need all 32 bits.
+        const bool is_wide = round % 10 == 0;
+        const Image image = draw(random, 8, is_wide ? 400 : 0);
+        const int limit = number(random, 0, 256), reach = is_wide ? number(random, 91, 127) : number(random, 2, 25), tiles = number(random, 2, 3);
         const float factor = fraction(random, 0, 1);
         differences += !agree([&] { return pixThresholdToBinary(image.get(), limit); });
         if (std::min(pixGetWidth(image.get()), pixGetHeight(image.get())) < tiles * (reach + 2)) continue;
