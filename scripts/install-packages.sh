@@ -33,7 +33,7 @@ test | test-system)
     ;;
 bench) wanted=("${build[@]}" chromium img2pdf ocrmypdf parallel poppler-utils tesseract-ocr postgresql python3
     python3-tesserocr tesseract-ocr-dan zstd) ;;
-score) wanted=(poppler-utils python3 qpdf tesseract-ocr tesseract-ocr-{ces,dan,deu,eng,fra,frk,por,spa}) ;;
+score) wanted=(poppler-utils python3 python3-pil qpdf tesseract-ocr tesseract-ocr-{ces,dan,deu,eng,fra,frk,ita,nld,osd,por,spa}) ;;
 package) wanted=("${build[@]}" "${portable[@]}" dpkg-dev python3 zstd) ;;
 test-package)
     wanted=(djvulibre-bin dpkg-dev fonts-urw-base35 iproute2 libavif-bin libheif-examples libjxl-tools lintian mmdebstrap openssl

@@ -25,8 +25,8 @@ def require_languages(pages: Sequence[Page]) -> None:
 
 
 def is_scored(page: Page, setting: str) -> bool:
-    """Of the PDFs, `better` reads only pages with a tagged table."""
-    return not page.is_pdf or setting != "better" or bool(load_tags(page).table_rows)
+    """PDFs are read by default and at `plain`, and at `better` only if they have a tagged table."""
+    return not page.is_pdf or setting in ("default", "plain") or setting == "better" and bool(load_tags(page).table_rows)
 
 
 def score_kind(pages: Sequence[Page], setting: str, options: argparse.Namespace) -> dict[str, Scores]:

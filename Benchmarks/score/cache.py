@@ -13,7 +13,7 @@ from score.cells import Row
 from score.pages import Page, file_digest
 
 # Raise this when `Reading` or the way in which the runner fills it changes. Changes to measures need no new readings.
-REVISION = 1
+REVISION = 2
 
 
 @dataclass(frozen=True)

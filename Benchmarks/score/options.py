@@ -10,8 +10,10 @@ from harness import ROOT
 from images import FETCHED
 from score.pages import PDF_KINDS, SCAN_KINDS, SPLITS
 
-# `auto` is not told the language of a page.
-SETTINGS = {"default": (), "better": ("--quality", "better"), "auto": ("--quality", "auto")}
+# Not a flag of `run`: the runner rotates each scan instead.
+ROTATED = "rotated"
+# Only a setting that names a quality level is told the language of a page.
+SETTINGS = {"default": (), ROTATED: (ROTATED,), "plain": ("--quality", "plain"), "better": ("--quality", "better")}
 
 
 def binary(text: str) -> Path:

@@ -13,13 +13,15 @@ from typing import Any
 from harness import Failed, recogniser_environment, run
 from score.cache import Cache, Reading, Side
 from score.cells import Row
-from score.options import SETTINGS
+from score.options import ROTATED
 from score.pages import Page
 
 # `run` exits with status 1 if some pages could not be read. Those are scored as empty.
 RUN_FINISHED = (0, 1)
 LIMIT_SECONDS_PER_PAGE = 600
 COMMAND_LIMIT_SECONDS = 120
+# The one that has the package python3-pil.
+DEBIAN_PYTHON = "/usr/bin/python3"
 # The threshold of the dashboard's review and of the summary of `run`, and that of a release without estimates.
 REVIEW, EARLIER_REVIEW = ("--below-accuracy", "90"), ("--below", "60")
 
@@ -43,19 +45,31 @@ def cached_readings(side: Side, setting: tuple[str, ...], pages: Sequence[Page],
     return readings
 
 
+def save_rotated(page: Page, path: Path) -> None:
+    """Saves a scan without loss, after one to three quarter turns that depend on its content."""
+    degrees = 90 * (1 + int(page.digest, 16) % 3)
+    run([DEBIAN_PYTHON, "-B", str(Path(__file__).with_name("rotate.py")), str(page.path), str(degrees), str(path)],
+        COMMAND_LIMIT_SECONDS)
+
+
 def read_pages(side: Side, setting: tuple[str, ...], pages: Sequence[Page], workers: int) -> dict[Page, Reading]:
     """Recognises pages. The CPU time of the command, its node and its workers is divided by the jobs' durations."""
     with tempfile.TemporaryDirectory(prefix="score-") as name:
         node = ScratchNode(side, Path(name))
         # Numbers keep the names of held-out pages out of the product's messages.
-        named = {f"{number:04}{page.path.suffix}": page for number, page in enumerate(pages)}
+        named = {f"{number:04}{'.png' if ROTATED in setting else page.path.suffix}": page
+                 for number, page in enumerate(pages)}
         languages = []
         for file, page in named.items():
-            shutil.copyfile(page.path, node.inputs / file)
-            if setting != SETTINGS["auto"]:
+            if ROTATED in setting:
+                save_rotated(page, node.inputs / file)
+            else:
+                shutil.copyfile(page.path, node.inputs / file)
+            if "--quality" in setting:
                 languages += ["--language-for", f"*{file}={page.language}"]
         before = children_cpu_seconds()
-        batch = node.recognise([*languages, "--workers", str(workers), *setting, *side.flags], len(pages))
+        flags = [flag for flag in setting if flag != ROTATED]
+        batch = node.recognise([*languages, "--workers", str(workers), *flags, *side.flags], len(pages))
         cpu_seconds = children_cpu_seconds() - before
         jobs, listed = node.results(batch)
         if not any(job["outcome"] == "done" for job in jobs.values()):
