@@ -9,13 +9,13 @@ import PageFormats
 import PageModel
 
 enum ErrorModel {
-    /// Each is 0...1. The uncertainty of a word is 1 less its confidence.
+    /// Each is 0...1. The uncertainty of a word is the square of 1 less its confidence.
     enum Evidence: Int, CaseIterable {
-        /// The squared uncertainties of numbers and of words in the dictionary, per word of the page.
+        /// The uncertainties of numbers and of words in the dictionary, per word of the page.
         case knownWords
         /// The uncertainties of the other words, per word of the page.
         case unknownWords
-        /// The mean uncertainty over the root of the number of words: a few uncertain words are often all that handwriting gives.
+        /// The mean uncertainty over the root of the number of words: handwriting often gives only a few uncertain ones.
         case fewWords
         /// The share of the lines that were left out as noise.
         case droppedLines
@@ -73,11 +73,11 @@ enum ErrorModel {
         if runs.isEmpty { runs = words.map { ($0.text, $0.confidence) } }
         var (known, unknown, all): (Float, Float, Float) = (0, 0, 0)
         for (text, confidence) in runs {
-            let uncertainty: Float = 1 - confidence / 100
+            let uncertainty: Float = (1 - confidence / 100) * (1 - confidence / 100)
             let isKnown: Bool =
                 text.allSatisfy(\.isNumber) || engine.hasWord(text) || engine.hasWord(text.lowercased())
                 || engine.hasWord(text.prefix(1) + text.dropFirst().lowercased())
-            if isKnown { known += uncertainty * uncertainty } else { unknown += uncertainty }
+            if isKnown { known += uncertainty } else { unknown += uncertainty }
             all += uncertainty
         }
         let count = Float(runs.count)
