@@ -10,8 +10,8 @@ ocr_image *ocr_image_colour(int width, int height, uint32_t **pixels) {
     return (ocr_image *)pix;
 }
 
-ocr_image *ocr_image_columns(const ocr_image *image, int left, int right) {
-    BOX *box = boxCreate(left, 0, right - left, pixGetHeight((PIX *)image));
+ocr_image *ocr_image_part(const ocr_image *image, int left, int top, int right, int bottom) {
+    BOX *box = boxCreate(left, top, right - left, bottom - top);
     PIX *part = box != NULL ? pixClipRectangle((PIX *)image, box, NULL) : NULL;
     boxDestroy(&box);
     if (part == NULL || pixGetColormap(part) == NULL) return (ocr_image *)part;

@@ -8,6 +8,8 @@ import PageModel
 struct Cascade {
     /// The estimated word error rate at which `auto` is content. Below it, enhancement gains nothing on the tuning pages.
     private static let autoTarget: Float = 0.05
+    /// Above this rate, a page reads better once it is flattened.
+    private static let reusedRate: Float = 0.1
     /// So many lines with a gap of so many line heights may be a table, whose cells only the enhanced passes find.
     private static let tableLineCount: Int = 3
     private static let cellGap: Double = 2
@@ -19,6 +21,9 @@ struct Cascade {
     /// Whether orientation and skew are corrected where a page needs it, without an option that asks for it.
     var prepares: Bool { profile.quality == .auto }
 
+    /// Whether a detected language is checked after the page has been read, which may read it again.
+    var checksLanguage: Bool { profile.quality != .plain }
+
     /// Whether Tesseract first reads the page as it is.
     ///
     /// - Parameter isClean: whether a few of its lines have read well.
@@ -27,6 +32,11 @@ struct Cascade {
     /// Whether the enhanced passes follow that reading.
     func enhances(_ page: Page, _ estimate: ErrorEstimate?) -> Bool {
         profile.quality == .auto && (Self.exceedsTarget(estimate) || Self.mayHaveTable(page))
+    }
+
+    /// Whether the enhanced passes start from that reading. Flattening gains nothing for words that are certain and complete.
+    func reuses(_ estimate: ErrorEstimate?) -> Bool {
+        estimate.map { $0.rate <= Self.reusedRate && $0.cause != .ink } ?? true
     }
 
     /// Whether the line model follows the enhanced passes.

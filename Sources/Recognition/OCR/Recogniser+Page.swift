@@ -81,7 +81,7 @@ extension Recogniser {
         var first: ScannedPage = try read(
             &page, prepared, job, shownDegrees: shownDegrees, keepsPixels: keepsPixels, keepsPicture: keepsPicture,
             used: used)
-        guard Cascade(job.profile).prepares else { return first }
+        guard Cascade(job.profile).checksLanguage else { return first }
         let degrees: Double = page.inFile.leftDegrees
         do throws(Failure) {
             guard let other = try otherLanguage(for: first, on: page, job) else { return first }

@@ -24,6 +24,7 @@ package final class Recogniser {
     /// The one used last comes first.
     private var engines: [Engine] = []
     private var detector: OrientationDetector?
+    private var detectorDigest: String?
     /// Directories whose model `osd` is known to load.
     private var soundDetectors: Set<String> = []
     /// Digests of what `auto…` chooses from, by specification.
@@ -193,7 +194,7 @@ package final class Recogniser {
             return bytes
         }
         // It decided, too.
-        if candidates != nil || profile.needsDetector { models.append(try orientationDetector().model) }
+        if candidates != nil || profile.needsDetector, let detector = try detectorModel() { models.append(detector) }
         if let lines { models.append(lines) }
         let engine = EngineName(
             libraries: Engine.version, quality: profile.quality, runtime: lines == nil ? nil : LineModel.runtimeVersion)
@@ -234,7 +235,9 @@ package final class Recogniser {
             _ = try OrientationDetector(tessdata: directory)
             soundDetectors.insert(directory)
         }
-        if LanguageSpecification.isAutomatic(language) || profile.needsDetector,
+        if /*REQ*/
+        (profile.rotatesPages || profile.quality == .better || profile.quality == .best)
+            || profile.quality != .auto && LanguageSpecification.isAutomatic(language),
             !ModelDirectory.hasOrientationModel(in: tessdata)
         {
             throw ModelDirectory.orientationModelMissing(in: tessdata, for: "finding out how pages lie")
@@ -260,12 +263,18 @@ package final class Recogniser {
     /// A handle that failed is not used again.
     func forget(_ engine: Engine) { engines.removeAll { $0 === engine } }
 
-    /// The detector, loaded at its first use.
-    func orientationDetector() throws(Failure) -> OrientationDetector {
-        if let detector { return detector }
-        let loaded = try OrientationDetector(tessdata: tessdata)
-        detector = loaded
-        return loaded
+    /// The detector, loaded at its first use; nil if its model is not installed.
+    func orientationDetector() throws(Failure) -> OrientationDetector? {
+        if detector == nil, try detectorModel() != nil { detector = try OrientationDetector(tessdata: tessdata) }
+        return detector
+    }
+
+    /// "osd:<16 hexadecimal digits>"; nil if that model is not installed.
+    private func detectorModel() throws(Failure) -> String? {
+        if detectorDigest == nil, ModelDirectory.hasOrientationModel(in: tessdata) {
+            detectorDigest = try ModelDirectory.digest(of: "osd", in: tessdata)
+        }
+        return detectorDigest.map { "osd:\($0)" }
     }
 
     func forgetDetector() { detector = nil }
@@ -293,7 +302,7 @@ package final class Recogniser {
         for language in LanguageCandidates.names(specification, in: directory) {
             models.append("\(language):\(try ModelDirectory.digest(of: language, in: directory))")
         }
-        models.append("osd:\(try ModelDirectory.digest(of: "osd", in: tessdata))")
+        if let detector = try detectorModel() { models.append(detector) }
         let digests: String = models.joined(separator: ",")
         candidateDigests[name] = digests
         return digests

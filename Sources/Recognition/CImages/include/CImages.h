@@ -137,8 +137,8 @@ ocr_image *ocr_coded_decode(ocr_coded *file, int index, char *error, size_t capa
 
 // MARK: Parts of a page
 
-// The columns `left` to `right`, without the latter; null if out of memory.
-ocr_image *ocr_image_columns(const ocr_image *image, int left, int right);
+// A rectangle without its right and bottom edges, as far as it lies in the image; null if it is empty, or if out of memory.
+ocr_image *ocr_image_part(const ocr_image *image, int left, int top, int right, int bottom);
 // Two images of one depth side by side, on white and level with each other's middle; null if out of memory.
 ocr_image *ocr_image_side_by_side(const ocr_image *left, const ocr_image *right);
 

@@ -162,7 +162,8 @@ struct DecodedPage: ~Copyable {
     ///
     /// - Throws: `outOfMemory`.
     func columns(_ range: Range<Int>) throws(Failure) -> DecodedPage {
-        guard let part = ocr_image_columns(image, Int32(range.lowerBound), Int32(range.upperBound)) else {
+        guard let part = ocr_image_part(image, Int32(range.lowerBound), 0, Int32(range.upperBound), Int32(height))
+        else {
             throw Self.noMemory
         }
         var page = try DecodedPage(image: part, orientation: .upright)

@@ -10,11 +10,13 @@ enum FunctionWords {
 
     /// How much speaks for each of some languages: each word counts as much as the fewer languages have it. 0 for a language
     /// whose words are not known here.
-    static func scores(of text: String, among languages: [String]) -> [Double] {
+    ///
+    /// - Parameter countsRepeats: false where nonsense or a list may repeat a few short words of some language.
+    static func scores(of text: String, among languages: [String], countsRepeats: Bool = true) -> [Double] {
         var positions: [String: Int] = [:]
         for (position, language) in languages.enumerated() { positions[language] = position }
         var scores = [Double](repeating: 0, count: languages.count)
-        for word in words(in: text) {
+        for word in countsRepeats ? words(in: text) : Set(words(in: text)).sorted() {
             guard let owners = owners[word] else { continue }
             for owner in owners {
                 if let position = positions[owner] { scores[position] += 1 / Double(owners.count) }
@@ -23,17 +25,21 @@ enum FunctionWords {
         return scores
     }
 
-    /// The language of a text, if it is clearly none of some languages, of which at least one is known here.
-    static func language(of text: String, otherThan own: [String]) -> String? {
-        guard own.contains(where: has) else { return nil }
+    /// The language of a text, if it has the function words of prose.
+    static func language(of text: String) -> String? {
         let languages: [String] = lists.keys.sorted()
-        let scored: [(name: String, score: Double)] = Array(zip(languages, scores(of: text, among: languages)))
-        let ownScore: Double = scored.filter { own.contains($0.name) }.map(\.score).max() ?? 0
-        let least: Double = max(leastShare * Double(text.count(where: \.isWhitespace)), 2 * ownScore)
-        guard let best = scored.max(by: { $0.score < $1.score }), best.score >= least else { return nil }
-        // Nonsense repeats a few short words of some language.
-        let distinct: String = Set(words(in: text)).sorted().joined(separator: " ")
-        return scores(of: distinct, among: [best.name])[0] >= leastScore ? best.name : nil
+        guard let best = zip(languages, scores(of: text, among: languages)).max(by: { $0.1 < $1.1 }),
+            best.1 >= leastShare * Double(text.count(where: \.isWhitespace)),
+            scores(of: text, among: [best.0], countsRepeats: false)[0] >= leastScore
+        else { return nil }
+        return best.0
+    }
+
+    /// The same, if it is clearly none of some languages, of which at least one is known here.
+    static func language(of text: String, otherThan own: [String]) -> String? {
+        guard own.contains(where: has), let best = language(of: text), !own.contains(best) else { return nil }
+        let scores: [Double] = scores(of: text, among: [best] + own)
+        return scores.dropFirst().allSatisfy { scores[0] >= 2 * $0 } ? best : nil
     }
 
     /// Whether the words of a language are known here.

@@ -16,8 +16,9 @@ final class OrientationDetector {
         var scriptConfidence: Float
     }
 
-    /// "osd:<16 hexadecimal digits>".
-    let model: String
+    /// From this confidence on, a script other than Latin is trusted.
+    static let certainScript: Float = 10
+
     private let handle: OpaquePointer
 
     /// - Throws: `languageUnavailable` if the model is missing, or Tesseract refuses it.
@@ -25,7 +26,6 @@ final class OrientationDetector {
         guard ModelDirectory.hasOrientationModel(in: tessdata) else {
             throw ModelDirectory.orientationModelMissing(in: tessdata, for: "finding out how pages lie")
         }
-        model = "osd:\(try ModelDirectory.digest(of: "osd", in: tessdata))"
         var message = [CChar](repeating: 0, count: 200)
         guard let handle = ocr_detector_create(tessdata, &message, message.count) else {
             throw Failure(.languageUnavailable, "osd: \(ImageDecoder.text(message))")

@@ -3,6 +3,7 @@
 import CImages
 import CLayout
 import ClusterModel
+import PageModel
 
 /// The body of one page as it lies now; a page that was turned or straightened needs another one.
 final class PageBody {
@@ -55,12 +56,22 @@ final class PageBody {
     private func length(_ quarterTurns: Int32) -> Int { Int(ocr_body_text_length(handle, quarterTurns)) }
 }
 
-/// The image of one line of text, or of a few.
+/// The image of one line of text, of a few, or of a word.
 final class LineImage {
     let image: OpaquePointer
 
     /// Takes `image` over.
     init(_ image: OpaquePointer) { self.image = image }
+
+    /// Cuts a word out of its page.
+    convenience init?(_ word: Word, on page: borrowing DecodedPage) {
+        let (box, margin) = (word.box, word.box.height / 4)
+        let part: OpaquePointer? = ocr_image_part(
+            page.image, Int32(box.left - margin), Int32(box.top - margin), Int32(box.right + margin),
+            Int32(box.bottom + margin))
+        guard let part else { return nil }
+        self.init(part)
+    }
 
     deinit { ocr_image_free(image) }
 }
@@ -77,6 +88,9 @@ struct LineReading {
 
     /// All that were read, with any confidence.
     var characters: Double { Double(text.unicodeScalars.count { !$0.properties.isWhitespace }) }
+
+    /// Whether `letters` has at least this share of them. True without any.
+    func isConfident(_ share: Double) -> Bool { letters >= share * characters }
 
     mutating func append(_ other: LineReading) {
         text += other.text

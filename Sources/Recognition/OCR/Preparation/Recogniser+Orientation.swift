@@ -38,6 +38,8 @@ extension Recogniser {
         /// on no page in Fraktur.
         static let latinShare = 0.65
         static let knownShare = 0.45
+        /// It reaches this share only on roman type, in whatever language.
+        static let romanShare: Double = 0.7
         /// Lines in which the detector looks for the script: to report it, and to choose a language by it.
         static let reportedLineCount = 4
         static let decisiveLineCount = 8
@@ -125,17 +127,27 @@ extension Recogniser {
             let key = PageBody.Key(language: language ?? sample.reader, quarterTurns: quarterTurns, index: index)
             if sample.body.readings[key] == nil {
                 guard let line = sample.body.line(index, of: page, quarterTurns: quarterTurns) else { break }
-                let engine = try engine(for: key.language, in: sample.directory)
-                do {
-                    sample.body.readings[key] = try engine.read([line], deadline: sample.deadline)
-                } catch {
-                    forget(engine)
-                    throw error
-                }
+                sample.body.readings[key] = try read(
+                    line, language: key.language, in: sample.directory, deadline: sample.deadline)
             }
             sum.append(sample.body.readings[key] ?? LineReading())
         }
         return sum
+    }
+
+    /// Reads a line or a word that has been cut out of a page.
+    ///
+    /// - Throws: as `prepare`.
+    func read(_ line: LineImage, language: String, in directory: String, deadline: ProcessorClock.Instant)
+        throws(Failure) -> LineReading
+    {
+        let engine: Engine = try engine(for: language, in: directory)
+        do {
+            return try engine.read([line], deadline: deadline)
+        } catch {
+            forget(engine)
+            throw error
+        }
     }
 
     /// The rotation in which the sample lines are legible, or nil if they are inconclusive.
@@ -211,6 +223,7 @@ extension Recogniser {
         if sample.scripts == ["Latin"],
             reading.letters >= OrientationBounds.latinShare * reading.characters,
             !isDecisive || reading.knownLetters >= OrientationBounds.knownShare * reading.characters
+                || reading.isConfident(OrientationBounds.romanShare)
         {
             return detection
         }
@@ -266,7 +279,7 @@ extension Recogniser {
     private func detect(in image: OpaquePointer?, letterLimit: Int = OrientationBounds.decisiveLetterCount)
         throws(Failure) -> OrientationDetector.Detection?
     {
-        let detector = try orientationDetector()
+        guard let detector = try orientationDetector() else { return nil }
         do {
             return try detector.detect(in: image, letterLimit: letterLimit)
         } catch {

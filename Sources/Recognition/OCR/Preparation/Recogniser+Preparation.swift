@@ -21,8 +21,9 @@ extension Recogniser {
     }
 
     private enum Bounds {
-        /// From this confidence on, a script other than Latin is trusted.
-        static let certainScript: Float = 10
+        /// Below the detector's certainty, a script other than Latin must lead by this factor, with this share of confident letters.
+        static let otherScriptLead: Double = 1.05
+        static let otherScriptShare: Double = 0.2
         /// Lines that are read to choose between scripts, and between languages: the few, and all if those are
         /// inconclusive.
         static let scriptLineCount = 4
@@ -37,10 +38,6 @@ extension Recogniser {
         /// A page seems clean if `LineReading.letters` has this share of the characters of so many lines.
         static let cleanLineCount: Int = 2
         static let cleanShare: Double = 0.8
-        /// At these estimates, so many other languages read so many lines. Above them, no model reads the page.
-        static let rivalRates: ClosedRange<Float> = 0.1...0.9
-        static let rivalCount: Int = 10
-        static let rivalLineCount: Int = 6
         /// Unless it is asked to, `auto` leaves less skew to the enhanced passes, because rotation blurs.
         static let autoSkewDegrees: Float = 2
     }
@@ -84,7 +81,8 @@ extension Recogniser {
             var isOpen: Bool = !isClean || choices.count > 1
             if !isOpen { isOpen = try suggestsOther(thanFirstOf: choices[0], on: page, sample) }
             if isOpen {
-                found = try self.language(of: page, among: choices, sample)
+                found = try self.language(
+                    of: page, among: choices, sample, isProvisional: Cascade(profile).checksLanguage)
                 if isNeeded, level === body { isClean = try seemsClean(page, sample, language: found) }
             }
         }
@@ -96,8 +94,7 @@ extension Recogniser {
     private func seemsClean(_ page: borrowing DecodedPage, _ sample: PageSample, language: String? = nil)
         throws(Failure) -> Bool
     {
-        let reading: LineReading = try read(Bounds.cleanLineCount, of: page, sample, language: language)
-        return reading.letters >= Bounds.cleanShare * reading.characters
+        try read(Bounds.cleanLineCount, of: page, sample, language: language).isConfident(Bounds.cleanShare)
     }
 
     // MARK: Skew
@@ -132,7 +129,7 @@ extension Recogniser {
         }
         var choices = [written(in: script)]
         // Where the detector errs, it takes Latin for something else.
-        let isCertain = (detection?.scriptConfidence ?? 0) >= Bounds.certainScript
+        let isCertain = (detection?.scriptConfidence ?? 0) >= OrientationDetector.certainScript
         if script != "Latin", !isCertain || choices[0].isEmpty { choices.append(written(in: "Latin")) }
         choices.removeAll(where: \.isEmpty)
         return choices.isEmpty ? [candidates] : choices
@@ -147,60 +144,23 @@ extension Recogniser {
         return scores.contains { $0 > scores[0] }
     }
 
-    /// The candidate that may read a page better than the one that has. The function words of a whole page tell more than
-    /// those of a few lines. Where they say nothing, as in a list of names or in Fraktur that was taken for roman
-    /// type, the likeliest candidates read some lines.
-    func otherLanguage(for scanned: ScannedPage, on page: borrowing DecodedPage, _ job: PageJob) throws(Failure)
-        -> String?
-    {
-        guard let own = job.candidates.first(where: { $0.name == scanned.language })?.properties else { return nil }
-        let rivals: [NamedModel] = job.candidates.filter {
-            $0.name != scanned.language && [own.script, "Latin", "Fraktur"].contains($0.properties.script)
-        }
-        guard !rivals.isEmpty else { return nil }
-        let text: String = scanned.page.text
-        if let base = FunctionWords.language(of: text, otherThan: [own.base]) {
-            return rivals.first { $0.properties.base == base }?.name
-        }
-        let bases: [String] = rivals.map(\.properties.base)
-        guard Bounds.rivalRates.contains(scanned.notes.estimate?.rate ?? 0),
-            FunctionWords.language(of: text, otherThan: bases) != own.base
-        else { return nil }
-        let sample = PageSample(
-            body: try PageBody(page), reader: scanned.language, directory: job.directory, deadline: job.deadline)
-        let scores: [Double] = FunctionWords.scores(of: text, among: bases)
-        let likeliest: [String] = zip(rivals, scores).sorted { $0.1 > $1.1 }.map(\.0.name)
-        var best: (language: String?, letters: Double) = (
-            nil, try read(Bounds.rivalLineCount, of: page, sample).letters
-        )
-        for language in likeliest.prefix(Bounds.rivalCount) {
-            let letters: Double = try read(Bounds.rivalLineCount, of: page, sample, language: language).letters
-            if letters > best.letters { best = (language, letters) }
-        }
-        return best.language
-    }
-
-    /// The language or the script that a page seems to be in, if the job detects languages and no model reads that one.
-    func missingModel(for page: Page, _ prepared: PreparedPage, _ job: PageJob) -> String? {
-        guard job.language == LanguageSpecification.automatic else { return nil }
-        let models: [ModelProperties] = job.candidates.map(\.properties)
-        if let findings = prepared.findings, let script = findings.script,
-            findings.scriptConfidence >= Bounds.certainScript,
-            !models.contains(where: { $0.script == script })
-        {
-            return "the script \(script)"
-        }
-        return FunctionWords.language(of: page.text, otherThan: models.map(\.base)).map { "the language \($0)" }
-    }
-
     /// Reads a few lines with one language of each script, and decides by what can be read and by its function words.
-    private func language(of page: borrowing DecodedPage, among choices: [[NamedModel]], _ sample: PageSample)
-        throws(Failure) -> String
-    {
-        var (models, mostLetters) = (choices[0], 0.0)
-        for choice in choices where choices.count > 1 {
-            let letters = try read(Bounds.scriptLineCount, of: page, sample, language: choice[0].name).letters
-            if letters > mostLetters { (models, mostLetters) = (choice, letters) }
+    ///
+    /// - Parameter isProvisional: whether `otherLanguage` will check the choice. English then gives way only to clear evidence.
+    private func language(
+        of page: borrowing DecodedPage, among choices: [[NamedModel]], _ sample: PageSample, isProvisional: Bool
+    ) throws(Failure) -> String {
+        var models: [NamedModel] = choices[0]
+        if choices.count > 1 {
+            let other: LineReading = try read(Bounds.scriptLineCount, of: page, sample, language: models[0].name)
+            // An English model would lose to one of Fraktur on any page with umlauts.
+            let rival: NamedModel =
+                choices[1].first { $0.properties.base == models[0].properties.base } ?? choices[1][0]
+            let latin: LineReading = try read(Bounds.scriptLineCount, of: page, sample, language: rival.name)
+            // Some model makes a few letters of any handwriting.
+            if Bounds.otherScriptLead * latin.letters >= other.letters || !other.isConfident(Bounds.otherScriptShare) {
+                models = choices[1]
+            }
         }
         let languages = models.map(\.name)
         let bases = models.map(\.properties.base)
@@ -210,12 +170,13 @@ extension Recogniser {
         for count in Bounds.languageLineCounts {
             lineCount = count
             reading = try read(count, of: page, sample, language: languages[0])
-            scores = FunctionWords.scores(of: reading.text, among: bases)
+            scores = FunctionWords.scores(of: reading.text, among: bases, countsRepeats: !isProvisional)
             order = scores.indices.sorted { (-scores[$0], $0) < (-scores[$1], $1) }
             if scores[order[0]] >= max(Bounds.earlyScore, 2 * scores[order[1]]) { return languages[order[0]] }
         }
         let first = order[0]
-        guard scores[first] > 0 else { return languages[0] }
+        let staysEnglish: Bool = isProvisional && bases[0] == "eng" && scores[first] < Bounds.earlyScore
+        guard scores[first] > 0, !staysEnglish else { return languages[0] }
         let close = order.prefix(3).filter { scores[$0] >= Bounds.closeScore * scores[first] }
         if close.count == 1, scores[first] >= Bounds.clearScore { return languages[first] }
         // Too close: whose dictionary has more of the words. The reader stays in the race, for a page of names.

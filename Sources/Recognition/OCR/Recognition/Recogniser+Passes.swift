@@ -97,8 +97,7 @@ extension Recogniser {
                 let droppedCount = Int(reading.page.dropped_line_count)
                 return (words, reading, PageEnhancement(scale: pass.scale ?? 1, droppedLines: droppedCount), nil, nil)
             }
-            // Flattening gains nothing for words that are certain and complete.
-            if !reading.page.is_doubtful, !reading.page.has_ink, estimate?.cause != .ink { reusable = reading }
+            if !reading.page.is_doubtful, !reading.page.has_ink, cascade.reuses(estimate) { reusable = reading }
         }
         let findsLayout: Bool = try withEngine(context) { $0.seeksColumns(context.profile) }
         var best: BestReading = try firstReading(&page, context, seeksColumns: findsLayout, reusing: reusable)
@@ -291,13 +290,18 @@ extension Recogniser {
         parameters.tables = pass.usesTables ? pass.survey?.handle : nil
         parameters.page = page.image
         let source: OpaquePointer? = pass.survey?.image(withoutTables: pass.usesTables) ?? page.image
+        var profile: Profile = context.profile
+        // A flattened page has no light letters, so Tesseract need not read every uncertain line again as a negative.
+        if profile.quality == .auto, pass.survey != nil {
+            profile.variables = "tessedit_do_invert=0\n" + profile.variables
+        }
         return try withEngine(context) { engine throws(Failure) in
             let image = source.flatMap { source in
                 pass.scale.map { ocr_image_prepared(source, $0) } ?? ocr_image_shared(source)
             }
             guard let image else { throw Failure(.outOfMemory, "no memory for a copy of the page") }
             return try engine.read(
-                image, of: page, number: context.number, profile: context.profile, remaining: context.remaining,
+                image, of: page, number: context.number, profile: profile, remaining: context.remaining,
                 pass: parameters,
                 resolution: pass.resolution)
         }
