@@ -11,7 +11,7 @@ from harness import Failed, Report, Row, Scratch, Settings, Unavailable, recogni
 from images import installed_languages, load_images, tessdata_folder, warm_page_cache, within_budget
 from node_process import Node
 from recognisers import OurNode
-from speed_ratios import exported_texts
+from speed_ratios import exported_pages
 from text_quality import score
 
 MODEL, BASELINE = "frak2021", "frk"
@@ -47,7 +47,7 @@ def measure(settings: Settings) -> list[tuple[float, float]]:
             for index, page in enumerate(pages):
                 measured = tool.measure_with(node, [replace(page, language=MODEL)], scratch, f"b{index}", ())
                 our_seconds += measured.node_cpu_seconds + measured.worker_cpu_seconds
-                our_texts |= exported_texts(node, f"b{index}")
+                our_texts |= {page["source"]: page["text"] for page in exported_pages(node, f"b{index}")}
                 ran = run([tesseract, str(page.path), "stdout", "-l", BASELINE], settings.limit_seconds,
                           env=environment)
                 their_seconds += ran.cpu_seconds

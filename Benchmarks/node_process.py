@@ -66,6 +66,8 @@ class Node:
         self.log = tempfile.TemporaryFile()
         (self.folder / "cluster.conf").write_text(
             f'[work]\nreuse = "{"on" if self.reuses else "off"}"\n[ocr]\nengine = "{self.engine}"\n'
+            # Most parts compare with Tesseract's own text or time. The others name their level.
+            'quality = "plain"\n'
             + (f'model_dir = "{self.folder}/models"\n' if self.has_own_models else ""))
         try:
             if self.reader and self.command("readers", "install", self.reader, limit_seconds=900, accept=(0, 1)).code:

@@ -1,5 +1,5 @@
-"""The CPU time of plain recognition against the tesseract command, and of --rotate-pages and --language auto against
-plain recognition. All four take turns on a few images at a time, so that other load on the machine slows them alike."""
+"""The CPU time of plain recognition and of the default against the tesseract command, and against each other on clean
+pages. All three take turns on each image, so that other load on the machine slows them alike."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from collections import defaultdict
 from contextlib import ExitStack
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from typing import Any
 
 from harness import (
     Failed,
@@ -26,10 +27,13 @@ from images import Image, installed_languages, load_images, tessdata_folder, war
 from node_process import Node
 from recognisers import OurNode
 
-COMMAND, PLAIN, ROTATED, AUTOMATIC = "tesseract", "plain", "--rotate-pages", "--language auto"
-# (numerator, denominator, bound, target)
-RATIOS = [(COMMAND, PLAIN, "≥", 7.0), (ROTATED, PLAIN, "≤", 1.15), (AUTOMATIC, PLAIN, "≤", 1.2)]
-IMAGES_AT_ONCE = 3
+COMMAND, PLAIN, DEFAULT = "tesseract", "plain", "the default"
+CLEAN_PLAIN, CLEAN_DEFAULT = "plain on clean pages", "the default on clean pages"
+# For each set: (numerator, denominator, bound, target)
+RATIOS = {"corpus-more": [(COMMAND, PLAIN, "≥", 10.0), (CLEAN_DEFAULT, CLEAN_PLAIN, "≤", 1.15)],
+          "corpus-archive": [(COMMAND, DEFAULT, "≥", 6.0)]}
+# The estimated word errors of a clean page at plain quality.
+CLEAN_RATE = 0.05
 
 
 @dataclass
@@ -40,13 +44,9 @@ class Round:
     different: list[str] = field(default_factory=list)
 
 
-def exported_texts(node: Node, batch: str) -> dict[str, str]:
-    """The text of each source, with form feeds between its pages."""
-    pages: dict[str, list[str]] = {}
-    for line in node.command("export", "--batch", batch, "--format", "jsonl").out.splitlines():
-        record = json.loads(line)
-        pages.setdefault(record["source"], []).append(record["text"])
-    return {source: "\f".join(texts) for source, texts in pages.items()}
+def exported_pages(node: Node, batch: str) -> list[dict[str, Any]]:
+    """The records of a batch's pages."""
+    return [json.loads(line) for line in node.command("export", "--batch", batch, "--format", "jsonl").out.splitlines()]
 
 
 def round_of(settings: Settings, tessdata: str, images: list[Image], scratch: Path) -> Round:
@@ -54,40 +54,48 @@ def round_of(settings: Settings, tessdata: str, images: list[Image], scratch: Pa
     tesseract, tool, found = system_tool("tesseract", "tesseract-ocr"), OurNode(settings, tessdata), Round()
     environment = {**recogniser_environment(), "TESSDATA_PREFIX": tessdata}
     with ExitStack() as stack:
-        nodes = {name: stack.enter_context(Node(settings, 1, tessdata)) for name in (PLAIN, ROTATED, AUTOMATIC)}
-        for first in range(0, len(images), IMAGES_AT_ONCE):
-            some, batch = images[first:first + IMAGES_AT_ONCE], f"b{first}"
-            for name, node in nodes.items():
-                chosen = [replace(image, language="auto") for image in some] if name == AUTOMATIC else some
-                measured = tool.measure_with(node, chosen, scratch, batch, (ROTATED,) if name == ROTATED else ())
-                found.seconds[name] += measured.node_cpu_seconds + measured.worker_cpu_seconds
-            texts = exported_texts(nodes[PLAIN], batch)
-            for image in some:
-                ran = run([tesseract, str(image.path), "stdout", "-l", image.language], settings.limit_seconds,
-                          env=environment)
-                found.seconds[COMMAND] += ran.cpu_seconds
-                # Some versions end the last page with a form feed, too.
-                if texts[str(image.path)].rstrip("\f") != ran.out.decode().rstrip("\f"):
-                    found.different.append(image.path.name)
+        nodes = {name: stack.enter_context(Node(settings, 1, tessdata)) for name in (PLAIN, DEFAULT)}
+        for number, image in enumerate(images):
+            batch, seconds = f"b{number}", {}
+            for name, given, quality in (PLAIN, image, "plain"), (DEFAULT, replace(image, language="auto"), "auto"):
+                measured = tool.measure_with(nodes[name], [given], scratch, batch, ("--quality", quality))
+                seconds[name] = measured.node_cpu_seconds + measured.worker_cpu_seconds
+            ran = run([tesseract, str(image.path), "stdout", "-l", image.language], settings.limit_seconds,
+                      env=environment)
+            seconds[COMMAND] = ran.cpu_seconds
+            pages = exported_pages(nodes[PLAIN], batch)
+            if all(page.get("estimate", {}).get("word_errors", 0) <= CLEAN_RATE for page in pages):
+                seconds |= {CLEAN_PLAIN: seconds[PLAIN], CLEAN_DEFAULT: seconds[DEFAULT]}
+            for name, spent in seconds.items():
+                found.seconds[name] += spent
+            # Some versions end the last page with a form feed, too.
+            if "\f".join(page["text"] for page in pages).rstrip("\f") != ran.out.decode().rstrip("\f"):
+                found.different.append(image.path.name)
     say(", ".join(f"{name} {seconds:.1f} s" for name, seconds in found.seconds.items()))
     return found
 
 
 def add_rows(settings: Settings, report: Report) -> None:
+    for corpus in RATIOS:
+        add_rows_of(corpus, settings, report)
+
+
+def add_rows_of(corpus: str, settings: Settings, report: Report) -> None:
+    """Measures one set of pages."""
     try:
         tessdata = tessdata_folder()
-        folder, everything = load_images(settings, installed_languages(tessdata), "speed", "corpus-more")
+        folder, everything = load_images(settings, installed_languages(tessdata), "speed", corpus)
         images = within_budget(everything, settings.corpus_cpu_seconds)
         warm_page_cache(images, tessdata)
-        say(f"{folder}, {len(images)} images in four ways")
+        say(f"{folder}, {len(images)} images in three ways")
         with Scratch() as scratch:
             rounds = [round_of(settings, tessdata, images, scratch) for _ in range(settings.rounds)]
     except (Unavailable, Failed, OSError, KeyError, ValueError) as error:
         say(str(error))
-        for one, other, bound, target in RATIOS:
+        for one, other, bound, target in RATIOS[corpus]:
             report.unmeasured(f"CPU, {one} against {other}", bound, target, str(error))
         return
-    for one, other, bound, target in RATIOS:
+    for one, other, bound, target in RATIOS[corpus]:
         spent = [f"{median(each.seconds[name] for each in rounds):.1f} s" for name in (one, other)]
         ratios = [each.seconds[one] / each.seconds[other] for each in rounds]
         spread = f"{min(ratios):.2f} to {max(ratios):.2f} over {len(ratios)} rounds" if len(ratios) > 1 else ""

@@ -13,7 +13,6 @@ from harness import Failed, Report, Row, Scratch, Settings, Unavailable, run, sa
 from images import Image, installed_languages, load_images, tessdata_folder, warm_page_cache, within_budget
 from node_process import Node
 from recognisers import OurNode
-from speed_ratios import IMAGES_AT_ONCE
 
 PLAIN = "plain"
 BEST = "best"
@@ -21,11 +20,12 @@ READER = "paddle"
 SHRINK = "shrink"
 # What the table calls it: what `node submit` is given.
 VARIANTS: dict[str, tuple[str, ...]] = {
-    PLAIN: (), **{level: ("--quality", level) for level in ("better", BEST)},
+    PLAIN: (), **{level: ("--quality", level) for level in ("auto", "better", BEST)},
     SHRINK: ("--shrink",), READER: ("--reader", READER)}
 # Of the word errors (order ignored) and the CPU time, against plain text.
 TARGETS: dict[str, tuple[float, float]] = {"better": (0.75, 1.5), BEST: (0.5, 2.0)}
 EXTRA_MEGABYTES = 80
+IMAGES_AT_ONCE = 3
 
 
 @dataclass(frozen=True)
